@@ -10,7 +10,7 @@ help:
 # fails next, with the whole error.
 runner:
 	@echo 'compiling `cargo e2e`, which runs all other steps (about a minute the first time)'
-	@cargo build --profile unoptimised --package e2e --example e2e 2>&1 | sed -un '0~25p'
+	@cargo build --package e2e --example e2e 2>&1 | sed -un '0~25p'
 
 demo: runner ## start a local Kubernetes cluster with the operator, a Kafka cluster, and a client that writes and reads records
 	cargo e2e demo

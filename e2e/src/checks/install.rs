@@ -30,7 +30,7 @@ pub fn from_git() -> Result<()> {
     let mut install = cargo::command();
     install.args(["install", "--quiet", "--locked", "--git"]);
     install.arg(format!("file://{}", repository.display()));
-    install.args(["--profile", cargo::UNOPTIMISED, &cargo::config_flag()]);
+    install.args(["--debug", &cargo::config_flag()]);
     install.arg("--root").arg(&root);
     install.arg("--target-dir").arg(paths::cargo_target());
 

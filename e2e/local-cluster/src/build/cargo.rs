@@ -5,9 +5,6 @@ use std::process::Command;
 
 use crate::paths;
 
-/// The profile of `cargo e2e`, from `.cargo/config.toml`.
-pub const UNOPTIMISED: &str = "unoptimised";
-
 /// A command of the Cargo that started this program, in the root of the checkout.
 pub fn command() -> Command {
     let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
@@ -24,7 +21,7 @@ pub fn command() -> Command {
     cargo
 }
 
-/// The flag that defines [`UNOPTIMISED`] for sources outside of the checkout.
+/// The flag that gives sources outside of the checkout the profile in `.cargo/config.toml`.
 pub fn config_flag() -> String {
     format!("--config={}", paths::repository().join(".cargo/config.toml").display())
 }

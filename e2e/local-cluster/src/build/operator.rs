@@ -152,7 +152,7 @@ fn compile(source: &Path, target: &Path, purpose: Purpose, to: &Path) -> Result<
     let profile = match purpose {
         Purpose::Release => profile_of(&dockerfile),
         Purpose::Measurement => "release",
-        Purpose::Suites => cargo::UNOPTIMISED,
+        Purpose::Suites => "dev",
     };
 
     let mut cargo = cargo::command();
@@ -192,6 +192,10 @@ fn compile(source: &Path, target: &Path, purpose: Purpose, to: &Path) -> Result<
 
         // Only the binary gets the flag. In RUSTFLAGS, it would make Cargo compile all dependencies again.
         cargo.args(["--", STATIC]);
+        if purpose == Purpose::Suites {
+            // As in a release.
+            cargo.args(["-Cpanic=abort", "-Cstrip=symbols"]);
+        }
     }
     if packs_relocations(&dockerfile) {
         cargo.args(["-C", PACKED_RELOCATIONS]);
@@ -200,7 +204,8 @@ fn compile(source: &Path, target: &Path, purpose: Purpose, to: &Path) -> Result<
     let _step = progress::announce("compiling the operator");
     exec::run(&mut cargo).context("compile the operator")?;
 
-    let binary = output.join(profile).join("productionkafka");
+    let folder = if purpose == Purpose::Suites { "debug" } else { profile };
+    let binary = output.join(folder).join("productionkafka");
     fs::copy(&binary, to).with_context(|| format!("copy {}", binary.display()))?;
     Ok(())
 }
