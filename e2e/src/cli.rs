@@ -131,6 +131,9 @@ pub struct CheckArgs {
     /// Test the alert rules with the promtool of the suites' Prometheus, instead of the distribution's package.
     #[arg(long)]
     pub compile_promtool: bool,
+    /// Also install the command line from a Git address, which compiles it once more.
+    #[arg(long)]
+    pub install_from_git: bool,
     /// Run only one part of the checks.
     #[arg(long)]
     pub part: Option<Part>,
@@ -141,6 +144,7 @@ impl CheckArgs {
         Self {
             manifests: false,
             compile_promtool: false,
+            install_from_git: false,
             part: Some(part),
         }
     }

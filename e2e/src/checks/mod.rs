@@ -25,7 +25,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 use std::thread;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 /// Chart values to check: the defaults, and a set that enables all optional parts.
 const VARIANTS: [(&str, &str); 3] = [
@@ -75,6 +75,9 @@ const BROKEN: [(&str, &str); 5] = [
 
 /// The package `scale` has no tests, and clippy has already checked that it compiles.
 const TESTS: &str = "test --workspace --exclude scale --quiet";
+
+/// Time for Cargo to see that the tests are compiled. If clippy came first, they would wait for it.
+const TESTS_START: Duration = Duration::from_secs(5);
 
 /// The checks of cargo-deny whose result depends on the source alone.
 pub const OF_THE_SOURCE: &[&str] = &["bans", "licenses", "sources"];
@@ -143,25 +146,29 @@ fn slow(steps: &mut Steps, arguments: CheckArgs) {
     });
     if !arguments.manifests {
         steps.step("JavaScript: types and lints", javascript);
-        let lints = "clippy --workspace --all-targets --quiet -- --deny warnings";
-        steps.cargo("clippy", lints);
         steps.step("the released operator compiles", || {
             released::operator(versions::LAST_RELEASE, Purpose::Suites).map(drop)
         });
+        steps.cargo("the tests compile", &format!("{TESTS} --no-run"));
 
-        // Each of these compiles the operator, and the compiler's first phases use one core.
+        // Clippy uses only one core for the operator. Cargo doesn't lock its folder while tests run.
         let mut beside = Steps::default();
         thread::scope(|scope| {
-            scope.spawn(|| beside.step("the command line installs from a Git address", install::from_git));
-            steps.cargo("the tests compile", &format!("{TESTS} --no-run"));
+            scope.spawn(|| {
+                beside.cargo(
+                    "unit, golden, layering and CRD tests",
+                    &format!("{TESTS} --no-fail-fast"),
+                );
+            });
+            thread::sleep(TESTS_START);
+            steps.cargo("clippy", "clippy --workspace --all-targets --quiet -- --deny warnings");
         });
         steps.passed += beside.passed;
         steps.failed += beside.failed;
 
-        steps.cargo(
-            "unit, golden, layering and CRD tests",
-            &format!("{TESTS} --no-fail-fast"),
-        );
+        if arguments.install_from_git {
+            steps.step("the command line installs from a Git address", install::from_git);
+        }
         steps.step("dependencies: licences, sources, one TLS provider", || {
             dependencies(OF_THE_SOURCE)
         });

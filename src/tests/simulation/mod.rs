@@ -47,12 +47,15 @@ pub fn on_one_thread<T>(test: impl Future<Output = T>) -> T {
         .block_on(test)
 }
 
-/// Distance between the writes at which a test injects a fault: `usual`, or 1 if `EVERY_WRITE` is set in the
-/// environment, which takes minutes.
-pub fn stride(usual: usize) -> usize {
-    if std::env::var_os("EVERY_WRITE").is_some() {
+/// Distance between the writes at which a test injects a fault. With `MORE_WRITES` in the environment it is `nightly`,
+/// and with `EVERY_WRITE` it is 1, which takes minutes.
+pub fn stride(nightly: usize) -> usize {
+    let is_set = |name| std::env::var_os(name).is_some();
+    if is_set("EVERY_WRITE") {
         1
+    } else if is_set("MORE_WRITES") {
+        nightly
     } else {
-        usual
+        3 * nightly
     }
 }
