@@ -305,6 +305,21 @@ spec:
                     maxItems: 32
                     type: array
                 type: object
+              loggers:
+                additionalProperties:
+                  description: A level includes all levels after it.
+                  enum:
+                  - TRACE
+                  - DEBUG
+                  - INFO
+                  - WARN
+                  - ERROR
+                  type: string
+                description: |-
+                  Log levels by name of the logger, for example `io.debezium: DEBUG`, or `root` for all. A change restarts the workers.
+                  At `DEBUG`, a plugin may log records and passwords.
+                maxProperties: 64
+                type: object
               plugins:
                 description: >-
                   Connectors, converters and transformations. Each worker installs them when it
@@ -1396,7 +1411,7 @@ spec:
                       More environment variables of the Kafka container. Variables that the operator sets, and those that load code, are
                       rejected.
                     items:
-                      description: "An environment variable. It must not be a secret: mount a Secret instead."
+                      description: An environment variable. All who can read pods can read its `value`.
                       properties:
                         name:
                           description: Name of the variable.
@@ -1405,12 +1420,35 @@ spec:
                           pattern: ^[A-Za-z_][A-Za-z0-9_]*$
                           type: string
                         value:
-                          description: Value of the variable.
+                          description: "Value of the variable. Default: empty."
                           maxLength: 4096
                           type: string
+                        valueFrom:
+                          description: Takes the value from a Secret. Only a KafkaConnect may do that.
+                          nullable: true
+                          properties:
+                            secretKeyRef:
+                              description: A key of a Secret that `spec.secrets` lists.
+                              properties:
+                                key:
+                                  description: Key in the Secret.
+                                  maxLength: 253
+                                  minLength: 1
+                                  type: string
+                                name:
+                                  description: Name of the Secret.
+                                  maxLength: 253
+                                  minLength: 1
+                                  type: string
+                              required:
+                              - key
+                              - name
+                              type: object
+                          required:
+                          - secretKeyRef
+                          type: object
                       required:
                       - name
-                      - value
                       type: object
                     maxItems: 64
                     type: array
@@ -1477,12 +1515,10 @@ spec:
                     nullable: true
                     type: string
                   terminationGracePeriodSeconds:
-                    description: |-
-                      How long Kafka may take to stop. It must be at least 300, which is also the default of brokers: one that is killed
-                      needs log recovery when it starts.
+                    description: "How long a worker may take to stop. Default: 60."
                     format: int64
                     maximum: 3600.0
-                    minimum: 300.0
+                    minimum: 30.0
                     nullable: true
                     type: integer
                   tolerations:

@@ -210,6 +210,11 @@ spec:
                 nullable: true
                 pattern: ^[a-z][a-z0-9]*$
                 type: string
+              pkcs12:
+                description: |-
+                  Adds PKCS#12 stores to the Secret, for applications that can't read PEM: `ca.p12` with `ca.password`, and with `Mtls`
+                  also `user.p12` with `user.password`.
+                type: boolean
               quotas:
                 description: "Quotas of the user. Default: `defaultUserQuotas` of the cluster."
                 nullable: true
@@ -376,6 +381,8 @@ spec:
                 (!has(self.clusterNamespace) || self.clusterNamespace == oldSelf.clusterNamespace)
             - message: "listener isn't possible with type: External: such a user has no Secret"
               rule: "!has(self.listener) || self.authentication.type != 'External'"
+            - message: "pkcs12 isn't possible with type: External: such a user has no Secret"
+              rule: "!has(self.pkcs12) || !self.pkcs12 || self.authentication.type != 'External'"
             - message: "authentication.type can't be changed: create a KafkaUser with another name, move the application to its Secret, then delete this one"
               rule: self.authentication.type == oldSelf.authentication.type
             - message: "authentication.principalName can't be changed: delete the KafkaUser and create it again"
@@ -445,6 +452,11 @@ spec:
                   Another text requests a new password.
                 nullable: true
                 type: string
+              lockedOut:
+                description: >-
+                  The user has worked, and has lost its access because `spec.teams` of the
+                  cluster doesn't allow it any more.
+                type: boolean
               observedGeneration:
                 description: Generation of the spec that this status describes.
                 format: int64

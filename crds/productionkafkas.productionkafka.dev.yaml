@@ -2016,7 +2016,7 @@ spec:
                             More environment variables of the Kafka container. Variables that the operator sets, and those that load code, are
                             rejected.
                           items:
-                            description: "An environment variable. It must not be a secret: mount a Secret instead."
+                            description: An environment variable. All who can read pods can read its `value`.
                             properties:
                               name:
                                 description: Name of the variable.
@@ -2025,12 +2025,35 @@ spec:
                                 pattern: ^[A-Za-z_][A-Za-z0-9_]*$
                                 type: string
                               value:
-                                description: Value of the variable.
+                                description: "Value of the variable. Default: empty."
                                 maxLength: 4096
                                 type: string
+                              valueFrom:
+                                description: Takes the value from a Secret. Only a KafkaConnect may do that.
+                                nullable: true
+                                properties:
+                                  secretKeyRef:
+                                    description: A key of a Secret that `spec.secrets` lists.
+                                    properties:
+                                      key:
+                                        description: Key in the Secret.
+                                        maxLength: 253
+                                        minLength: 1
+                                        type: string
+                                      name:
+                                        description: Name of the Secret.
+                                        maxLength: 253
+                                        minLength: 1
+                                        type: string
+                                    required:
+                                    - key
+                                    - name
+                                    type: object
+                                required:
+                                - secretKeyRef
+                                type: object
                             required:
                             - name
-                            - value
                             type: object
                           maxItems: 64
                           type: array
@@ -3156,6 +3179,36 @@ spec:
                   - roles
                   type: object
                 type: array
+              notReady:
+                description: >-
+                  KafkaTopics and KafkaUsers, also of teams, that are rejected or have waited for
+                  two minutes. Absent if there are none.
+                nullable: true
+                properties:
+                  examples:
+                    description: The first five with their reasons, those that are locked out first.
+                    items:
+                      type: string
+                    type: array
+                  lockedOutUsers:
+                    description: >-
+                      Number of those users that have worked, and have lost their access by a change
+                      of `spec.teams`.
+                    format: int32
+                    type: integer
+                  topics:
+                    description: Number of KafkaTopics.
+                    format: int32
+                    type: integer
+                  users:
+                    description: Number of KafkaUsers.
+                    format: int32
+                    type: integer
+                required:
+                - lockedOutUsers
+                - topics
+                - users
+                type: object
               observedGeneration:
                 description: Generation of the spec that this status describes.
                 format: int64

@@ -1248,7 +1248,7 @@ spec:
                       More environment variables of the Kafka container. Variables that the operator sets, and those that load code, are
                       rejected.
                     items:
-                      description: "An environment variable. It must not be a secret: mount a Secret instead."
+                      description: An environment variable. All who can read pods can read its `value`.
                       properties:
                         name:
                           description: Name of the variable.
@@ -1257,12 +1257,35 @@ spec:
                           pattern: ^[A-Za-z_][A-Za-z0-9_]*$
                           type: string
                         value:
-                          description: Value of the variable.
+                          description: "Value of the variable. Default: empty."
                           maxLength: 4096
                           type: string
+                        valueFrom:
+                          description: Takes the value from a Secret. Only a KafkaConnect may do that.
+                          nullable: true
+                          properties:
+                            secretKeyRef:
+                              description: A key of a Secret that `spec.secrets` lists.
+                              properties:
+                                key:
+                                  description: Key in the Secret.
+                                  maxLength: 253
+                                  minLength: 1
+                                  type: string
+                                name:
+                                  description: Name of the Secret.
+                                  maxLength: 253
+                                  minLength: 1
+                                  type: string
+                              required:
+                              - key
+                              - name
+                              type: object
+                          required:
+                          - secretKeyRef
+                          type: object
                       required:
                       - name
-                      - value
                       type: object
                     maxItems: 64
                     type: array
