@@ -8,6 +8,7 @@ mod kafka;
 mod kubernetes;
 mod measure;
 mod operator;
+mod page;
 mod resources;
 
 use std::path::PathBuf;
@@ -27,6 +28,10 @@ struct Arguments {
     /// The memory limit that the operator plans with. It isn't enforced.
     #[arg(long, default_value = "256Mi")]
     memory_limit: String,
+    /// The script that opens pages in Chromium. With it, the run ends with a visit of the status page, and saves its
+    /// screenshots beside the audit log.
+    #[arg(long)]
+    browser: Option<PathBuf>,
     #[command(flatten)]
     size: resources::Size,
 }
@@ -41,9 +46,18 @@ async fn main() -> Result<()> {
     let operator = operator::Operator::start(&arguments.operator, &arguments.audit_log, &arguments.memory_limit)?;
     let run = measure::Run::new(&api, &kafka, &operator, &arguments.size);
 
+    let steps = async {
+        run.all().await?;
+
+        match (&arguments.browser, arguments.audit_log.parent()) {
+            (Some(script), Some(folder)) => page::visit(&arguments.operator, script, folder, &arguments.size).await,
+            _ => Ok(()),
+        }
+    };
+
     tokio::select! {
         ended = tokio::spawn(kafka::server::serve(Arc::clone(&kafka))) => ended?,
         ended = Box::pin(kubernetes::play(&api, &kafka)) => ended,
-        ended = Box::pin(run.all()) => ended,
+        ended = Box::pin(steps) => ended,
     }
 }

@@ -78,9 +78,9 @@ impl<'a> Run<'a> {
             .await?;
 
         self.until_ready(CLUSTER, clusters).await?;
-        for kind in [TOPIC, USER] {
-            self.until_ready(kind, clusters * self.size.applications).await?;
-        }
+        let topics = self.size.applications + self.size.more_topics;
+        self.until_ready(TOPIC, clusters * topics).await?;
+        self.until_ready(USER, clusters * self.size.applications).await?;
 
         print("all_ready", begun.elapsed().as_secs_f64(), "s");
         print("all_ready_operator_cpu", self.operator.cpu()?, "s");
@@ -142,6 +142,8 @@ impl<'a> Run<'a> {
         print("idle_writes", requests.writes.into(), "requests/min");
         print("idle_memory", self.operator.memory("VmRSS")?, "MiB");
         print("idle_memory_without_program", self.operator.memory("RssAnon")?, "MiB");
+
+        ensure!(requests.writes == 0, "idle clusters have caused writes");
         Ok(())
     }
 

@@ -20,6 +20,9 @@ pub struct Size {
     /// KafkaTopics of each cluster, and as many KafkaUsers.
     #[arg(long, default_value_t = 0)]
     pub applications: u32,
+    /// KafkaTopics of each cluster that have no user.
+    #[arg(long, default_value_t = 0)]
+    pub more_topics: u32,
     /// Topics with ten partitions each that Kafka has without a resource.
     #[arg(long, default_value_t = 0)]
     pub existing_topics: u32,
@@ -53,6 +56,13 @@ impl Size {
                 "acls": [{"resource": {"type": "Topic", "name": name}, "operations": ["Read", "Write", "Describe"]}],
             }});
             api.of(USER, namespace).create(&name, user).await?;
+        }
+
+        for number in 0..self.more_topics {
+            let topic = json!({"spec": {"cluster": NAME, "partitions": 1}});
+            api.of(TOPIC, namespace)
+                .create(&format!("topic-{number}"), topic)
+                .await?;
         }
         Ok(())
     }

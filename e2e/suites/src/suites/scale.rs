@@ -5,7 +5,7 @@ use crate::harness::suite::Suite;
 use crate::harness::{Context, Measurement, Report};
 use anyhow::{Context as _, Result, ensure};
 use local_cluster::args::{Network, Target, UpArgs};
-use local_cluster::build::cargo;
+use local_cluster::build::{browser, cargo, packages};
 use local_cluster::cluster::{Spec, down, up};
 use local_cluster::{build, exec, paths};
 use std::io::{BufRead as _, BufReader};
@@ -53,6 +53,19 @@ fn run(context: &Context) -> Report {
                 &Programs::with(build::operator::binary())?,
                 "large",
                 "--brokers=100 --existing-topics=10000 --applications=20",
+            )
+        });
+
+        let name = "with 5,000 topics and 1,000 users, the page works in Chromium and nothing is written";
+        report.long(name, "five minutes", || {
+            packages::for_browser()?;
+            let script = browser::scripts()?.join("visit.mjs");
+            let arguments = format!("--applications=1000 --more-topics=4000 --browser={}", script.display());
+            measure(
+                context,
+                &Programs::with(build::operator::binary())?,
+                "topics_5000",
+                &arguments,
             )
         });
     }
