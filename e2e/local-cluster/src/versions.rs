@@ -121,8 +121,9 @@ pub const CLIENT_PACKAGES: [&str; 4] = [
     "kafka-python=2.3.0",
     "nodejs=24",
 ];
-pub const PYTHON_LINTERS: [&str; 3] = ["python=3.13", "mypy=2.3.0", "ruff=0.16.9"];
+pub const PYTHON_LINTERS: [&str; 3] = ["python=3.13", "mypy=1.20.0", "ruff=0.16.9"];
 pub const KAFKAJS: &str = "kafkajs@2.2.4";
+pub const TRAEFIK_PACKAGE: &str = "traefik=3.7.1";
 pub const MYSQL_PACKAGES: [&str; 2] = ["mysql-server=9.6.0", "mysql-client=9.6.0"];
 
 #[cfg(test)]

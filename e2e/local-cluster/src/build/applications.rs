@@ -44,10 +44,10 @@ pub fn mysql_image() -> Result<PathBuf> {
 }
 
 /// `parts`: files and folders of the cache, each with its path in the image.
-fn image(name: &str, parts: &[(PathBuf, &str)]) -> Result<PathBuf> {
-    servers::build(name, &format!("{name} {parts:?}"), |layer| {
+pub(super) fn image(name: &str, parts: &[(PathBuf, &str)]) -> Result<PathBuf> {
+    servers::build(name, &format!("{name} {parts:?} 2"), |layer| {
         packages::for_images()?;
-        debian::layer(layer, &["busybox-static", "libc6"])?;
+        debian::layer(layer, &["busybox-static", "libc6", "libgcc-s1", "libstdc++6", "zlib1g"])?;
         fs::write(layer.join("etc/passwd"), "appuser:x:1000:1000::/tmp:/bin/sh\n")?;
 
         for (source, path) in parts {
@@ -70,7 +70,7 @@ fn image(name: &str, parts: &[(PathBuf, &str)]) -> Result<PathBuf> {
 }
 
 /// Its programs find their libraries wherever the folder is.
-fn environment(packages: &[&str]) -> Result<PathBuf> {
+pub(super) fn environment(packages: &[&str]) -> Result<PathBuf> {
     let entry = format!("conda-{:.12}", digest::hex(packages.concat().as_bytes()));
     Ok(cached(&entry, |to| conda::unpack(packages, to).map(drop))?.join("programs"))
 }
@@ -83,7 +83,7 @@ fn node_tools() -> Result<PathBuf> {
 }
 
 /// The jars of one profile.
-fn jars(profile: &str) -> Result<PathBuf> {
+pub(super) fn jars(profile: &str) -> Result<PathBuf> {
     let pom = paths::repository().join("e2e/applications/pom.xml");
     cached(&format!("jars-{profile}-{:.12}", digest::file(&pom)?), |to| {
         servers::maven(&pom, &["-P", profile], to)

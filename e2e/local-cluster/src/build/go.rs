@@ -80,14 +80,6 @@ const KUBECONFORM: Family = Family {
     packages: &[],
 };
 
-/// An OpenID provider, which one suite needs.
-const PEERS: Family = Family {
-    folder: "programs",
-    version: "1",
-    programs: &[("./oidc", "oidc")],
-    packages: &[],
-};
-
 /// A slow link, which the benchmark of the mirror needs.
 const DELAY: Family = Family {
     folder: "programs",
@@ -171,7 +163,6 @@ pub fn one(program: &str) -> Result<PathBuf> {
     let has_program = |family: &&Family| family.programs.iter().any(|(_, name)| *name == program);
     let others = [
         &KUBECONFORM,
-        &PEERS,
         &DELAY,
         &POLICIES,
         &CERT_MANAGER,

@@ -1,28 +1,33 @@
-//! Builds an image with the servers that suites need for authentication and routing: an OpenID provider from a Go
-//! module, and MIT Kerberos and nginx from Debian. Also returns the CRD of TLSRoutes.
+//! Builds the images of the servers that suites need for authentication and routing: Keycloak from Maven, MIT Kerberos from
+//! Debian, and Traefik from conda-forge. Also returns the CRDs of the Gateway API.
 
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::PathBuf;
+use std::process::Command;
 
 use anyhow::{Context as _, Result};
 use serde_json::json;
 
 use super::pack::{Image, docker_archive};
-use super::{cached, debian, go, packages, remove};
-use crate::digest;
+use super::{applications, cached, debian, go, jdk, packages, remove};
+use crate::{digest, exec, versions};
 
-/// Name of the image inside the cluster.
+/// Has `/opt/keycloak/bin/kc.sh`, which is prepared for `start --optimized`.
+pub const KEYCLOAK: &str = "localhost/keycloak:1";
+/// Has the KDC and Traefik.
 pub const IMAGE: &str = "localhost/authentication-peers:1";
 
-const PACKAGES: [&str; 25] = [
+const KEYCLOAK_MODULES: &str =
+    "java.se,jdk.crypto.ec,jdk.jfr,jdk.management,jdk.naming.dns,jdk.net,jdk.unsupported,jdk.zipfs";
+
+const PACKAGES: [&str; 20] = [
     "bash",
     "busybox-static",
     "krb5-admin-server",
     "krb5-kdc",
     "libc6",
     "libcom-err2",
-    "libcrypt1",
     "libev4",
     "libgssapi-krb5-2",
     "libgssrpc4",
@@ -32,39 +37,71 @@ const PACKAGES: [&str; 25] = [
     "libkeyutils1",
     "libkrb5-3",
     "libkrb5support0",
-    "libnginx-mod-stream",
-    "libpcre2-8-0",
     "libss2",
     "libssl3",
     "libtinfo6",
     "libverto-libev1",
     "libverto1",
-    "nginx",
-    "zlib1g",
 ];
 
-/// The CRD of TLSRoutes, as published by the Gateway API.
-pub fn routes_definition() -> Result<String> {
+/// The CRDs of the standard channel, as published by the Gateway API.
+pub fn gateway_crds() -> Result<Vec<String>> {
     let module = go::sources("gateway", "sigs.k8s.io/gateway-api")?;
-    let file = module.join("config/crd/standard/gateway.networking.k8s.io_tlsroutes.yaml");
-    fs::read_to_string(&file).with_context(|| format!("read {}", file.display()))
+
+    let mut crds = Vec::new();
+    for file in digest::files(&module.join("config/crd/standard"))? {
+        let text = fs::read_to_string(&file).with_context(|| format!("read {}", file.display()))?;
+        if text.contains("\nkind: CustomResourceDefinition\n") {
+            crds.push(text);
+        }
+    }
+    Ok(crds)
 }
 
-/// Builds the image, and returns its docker archive.
+/// Returns the docker archive of [`KEYCLOAK`].
+pub fn keycloak_image() -> Result<PathBuf> {
+    let archives = applications::jars("keycloak")?;
+    let archive = digest::files(&archives)?.pop().context("Keycloak's archive")?;
+    let jdk = jdk::of_image()?;
+
+    let key = digest::hex(format!("{} {}", archive.display(), jdk.display()).as_bytes());
+    let prepared = cached(&format!("keycloak-{key:.12}"), |folder| {
+        let home = folder.join("keycloak");
+        fs::create_dir_all(&home)?;
+        let mut unpack = Command::new("tar");
+        unpack.args(["--strip-components=1", "-xf"]).arg(&archive);
+        exec::quietly(unpack.current_dir(&home))?;
+
+        let mut link = Command::new(jdk.join("bin/jlink"));
+        link.args(["--add-modules", KEYCLOAK_MODULES, "--strip-debug", "--output"]);
+        exec::quietly(link.arg(folder.join("java")))?;
+
+        // Otherwise, every start would spend half a minute on this step.
+        let mut build = Command::new(home.join("bin/kc.sh"));
+        exec::quietly(build.args(["build", "--db=dev-file"]).env("JAVA_HOME", &jdk))
+    })?;
+
+    let parts = [
+        (prepared.join("keycloak"), "opt/keycloak"),
+        (prepared.join("java"), "opt/java"),
+    ];
+    applications::image(KEYCLOAK, &parts)
+}
+
+/// Returns the docker archive of [`IMAGE`].
 pub fn image() -> Result<PathBuf> {
-    let provider = go::one("oidc")?;
-    let key = digest::hex(format!("{} {PACKAGES:?} 2", provider.display()).as_bytes());
+    let traefik = applications::environment(&[versions::TRAEFIK_PACKAGE])?.join("bin/traefik");
+    let key = digest::hex(format!("{} {PACKAGES:?} 2", traefik.display()).as_bytes());
     let name = format!("image-peers-{}.tar", key.get(..12).unwrap_or(&key));
 
     cached(&name, |archive| {
-        println!("assembling the image of an OpenID provider, a Kerberos KDC and a Gateway's proxy");
+        println!("assembling the image of a Kerberos KDC and Traefik");
         packages::for_images()?;
 
         let layer = archive.with_extension("layer");
         remove(&layer)?;
         debian::layer(&layer, &PACKAGES)?;
-        fs::create_dir_all(layer.join("var/log/nginx"))?;
-        fs::copy(&provider, layer.join("usr/bin/oidc"))?;
+        fs::copy(&traefik, layer.join("usr/bin/traefik"))?;
         fs::write(
             layer.join("etc/passwd"),
             "root:x:0:0::/root:/bin/sh\nappuser:x:1000:1000::/tmp:/bin/sh\n",

@@ -88,7 +88,7 @@ fn come(context: &Context) -> Result<()> {
         }
         bail!("{next}")
     })?;
-    gateway::take(context)?;
+    gateway::start(context)?;
     assign(context, &format!("{CLUSTER}-balanced-bootstrap"), BOOTSTRAP)?;
     for broker in 100..103 {
         assign(context, &format!("{CLUSTER}-balanced-{broker}"), &address(broker))?;

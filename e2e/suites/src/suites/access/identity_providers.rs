@@ -1,7 +1,8 @@
-//! Starts the servers that clients authenticate with: an OpenID provider with TLS and a Kerberos KDC. Also creates
+//! Starts the servers that clients authenticate with: Keycloak with TLS, and a Kerberos KDC. Also creates
 //! the Secrets that listeners refer to, including a certificate from a foreign CA.
 
 use super::fixture::{CLUSTER, NAMESPACE};
+use super::keycloak::{self, KEYS};
 use crate::harness::Context;
 use crate::harness::client_pod::HURRY;
 use anyhow::{Context as _, Result};
@@ -11,8 +12,8 @@ use serde_json::{Value, json};
 use std::time::Duration;
 
 /// Issuer name of the provider, and its token endpoint.
-pub const ISSUER: &str = "https://idp.access.svc:8443";
-pub const TOKENS: &str = "https://idp.access.svc:8443/oauth/token";
+pub const ISSUER: &str = "https://idp.access.svc:8443/realms/kafka";
+pub const TOKENS: &str = "https://idp.access.svc:8443/realms/kafka/protocol/openid-connect/token";
 pub const REALM: &str = "EXAMPLE.ORG";
 /// Kafka users: an OAuth client of the provider, and a Kerberos principal.
 pub const SHOP: &str = "shop";
@@ -54,7 +55,7 @@ exec krb5kdc -n
 
 /// Listeners for OAuth and Kerberos, and one with a certificate from a foreign CA.
 pub fn listeners() -> Vec<Value> {
-    let oauth = json!({"jwksEndpoint": format!("{ISSUER}/keys"), "issuer": ISSUER, "audience": ["kafka"],
+    let oauth = json!({"jwksEndpoint": format!("https://idp.access.svc:8443{KEYS}"), "issuer": ISSUER, "audience": ["kafka"],
         "principalClaim": "kafka_user", "caSecretName": AUTHORITY});
     let kerberos = json!({"secretName": "realm-for-brokers", "realm": REALM});
     vec![
@@ -86,9 +87,10 @@ pub fn client_credentials(id: &str, secret: &str) -> String {
 /// Starts the servers and creates all Secrets.
 pub fn start(context: &Context) -> Result<()> {
     containerd::load(&context.target().name, &peers::image()?)?;
+    containerd::load(&context.target().name, &peers::keycloak_image()?)?;
     certificates(context)?;
     let config = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": POD, "namespace": NAMESPACE},
-        "data": {"krb5.conf": KRB5, "kdc.conf": KDC, "start.sh": START}});
+        "data": {"krb5.conf": KRB5, "kdc.conf": KDC, "start.sh": START, "realm.json": keycloak::realm(SHOP).to_string()}});
     context.apply(&config.to_string())?;
     for (name, port) in [("idp", 8443), ("kdc", 88)] {
         let service = json!({"apiVersion": "v1", "kind": "Service", "metadata": {"name": name, "namespace": NAMESPACE},
@@ -96,7 +98,7 @@ pub fn start(context: &Context) -> Result<()> {
         context.apply(&service.to_string())?;
     }
     context.apply(&pod().to_string())?;
-    context.wait_ready_pods(NAMESPACE, "app=peers", 1, Duration::from_mins(1))?;
+    context.wait_ready_pods(NAMESPACE, "app=peers", 1, Duration::from_mins(4))?;
     tickets(context)
 }
 
@@ -125,20 +127,11 @@ fn pod() -> Value {
         {"name": "KRB5_CONFIG", "value": "/config/krb5.conf"},
         {"name": "KRB5_KDC_PROFILE", "value": "/config/kdc.conf"},
     ]);
-    let idp = [
-        "oidc",
-        "--issuer",
-        ISSUER,
-        "--certificate",
-        "/tls/tls.crt",
-        "--key",
-        "/tls/tls.key",
-    ];
-    let container = |name: &str, command: &Value, port: u16, mounts: Value| {
-        json!({"name": name, "image": peers::IMAGE, "imagePullPolicy": "Never", "command": command, "env": env,
-            "securityContext": confined, "volumeMounts": mounts,
-            "readinessProbe": {"tcpSocket": {"port": port}, "periodSeconds": 1}})
-    };
+    let kdc = json!({"name": "kdc", "image": peers::IMAGE, "imagePullPolicy": "Never", "command": ["sh", "/config/start.sh"],
+        "env": env, "securityContext": confined,
+        "volumeMounts": [{"name": "config", "mountPath": "/config"}, {"name": "state", "mountPath": "/state"}],
+        "readinessProbe": {"tcpSocket": {"port": 88}, "periodSeconds": 1}});
+
     json!({
         "apiVersion": "v1", "kind": "Pod",
         "metadata": {"name": POD, "namespace": NAMESPACE, "labels": {"app": POD}},
@@ -146,15 +139,12 @@ fn pod() -> Value {
             "securityContext": {"runAsNonRoot": true, "runAsUser": 1000, "fsGroup": 1000, "seccompProfile": {"type": "RuntimeDefault"}},
             "automountServiceAccountToken": false,
             "terminationGracePeriodSeconds": 1,
-            "containers": [
-                container("idp", &json!(idp), 8443, json!([{"name": "tls", "mountPath": "/tls"}])),
-                container("kdc", &json!(["sh", "/config/start.sh"]), 88, json!([
-                    {"name": "config", "mountPath": "/config"}, {"name": "state", "mountPath": "/state"}])),
-            ],
+            "containers": [keycloak::container(), kdc],
             "volumes": [
                 {"name": "tls", "secret": {"secretName": "idp-tls", "defaultMode": 0o440}},
                 {"name": "config", "configMap": {"name": POD}},
                 {"name": "state", "emptyDir": {}},
+                {"name": "database", "emptyDir": {}},
             ],
         },
     })

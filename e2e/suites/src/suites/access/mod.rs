@@ -13,6 +13,7 @@ pub mod fixture;
 mod gateway;
 pub(super) mod identity_providers;
 mod import;
+pub(super) mod keycloak;
 mod mirror_logins;
 mod secret_leaks;
 mod topics;

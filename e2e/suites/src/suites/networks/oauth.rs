@@ -3,6 +3,7 @@
 use crate::harness::client_pod::{BIN, Client};
 use crate::harness::{Context, resources};
 use crate::suites::access::identity_providers::{self, AUTHORITY, ISSUER, SHOP, TOKENS};
+use crate::suites::access::keycloak::KEYS;
 use crate::suites::access::{self};
 use crate::suites::rolling_updates::fixture::{CLUSTER, NAMESPACE};
 use anyhow::{Result, ensure};
@@ -32,7 +33,7 @@ pub fn listener(context: &Context) -> Result<Value> {
         AUTHORITY,
         &format!("--from-literal=ca.crt={ca}"),
     ])?;
-    let oauth = json!({"jwksEndpoint": "https://idp.access/keys", "morePorts": [8443], "issuer": ISSUER, "audience": ["kafka"],
+    let oauth = json!({"jwksEndpoint": format!("https://idp.access{KEYS}"), "morePorts": [8443], "issuer": ISSUER, "audience": ["kafka"],
         "principalClaim": "kafka_user", "caSecretName": AUTHORITY});
     Ok(json!({"name": "oauth", "port": 9099, "authentication": {"type": "OAuth", "oauth": oauth}}))
 }
