@@ -126,13 +126,7 @@ impl Shop<'_> {
         let patch = json!({"metadata": {"namespace": NAMESPACE}, "spec": {"tuning": {"jvm": {"options": JVM}}}});
         let cluster = resources::example("dev.yaml", "dev", &patch)?;
         resources::start(context, NAMESPACE, ("dev", &cluster.to_string()), READY)?;
-        self.pipeline.kubectl(&[
-            "create",
-            "secret",
-            "generic",
-            "shop-db",
-            &format!("--from-literal=password={PASSWORD}"),
-        ])?;
+        self.pipeline.create_database_secret()?;
 
         let plugins =
             ["mysql", "file"].map(|name| json!({"name": name, "image": applications::MYSQL, "directory": name}));

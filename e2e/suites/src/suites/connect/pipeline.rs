@@ -40,18 +40,18 @@ impl Pipeline<'_> {
         self.kubectl(&["delete", "pkc/pipes"]).map(drop)
     }
 
+    pub fn create_database_secret(&self) -> Result<()> {
+        let password = format!("--from-literal=password={PASSWORD}");
+        self.kubectl(&["create", "secret", "generic", "shop-db", &password])
+            .map(drop)
+    }
+
     /// Starts the database, the workers with this patch of their spec, and Debezium.
     pub(super) fn start(&self, patch: &Value) -> Result<()> {
         server_pod::start(self.context, self.namespace, &[POSTGRES, FILES])?;
         self.sql("create table orders (id serial primary key, item text)")?;
         server_pod::s3_keys(self.context, self.namespace, "lake")?;
-        self.kubectl(&[
-            "create",
-            "secret",
-            "generic",
-            "shop-db",
-            &format!("--from-literal=password={PASSWORD}"),
-        ])?;
+        self.create_database_secret()?;
         let mut spec = json!({
             "cluster": self.cluster, "plugins": plugins(None)?, "jvm": {"options": JVM},
             "resources": {"requests": {"cpu": "50m"}, "limits": {"memory": "1536Mi"}},
