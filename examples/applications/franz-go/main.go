@@ -24,8 +24,8 @@ func secret(key string) string {
 }
 
 func main() {
-	authorities := x509.NewCertPool()
-	authorities.AppendCertsFromPEM([]byte(secret("ca.crt")))
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM([]byte(secret("ca.crt")))
 
 	login := scram.Auth{User: secret("username"), Pass: secret("password")}
 	mechanism := login.AsSha512Mechanism()
@@ -35,7 +35,7 @@ func main() {
 
 	client, err := kgo.NewClient(
 		kgo.SeedBrokers(strings.Split(secret("bootstrap.servers"), ",")...),
-		kgo.DialTLSConfig(&tls.Config{RootCAs: authorities}),
+		kgo.DialTLSConfig(&tls.Config{RootCAs: roots}),
 		kgo.SASL(mechanism),
 		// The default is snappy, which KafkaJS can't read.
 		kgo.ProducerBatchCompression(kgo.NoCompression()),
