@@ -58,6 +58,13 @@ impl ClusterMetadata {
 }
 
 impl Log {
+    /// The offset that its leader has given to the first record of a batch.
+    fn base_offset(&self, mut outcomes: Offsets) -> Result<i64, KafkaError> {
+        let outcome = outcomes.remove(&self.partition);
+        let outcome = outcome.ok_or_else(|| KafkaError::missing("Produce", &self.partition))?;
+        outcome.map_err(|error| KafkaError::rejected("Produce", self.leader.id, error))
+    }
+
     pub fn from(&self, position: LogPosition) -> ReadFrom {
         ReadFrom {
             partition: self.partition.clone(),
@@ -153,10 +160,8 @@ impl KafkaClient {
             timeout_ms: self.broker_timeout_ms(),
         };
 
-        let mut outcomes = self.caller.call(Target::Node(log.leader.id), api).await?;
-        let outcome = outcomes.remove(&log.partition);
-        let outcome = outcome.ok_or_else(|| KafkaError::missing("Produce", &log.partition))?;
-        outcome.map_err(|error| KafkaError::rejected("Produce", log.leader.id, error))
+        let outcomes = self.caller.call(Target::Node(log.leader.id), api).await?;
+        log.base_offset(outcomes)
     }
 
     /// Writes a batch that has no sequence number. After an error, Kafka may or may not have it.
@@ -168,10 +173,8 @@ impl KafkaClient {
             timeout_ms: self.broker_timeout_ms(),
         });
 
-        let mut outcomes = self.caller.call(Target::Node(log.leader.id), api).await?;
-        let outcome = outcomes.remove(&log.partition);
-        let outcome = outcome.ok_or_else(|| KafkaError::missing("Produce", &log.partition))?;
-        outcome.map_err(|error| KafkaError::rejected("Produce", log.leader.id, error))
+        let outcomes = self.caller.call(Target::Node(log.leader.id), api).await?;
+        log.base_offset(outcomes)
     }
 
     /// Deletes the records before these offsets. Returns the first offset that each log still has.

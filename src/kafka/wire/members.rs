@@ -124,9 +124,12 @@ impl Api for DescribeClassicGroups {
                 id: member.member_id.to_string(),
                 client_id: member.client_id.to_string(),
                 host: host(&member.client_host),
-                partitions: assignment(&member.member_assignment)
-                    .filter(|_| reads_topics)
-                    .unwrap_or_default(),
+                // Other protocols, such as that of Connect's workers, have assignments of another format.
+                partitions: if reads_topics {
+                    assignment(&member.member_assignment).unwrap_or_default()
+                } else {
+                    Vec::new()
+                },
             });
 
             let outcome = verdict(group.error_code, group.error_message.as_ref());
@@ -147,8 +150,10 @@ fn assignment(mut bytes: &[u8]) -> Option<Vec<TopicPartition>> {
     let mut partitions = Vec::new();
     for _ in 0..bytes.try_get_i32().ok()? {
         let length = usize::from(bytes.try_get_u16().ok()?);
-        let name = bytes.split_off(..length).filter(|_| length <= MAX_TOPIC_NAME_BYTES)?;
-        let topic = std::str::from_utf8(name).ok()?;
+        if length > MAX_TOPIC_NAME_BYTES {
+            return None;
+        }
+        let topic = std::str::from_utf8(bytes.split_off(..length)?).ok()?;
 
         for _ in 0..bytes.try_get_i32().ok()? {
             partitions.push(TopicPartition::new(topic, bytes.try_get_i32().ok()?));
