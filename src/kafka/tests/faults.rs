@@ -5,13 +5,16 @@ use std::time::Duration;
 use kafka_protocol::messages::create_topics_response::CreatableTopicResult;
 use kafka_protocol::messages::{
     AddRaftVoterRequest, CreatePartitionsRequest, CreateTopicsRequest, CreateTopicsResponse, DeleteTopicsRequest,
-    DescribeClusterRequest, MetadataRequest, MetadataResponse, RemoveRaftVoterRequest, RemoveRaftVoterResponse,
-    TopicName, UnregisterBrokerRequest,
+    DescribeClusterRequest, MetadataRequest, MetadataResponse, ProduceRequest, RemoveRaftVoterRequest,
+    RemoveRaftVoterResponse, TopicName, UnregisterBrokerRequest,
 };
 use kafka_protocol::protocol::StrBytes;
 
+use super::super::log::Leader;
+use super::super::log_client::Log;
 use super::super::response_memory::ResponseBudget;
 use super::super::scripted::{Script, ScriptedBroker, Step};
+use super::super::topic_id::TopicId;
 use super::super::wire::registrations::UnregisterControllerRequest;
 use super::*;
 
@@ -114,6 +117,22 @@ async fn creating_a_topic_is_not_repeated_if_its_result_is_unknown() {
         assert!(!error.is_certainly_not_done(), "{error:?}");
         assert_eq!(broker.asked::<CreateTopicsRequest>().len(), 1);
     }
+}
+
+#[tokio::test]
+async fn a_batch_without_a_sequence_number_is_not_sent_twice() {
+    let broker = ScriptedBroker::plain(Script::new().on::<ProduceRequest>(|_, _| Step::Hangup)).await;
+    let client = plain(brokers(vec![broker.endpoint(Some(100), HOST)]));
+    let log = Log {
+        partition: TopicPartition::new("payments", 0),
+        topic: TopicId::default(),
+        leader: Leader { id: 100, epoch: None },
+    };
+
+    let error = client.produce_once(&log, "batch".into()).await.unwrap_err();
+
+    assert!(!error.is_certainly_not_done(), "{error:?}");
+    assert_eq!(broker.asked::<ProduceRequest>().len(), 1);
 }
 
 #[tokio::test]
