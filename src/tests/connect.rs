@@ -327,6 +327,31 @@ fn dead_letters_that_would_be_lost_reject_a_change_and_are_reported_for_a_runnin
 }
 
 #[test]
+fn the_error_of_a_task_shows_no_variable_from_a_secret() {
+    with_connector(async |simulation| {
+        let variable = json!({"name": "KEY", "valueFrom": {"secretKeyRef": {"name": "db", "key": "password"}}});
+        simulation.put_spec(
+            "KafkaConnect",
+            "pipes",
+            &json!({"cluster": "orders", "secrets": ["db"], "template": {"env": [variable]}}),
+        );
+        says(simulation, "kafkaconnects", "pipes", "Ready").await;
+
+        put(
+            simulation,
+            "one",
+            "Running",
+            &json!({"fails": "the key hunter2 is unknown"}),
+        );
+        let message = says(simulation, CONNECTORS, "one", "TaskFailed").await;
+        assert!(
+            message.contains("the key ${secret:db:password} is unknown"),
+            "{message}"
+        );
+    });
+}
+
+#[test]
 fn a_task_that_keeps_retrying_is_reported_without_secrets_until_it_is_quiet() {
     with_connector(async |simulation| {
         put(

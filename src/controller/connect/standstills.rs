@@ -38,7 +38,7 @@ struct Sighting {
 }
 
 impl Standstills {
-    /// One that two readings have shown. A single retry is normal.
+    /// One that two readings have shown, because a single retry is normal. The first reading of a process counts alone.
     pub fn of(&self, connector: &str) -> Option<&Standstill> {
         let sighting = self.seen.get(connector)?;
         sighting.is_repeated.then_some(&sighting.standstill)
