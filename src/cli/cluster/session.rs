@@ -1,7 +1,7 @@
 //! A connection to Kafka, as the operator or as a `KafkaUser`. A user needs no Secret of the cluster's namespace.
 
 use super::selected::{ClusterArgs, SelectedCluster};
-use crate::api::{KafkaUser, TeamResource as _};
+use crate::api::{KafkaUser, TeamResource as _, UserAuthenticationType};
 use crate::cli::error::CommandError;
 use crate::cli::flags;
 use crate::cli::port_forward::{client_options, directly_or, forward_port, nodes_of};
@@ -81,7 +81,10 @@ impl Session {
             AclResourceType::Group => ErrorCode::GROUP_AUTHORIZATION_FAILED,
             _ => ErrorCode::TOPIC_AUTHORIZATION_FAILED,
         };
-        let Some(user) = self.user.as_ref().filter(|_| error.code() == Some(denied)) else {
+        if error.code() != Some(denied) {
+            return error.into();
+        }
+        let Some(user) = &self.user else {
             return error.into();
         };
 
@@ -142,6 +145,12 @@ async fn as_user(args: &ClusterArgs, name: &str) -> Result<KafkaClient, CommandE
         return Err(CommandError::Failed(format!(
             "KafkaUser {name} belongs to cluster {cluster}, not to {}",
             args.name
+        )));
+    }
+
+    if user.spec.authentication.kind == UserAuthenticationType::External {
+        return Err(CommandError::Failed(format!(
+            "KafkaUser {name} has type External, so it has no Secret to log in with: choose one of type ScramSha512 or Mtls"
         )));
     }
 

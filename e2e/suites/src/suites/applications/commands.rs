@@ -108,6 +108,15 @@ pub fn produce(plugin: &Plugin<'_>) -> Result<()> {
         &[r"a\u001b[2J"],
     )?;
 
+    let external = json!({"authentication": {"type": "External"}});
+    plugin
+        .context
+        .apply(&resource("KafkaUser", "greeter-external", &external))?;
+    plugin.expect(&as_user("external", "groups orders"), 1, &["has type External"])?;
+    plugin
+        .context
+        .kubectl(&["-n", TEAM, "delete", "pku", "greeter-external"])?;
+
     for (application, words, error) in [
         (
             "share",
