@@ -64,7 +64,7 @@ pub fn keycloak_image() -> Result<PathBuf> {
     let archive = digest::files(&archives)?.pop().context("Keycloak's archive")?;
     let jdk = jdk::of_image()?;
 
-    let key = digest::hex(format!("{} {}", archive.display(), jdk.display()).as_bytes());
+    let key = digest::hex(format!("{} {} {KEYCLOAK_MODULES}", archive.display(), jdk.display()).as_bytes());
     let prepared = cached(&format!("keycloak-{key:.12}"), |folder| {
         let home = folder.join("keycloak");
         fs::create_dir_all(&home)?;
