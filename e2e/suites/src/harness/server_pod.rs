@@ -55,6 +55,13 @@ pub const FILES: ServerPod = ServerPod {
     script: "exec httpd -f -p 8080 -h /www",
 };
 
+/// Serves the jar of Kafka's file connectors. It needs the image `applications::MYSQL`.
+pub const JARS: ServerPod = ServerPod {
+    name: "jars",
+    port: 8080,
+    script: "exec httpd -f -p 8080 -h /file",
+};
+
 /// Accepts connections, and never answers.
 pub const SILENT: ServerPod = ServerPod {
     name: "silent",

@@ -7,12 +7,13 @@ use super::observability::dashboards;
 use super::observability::prometheus::Prometheus;
 use super::rolling_updates::fixture::JVM;
 use crate::harness::plugin::Plugin;
-use crate::harness::server_pod::{self, MYSQL, PASSWORD};
+use crate::harness::server_pod::{self, JARS, MYSQL, PASSWORD};
 use crate::harness::suite::Suite;
-use crate::harness::{Context, Report, resources};
-use anyhow::{Result, ensure};
+use crate::harness::{Context, Report, documented, resources};
+use anyhow::{Context as _, Result, ensure};
 use local_cluster::build::applications;
 use local_cluster::cluster::containerd;
+use local_cluster::paths;
 use local_cluster::versions::DEFAULT_KAFKA;
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
@@ -76,6 +77,7 @@ fn run(context: &Context) -> Result<Report> {
             "every query of the dashboard returns data, and an outage of the database shows",
             || shop.outage(),
         );
+        report.test("the guide's first connector copies a record", || shop.first_connector());
     }
     resources::end(context, NAMESPACE, report)
 }
@@ -141,6 +143,38 @@ impl Shop<'_> {
         self.apply("shop", &json!({}))?;
         self.pipeline.ready("pkcr/shop")?;
         self.expect_once("orders", "before-the-start")
+    }
+
+    /// Only the namespace and the address of the download differ from the guide.
+    fn first_connector(&self) -> Result<()> {
+        let context = self.pipeline.context;
+        server_pod::start_from(context, NAMESPACE, applications::MYSQL, &[JARS])?;
+        for name in ["hello", "app"] {
+            let resource = resources::example("dev.yaml", name, &json!({"metadata": {"namespace": NAMESPACE}}))?;
+            context.apply(&resource.to_string())?;
+        }
+        self.pipeline.ready("pku/app")?;
+
+        let page = std::fs::read_to_string(paths::repository().join("docs/connect.md"))?;
+        let manifests = documented::blocks(&page, "yaml");
+        let manifest = manifests.first().context("the guide's manifest")?;
+        let (_, url) = manifest.split_once("url: ").context("the address of the plugin")?;
+        let (folder, _) = url.split_once("/connect-file-").context("the name of the jar")?;
+        let manifest = manifest
+            .replace("namespace: kafka", &format!("namespace: {NAMESPACE}"))
+            .replace(folder, &format!("http://{}:{}", JARS.name, JARS.port))
+            .replace("[443]", &format!("[{}]", JARS.port));
+        context.apply(&manifest)?;
+
+        let commands = documented::commands(&page, "\n## A first connector\n");
+        let run = |command: &str| self.plugin.sh(&command.replace("-n kafka", &format!("-n {NAMESPACE}")));
+        let (print_file, earlier) = commands.split_last().context("the guide's commands")?;
+        for command in earlier {
+            println!("          {}", run(command)?.trim());
+        }
+        context.wait_until("the file has the record", READY, || {
+            Ok((run(print_file)?.trim() == "hello").then_some(()))
+        })
     }
 
     fn new_tables(&self) -> Result<()> {
