@@ -245,10 +245,10 @@ impl Attempt<'_> {
             let mut last_topic = None;
             while let Some((id, selection)) = next_partition() {
                 let writer = self.writer(client, producer, id, selection);
-                match writer
-                    .write(groups::source_offsets(self.plan, id), &mut last_topic)
-                    .await
-                {
+                let listed = self.preview.borrow_mut().pieces.remove(id);
+                let source_offsets = groups::source_offsets(self.plan, id);
+
+                match writer.write(listed, source_offsets, &mut last_topic).await {
                     Ok(written) => {
                         let complete = self.add_partition(&mut progress.borrow_mut(), id, &written);
                         if let Some(topic) = complete {

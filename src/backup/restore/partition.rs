@@ -57,12 +57,20 @@ pub struct Written {
 }
 
 impl Writer<'_> {
+    /// `listed`: all objects of the partition, if they are known already.
     pub async fn write(
         &self,
+        listed: Option<Vec<Piece>>,
         source_offsets: BTreeSet<i64>,
         last_topic: &mut Option<TargetTopic>,
     ) -> Result<Written, BackupError> {
-        let Coverage { pieces, mut missing } = self.selection.coverage(self.bucket).await?;
+        let Coverage { pieces, mut missing } = match listed {
+            Some(pieces) => Coverage {
+                pieces,
+                missing: Vec::new(),
+            },
+            None => self.selection.coverage(self.bucket).await?,
+        };
         if !self.accepts_loss && !missing.is_empty() {
             return Err(missing.swap_remove(0));
         }

@@ -18,6 +18,8 @@ use jiff::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
 
 const MAX_CONCURRENT_LISTINGS: usize = 16;
+/// About 4 MiB. The partitions that don't fit are listed again when they are written.
+const MAX_KEPT_PIECES: usize = 60_000;
 
 /// What has to happen in Kafka before a topic gets records.
 #[derive(Clone, Default, PartialEq, Eq)]
@@ -44,6 +46,8 @@ pub struct Preview {
     pub gaps: Vec<String>,
     pub notes: Vec<String>,
     pub defaults: ClusterDefaults,
+    /// The objects of partitions that miss none, so that the restore needn't list them again.
+    pub pieces: BTreeMap<TopicPartition, Vec<Piece>>,
 }
 
 pub struct Previewer<'a> {
@@ -62,6 +66,7 @@ struct PartitionPreview {
     bytes: i64,
     oldest_timestamp: Option<i64>,
     gaps: Vec<String>,
+    pieces: Vec<Piece>,
     missing: Vec<BackupError>,
 }
 
@@ -149,6 +154,7 @@ impl Previewer<'_> {
             gaps: self.plan.gaps.clone(),
             notes: self.notes(),
             defaults,
+            pieces: BTreeMap::new(),
         };
         self.add_objects(&mut preview).await?;
 
@@ -229,6 +235,7 @@ impl Previewer<'_> {
             .map(async |(id, selection)| (id, self.partition(id, selection).await))
             .buffered(MAX_CONCURRENT_LISTINGS);
 
+        let mut kept_pieces = 0;
         while let Some((id, partition)) = partitions.next().await {
             let partition = partition?;
             preview.gaps.extend(partition.gaps);
@@ -248,6 +255,11 @@ impl Previewer<'_> {
                 for error in &partition.missing {
                     preview.add_error(self.request, id, error);
                 }
+            }
+
+            if partition.missing.is_empty() && kept_pieces + partition.pieces.len() <= MAX_KEPT_PIECES {
+                kept_pieces += partition.pieces.len();
+                preview.pieces.insert(id.clone(), partition.pieces);
             }
         }
         Ok(())
@@ -271,6 +283,8 @@ impl Previewer<'_> {
         if let Some(first) = coverage.pieces.iter().find(|piece| piece.segment.records > 0) {
             partition.oldest_timestamp = first.segment.first_timestamp(self.bucket, &selection.directory).await?;
         }
+
+        partition.pieces = coverage.pieces;
         Ok(partition)
     }
 
