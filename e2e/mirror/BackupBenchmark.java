@@ -20,6 +20,10 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 final class BackupBenchmark {
     private record Case(String name, String compression, int partitions) {}
 
+    /** A topic with records, and the records a second at which Kafka's tools have written and read it. */
+    private record Load(
+            Scene scene, Bucket bucket, String topic, int partitions, int records, double producer, double consumer) {}
+
     private static final List<Case> CASES = List.of(
             new Case("lz4", "lz4", 6), new Case("uncompressed", "none", 6), new Case("1000_partitions", "lz4", 1000));
     private static final int RECORDS = 1_000_000;
@@ -121,6 +125,7 @@ final class BackupBenchmark {
         Scene scene = new Scene(world, ++runs);
         String topic = cluster.topics.create(scene.name("orders"), one.partitions);
         String name = one.name + "_" + records + "_";
+
         Path file = Files.write(world.options.work.resolve("payloads"), payloads);
         String produced = tool("ProducerPerformance --throughput -1 --payload-file " + file, one, topic, records);
         double producer = Double.parseDouble(produced.split(" ")[3]);
@@ -128,17 +133,46 @@ final class BackupBenchmark {
         double consumer = Double.parseDouble(tool("ConsumerPerformance", one, topic, records).replaceAll(".* ", ""));
         Benchmark.print(name + "producer", producer, "records/s");
         Benchmark.print(name + "consumer", consumer, "records/s");
+
         Bucket bucket = Bucket.s3WithTls(scene);
-        BackupPods backup = BackupPods.backup(scene, cluster, bucket).set("interval", "1h");
-        time(name + "backup", backup, it -> it.json().hasNonNull("completeUntil"), records, consumer);
-        BackupPods restore = BackupPods.restore(scene, cluster, bucket).prefix("restored.");
-        cluster.topics.create("restored." + topic, one.partitions);
-        time(name + "restore", restore, BackupBenchmark::hasSucceeded, records, producer);
-        expectEqual("the restored records", (long) records, cluster.topics.size("restored." + topic));
+        var load = new Load(scene, bucket, topic, one.partitions, records, producer, consumer);
+        saveAndRestore(name, load, bucket.storage());
+        Child.run("rm -r " + bucket.objects);
+
+        // Kafka's tools need no S3 server, and a real one doesn't share its cores with the pod.
+        Path directory = Files.createDirectories(world.options.work.resolve(scene.name("directory")));
+        saveAndRestore(name + "directory_", load, Map.of("url", directory.toString()));
+        Child.run("rm -r " + directory);
+
         scene.close();
         cluster.topics.delete(topic);
-        cluster.topics.delete("restored." + topic);
-        Child.run("rm -r " + bucket.objects);
+    }
+
+    private void saveAndRestore(String name, Load load, Map<String, String> storage) throws Exception {
+        BackupPods backup = BackupPods.backup(load.scene, cluster, load.bucket).storage(storage);
+        backup.set("interval", "1h");
+        timeWithServers(name + "backup", backup, it -> it.json().hasNonNull("completeUntil"), load, load.consumer);
+
+        String restored = cluster.topics.create(name + load.topic, load.partitions);
+        BackupPods restore = BackupPods.restore(load.scene, cluster, load.bucket).storage(storage);
+        timeWithServers(name + "restore", restore.prefix(name), BackupBenchmark::hasSucceeded, load, load.producer);
+        expectEqual("the restored records", (long) load.records, cluster.topics.size(restored));
+        cluster.topics.delete(restored);
+    }
+
+    /** Also prints the CPU time of the servers, and the ratio of a pod that needed none on the same cores. */
+    private void timeWithServers(String name, BackupPods pods, Predicate<Report> isDone, Load load, double other)
+            throws Exception {
+        double serverBefore = load.bucket.cpuSeconds();
+        double brokerBefore = cluster.broker(1).cpuSeconds();
+        time(name, pods, isDone, load.records, other);
+
+        double server = load.bucket.cpuSeconds() - serverBefore;
+        double broker = cluster.broker(1).cpuSeconds() - brokerBefore;
+        double shortestSeconds = (server + broker) / Runtime.getRuntime().availableProcessors();
+        Benchmark.print(name + "_cpu_of_s3", server, "s");
+        Benchmark.print(name + "_cpu_of_broker", broker, "s");
+        Benchmark.print(name + "_ratio_limit", load.records / shortestSeconds / other, "times");
     }
 
     /** Returns the last line of the output. */

@@ -81,6 +81,10 @@ final class Broker {
         process.stop();
     }
 
+    double cpuSeconds() {
+        return process.cpuSeconds();
+    }
+
     void kill() throws InterruptedException {
         process.kill();
     }

@@ -134,6 +134,10 @@ final class Bucket {
         return this;
     }
 
+    double cpuSeconds() {
+        return process.cpuSeconds();
+    }
+
     void kill() throws InterruptedException {
         process.kill();
     }
