@@ -320,7 +320,7 @@ status:
   copied: {topics: 2, partitions: 9, groups: 3}
   nextAction: 'wait: the other cluster does not answer'
 ";
-        yaml::from_str(text).unwrap()
+        yaml::typed(text).unwrap()
     }
 
     #[test]

@@ -20,6 +20,13 @@ pub fn from_str<T: DeserializeOwned>(text: &str) -> Result<T, YamlError> {
     serde_saphyr::from_str(text).map_err(|error| YamlError::Read(error.to_string()))
 }
 
+/// Reads a document as the commands read a resource: first as JSON, then as its type. [`from_str`] would compile the
+/// YAML parser again for each type within the resource.
+#[cfg(test)]
+pub fn typed<T: DeserializeOwned>(text: &str) -> Result<T, YamlError> {
+    serde_json::from_value(from_str(text)?).map_err(|error| YamlError::Read(error.to_string()))
+}
+
 /// Reads all YAML documents that aren't empty.
 pub fn documents<T: DeserializeOwned>(text: &str) -> Result<Vec<T>, YamlError> {
     serde_saphyr::from_multiple(text).map_err(|error| YamlError::Read(error.to_string()))

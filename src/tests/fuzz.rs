@@ -193,9 +193,9 @@ fn damaged_users_topics_and_documents_cause_no_crash() {
         let text = String::from_utf8_lossy(&bytes);
 
         for document in text.split("\n---\n") {
-            let _ = yaml::from_str::<KafkaUser>(document);
-            let _ = yaml::from_str::<KafkaTopic>(document);
-            let _ = yaml::from_str::<ProductionKafka>(document);
+            let _ = yaml::typed::<KafkaUser>(document);
+            let _ = yaml::typed::<KafkaTopic>(document);
+            let _ = yaml::typed::<ProductionKafka>(document);
         }
         let _ = crate::planner::acl::AclDocument::parse(&bytes);
         let _ = serde_json::from_slice::<crate::model::ClusterState>(&bytes);

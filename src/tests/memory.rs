@@ -91,9 +91,9 @@ fn parsing_takes_memory_in_proportion_to_the_text() {
     let examples = include_str!("../../examples/production.yaml");
     check("resources", 64, examples, |text| {
         for document in text.split("\n---\n") {
-            let _ = yaml::from_str::<KafkaUser>(document);
-            let _ = yaml::from_str::<KafkaTopic>(document);
-            let _ = yaml::from_str::<ProductionKafka>(document);
+            let _ = yaml::typed::<KafkaUser>(document);
+            let _ = yaml::typed::<KafkaTopic>(document);
+            let _ = yaml::typed::<ProductionKafka>(document);
         }
     });
 

@@ -409,7 +409,7 @@ mod tests {
 
         for user in &made.users {
             let text = yaml::to_string(user).unwrap();
-            let read: KafkaUser = yaml::from_str(&text).unwrap();
+            let read: KafkaUser = yaml::typed(&text).unwrap();
             assert_eq!(read.spec, user.spec);
 
             let name = user

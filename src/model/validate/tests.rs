@@ -73,7 +73,7 @@ pub fn facts() -> ValidationFacts {
 }
 
 pub fn valid_resource() -> ProductionKafka {
-    crate::cli::yaml::from_str(VALID).unwrap()
+    crate::cli::yaml::typed(VALID).unwrap()
 }
 
 pub fn valid_cluster() -> Cluster {

@@ -206,7 +206,7 @@ mod tests {
 
     fn spec(acls: &str) -> KafkaUserSpec {
         let text = format!("{{cluster: orders, authentication: {{type: ScramSha512}}, acls: {acls}}}");
-        yaml::from_str(&text).unwrap()
+        yaml::typed(&text).unwrap()
     }
 
     #[test]

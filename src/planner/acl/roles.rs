@@ -126,7 +126,7 @@ mod tests {
     use crate::cli::yaml;
 
     fn lines(role: &str) -> Vec<String> {
-        let role: UserRole = yaml::from_str(role).unwrap();
+        let role: UserRole = yaml::typed(role).unwrap();
         let line = |rule: AclRule| {
             format!(
                 "{:?} {:?} {} {:?}",
@@ -174,7 +174,7 @@ mod tests {
     /// records or ACLs.
     #[test]
     fn an_administrator_can_neither_read_records_nor_change_acls() {
-        let admin: UserRole = yaml::from_str("{type: Admin}").unwrap();
+        let admin: UserRole = yaml::typed("{type: Admin}").unwrap();
         for rule in rules(&admin) {
             assert!(
                 !rule.operations.contains(&Read) && !rule.operations.contains(&Write),

@@ -64,7 +64,7 @@ spec:
 ";
 
 pub fn combined_cluster() -> Cluster {
-    validate(&crate::cli::yaml::from_str(COMBINED).unwrap(), &facts()).unwrap()
+    validate(&crate::cli::yaml::typed(COMBINED).unwrap(), &facts()).unwrap()
 }
 
 /// Identity of a new cluster, with counted instead of random ids.

@@ -32,7 +32,7 @@ dnsConfig: {searches: [example.com], options: [{name: timeout, value: '1'}]}
 ";
 
 fn parsed(text: &str) -> PodTemplate {
-    crate::cli::yaml::from_str(text).unwrap()
+    crate::cli::yaml::typed(text).unwrap()
 }
 
 fn with_template(text: &str) -> World {

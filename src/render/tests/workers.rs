@@ -12,7 +12,7 @@ pub fn rendered(secrets: &str, change: impl FnOnce(&mut KafkaConnect)) -> Worker
         .split("\n---\n")
         .next()
         .unwrap();
-    let mut resource: KafkaConnect = crate::cli::yaml::from_str(example).unwrap();
+    let mut resource: KafkaConnect = crate::cli::yaml::typed(example).unwrap();
     change(&mut resource);
 
     objects(

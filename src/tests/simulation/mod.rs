@@ -30,6 +30,8 @@ mod server_side_apply;
 pub mod settings;
 mod stored;
 
+use futures::future::LocalBoxFuture;
+
 pub use apiserver::{Apiserver, State};
 pub use driver::{CLUSTER, Simulation};
 pub use faults::Fault;
@@ -40,6 +42,11 @@ pub use rights::Rights;
 
 /// Runs a test on a runtime with a single thread: a simulation's time and random numbers are thread-local.
 pub fn on_one_thread<T>(test: impl Future<Output = T>) -> T {
+    block_on(Box::pin(test))
+}
+
+/// The box keeps the runtime from being compiled again for each of hundreds of tests.
+fn block_on<T>(test: LocalBoxFuture<'_, T>) -> T {
     tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()

@@ -147,7 +147,7 @@ fn edited(edits: &[Edit]) -> ProductionKafka {
         assert!(text.contains(from), "the valid resource has no {from:?}");
         text = text.replacen(from, to, 1);
     }
-    crate::cli::yaml::from_str(&text).unwrap_or_else(|error| panic!("{error}\n{text}"))
+    crate::cli::yaml::typed(&text).unwrap_or_else(|error| panic!("{error}\n{text}"))
 }
 
 #[test]
