@@ -124,6 +124,7 @@ pub struct ReleaseArgs {
 }
 
 #[derive(Clone, Copy, Debug, Args)]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub struct CheckArgs {
     /// Run only the checks of charts and examples, which take seconds.
     #[arg(long)]
@@ -134,6 +135,9 @@ pub struct CheckArgs {
     /// Also install the command line from a Git address, which compiles it once more.
     #[arg(long)]
     pub install_from_git: bool,
+    /// Also run the unit tests that take minutes each.
+    #[arg(long)]
+    pub long_tests: bool,
     /// Run only one part of the checks.
     #[arg(long)]
     pub part: Option<Part>,
@@ -145,6 +149,7 @@ impl CheckArgs {
             manifests: false,
             compile_promtool: false,
             install_from_git: false,
+            long_tests: false,
             part: Some(part),
         }
     }

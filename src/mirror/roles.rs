@@ -367,7 +367,8 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig::with_cases(5_000))]
+        // The default generator, which isn't optimised in tests, would take most of the time.
+        #![proptest_config(ProptestConfig { rng_algorithm: proptest::test_runner::RngAlgorithm::XorShift, ..ProptestConfig::with_cases(5_000) })]
 
         #[test]
         fn no_edits_crashes_or_delays_lead_to_two_primaries_or_a_loss(

@@ -3,7 +3,7 @@
 //!
 //! A run creates the documented example from nothing: a cluster, a topic, a SCRAM user and a mutual-TLS user.
 
-use super::simulation::{Fault, Simulation, on_one_thread, stride};
+use super::simulation::{Fault, Simulation, on_one_thread, sample};
 
 /// Results of a run that has settled.
 struct Run {
@@ -59,7 +59,7 @@ fn strike(fault: Fault, step: usize) {
         let reference = run(None).await.unwrap();
 
         let mut failures = Vec::new();
-        let numbers: Vec<usize> = (1..=reference.trace.len()).step_by(stride(step)).collect();
+        let numbers = sample(1..=reference.trace.len(), step);
         for &number in &numbers {
             let struck = &reference.trace[number - 1];
             let problem = match run(Some((number, fault))).await {

@@ -1,7 +1,7 @@
 //! Deletion protection in the simulation: if a protected cluster is deleted despite the admission policies, its
 //! finalizer keeps it and Kafka continues to run, whatever fails. Nothing else is kept.
 
-use super::simulation::{CLUSTER, Fault, Simulation, on_one_thread};
+use super::simulation::{CLUSTER, Fault, Simulation, on_one_thread, sample};
 use serde_json::{Value, json};
 
 const FINALIZER: &str = "productionkafka.dev/deletion-protection";
@@ -149,7 +149,7 @@ fn faults_break_neither_the_protection_nor_the_deletion_after_it() {
 
     on_one_thread(async {
         for fault in faults {
-            for number in 1..=6 {
+            for number in sample(1..=6, 1) {
                 let mut simulation = Simulation::ready().await;
                 simulation.arm_fault((simulation.writes() + number, fault));
 

@@ -1,6 +1,6 @@
 //! Clusters that hibernate and start again with the same data, also if the operator is killed in between.
 
-use super::simulation::{CLUSTER, Fault, Simulation, on_one_thread, stride};
+use super::simulation::{CLUSTER, Fault, Simulation, on_one_thread, sample};
 use serde_json::{Value, json};
 
 fn set(simulation: &Simulation, hibernated: bool) {
@@ -192,7 +192,7 @@ fn a_fault_at_any_write_does_not_change_the_result_of_hibernation() {
             (Fault::Refuse(500), 6),
             (Fault::LoseAnswer, 6),
         ] {
-            for number in (1..=writes.len()).step_by(stride(step)) {
+            for number in sample(1..=writes.len(), step) {
                 let what = format!("{fault:?} at {}", writes[number - 1]);
                 let (state, _) = night(Some((number, fault)))
                     .await

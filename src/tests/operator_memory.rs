@@ -71,6 +71,7 @@ const MEMORY: usize = 8 << 20;
 const LIMIT: usize = MEMORY / 4 * 3;
 
 #[test]
+#[ignore = "takes minutes; `make test-all` runs it"]
 fn a_namespace_with_very_many_and_very_large_resources_takes_no_memory_from_others() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;

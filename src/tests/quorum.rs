@@ -1,7 +1,7 @@
 //! Controllers that are added, removed or lose their volumes, in the simulation. Voters change one at a time and the
 //! cluster settles, even if the operator is killed after any of its writes.
 
-use super::simulation::{CLUSTER, Fault, Simulation, on_one_thread, stride};
+use super::simulation::{CLUSTER, Fault, Simulation, on_one_thread, sample};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
@@ -80,7 +80,7 @@ fn controllers_can_be_scaled_to_five_and_back_to_three() {
 fn a_change_of_controllers_survives_a_kill_after_each_write() {
     on_one_thread(async {
         let (before, after) = there_and_back(None).await.unwrap();
-        for write in (before..after).step_by(stride(9)) {
+        for write in sample(before + 1..=after, 9) {
             for fault in [Fault::KillAfter, Fault::KillUnanswered] {
                 let result = there_and_back(Some((write, fault))).await;
                 assert!(result.is_ok(), "{fault:?} at write {write}: {result:?}");

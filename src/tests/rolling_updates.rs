@@ -1,7 +1,7 @@
 //! Rolling restarts of the documented example, in the simulation. Each pod restarts once, one after the other, and none
 //! while something is wrong. Faults of the operator don't change the result.
 
-use super::simulation::{CLUSTER, Fault, Simulation, clock, on_one_thread, stride};
+use super::simulation::{CLUSTER, Fault, Simulation, clock, on_one_thread, sample};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -130,7 +130,7 @@ fn a_rolling_restart_continues_after_any_interruption() {
         (Fault::LoseAnswer, 11),
     ];
     for (fault, step) in faults {
-        for number in (1..=writes).step_by(stride(step)) {
+        for number in sample(1..=writes, step) {
             on_one_thread(async {
                 let mut simulation = Simulation::ready().await;
                 simulation.arm_fault((simulation.writes() + number, fault));

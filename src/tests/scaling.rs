@@ -1,7 +1,7 @@
 //! Adding and removing brokers and moving replicas, in the simulation. Every change is completed and the cluster
 //! settles, even if the operator is killed after any of its writes.
 
-use super::simulation::{CLUSTER, Fault, Simulation, on_one_thread, stride};
+use super::simulation::{CLUSTER, Fault, Simulation, on_one_thread, sample};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -102,7 +102,7 @@ fn struck(story: &Story, fault: Fault, step: usize) {
         assert!(after - before >= 5, "{} writes", after - before);
 
         let mut failures = Vec::new();
-        for number in (before + 1..=after).step_by(stride(step)) {
+        for number in sample(before + 1..=after, step) {
             let problem = match run_story(story, Some((number, fault))).await {
                 Ok((_, _, end)) if end == reference => continue,
                 Ok((_, _, end)) => Simulation::difference(&reference, &end),

@@ -12,8 +12,8 @@ use std::time::Duration;
 /// Shell script that runs its arguments with the lowest CPU priority (sched(7): autogroups, `SCHED_IDLE`).
 const IDLE: &str = r#"echo 19 2>/dev/null > /proc/self/autogroup; exec chrt --idle 0 nice -n 19 "$0" "$@""#;
 
-/// Environment variables that make the simulation's unit tests run three times the cases, or many more.
-const NIGHTLY: [(&str, &str); 2] = [("MORE_WRITES", "1"), ("HISTORIES", "150")];
+/// Environment variables that make the simulation's unit tests run seven times the cases, or many more.
+const NIGHTLY: [(&str, &str); 3] = [("MORE_WRITES", "1"), ("HISTORIES", "150"), ("PREVIEWS", "40")];
 const THOROUGH: [(&str, &str); 2] = [("EVERY_WRITE", "1"), ("HISTORIES", "5000")];
 
 /// Time for the output of a process that has ended. A child of it may keep the pipe open for ever.
@@ -38,7 +38,9 @@ impl Beside {
 
         // A run of all suites has the time, and compiles Prometheus anyway.
         if arguments.suites.is_empty() {
-            command.args(["--compile-promtool", "--install-from-git"]).envs(NIGHTLY);
+            command
+                .args(["--compile-promtool", "--install-from-git", "--long-tests"])
+                .envs(NIGHTLY);
         }
         if arguments.full {
             command.envs(THOROUGH);

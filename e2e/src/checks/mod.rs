@@ -153,11 +153,16 @@ fn slow(steps: &mut Steps, arguments: CheckArgs) {
 
         // Clippy uses only one core for the operator. Cargo doesn't lock its folder while tests run.
         let mut beside = Steps::default();
+        let long_tests = if arguments.long_tests {
+            " -- --include-ignored"
+        } else {
+            ""
+        };
         thread::scope(|scope| {
             scope.spawn(|| {
                 beside.cargo(
                     "unit, golden, layering and CRD tests",
-                    &format!("{TESTS} --no-fail-fast"),
+                    &format!("{TESTS} --no-fail-fast{long_tests}"),
                 );
             });
             thread::sleep(TESTS_START);

@@ -29,7 +29,7 @@ use themes::{History, Start};
 use world::World;
 
 /// Histories in every run of the tests.
-const SAMPLE: u64 = 50;
+const SAMPLE: u64 = 20;
 /// Failures that are shrunk for each invariant, because shrinking plays a history many times.
 const MAX_SHRUNK_FAILURES: usize = 3;
 

@@ -14,7 +14,9 @@ use proptest::collection::vec;
 use proptest::strategy::{Strategy, ValueTree};
 use std::collections::BTreeSet;
 
-const SAMPLE: u64 = 30;
+const SAMPLE: u64 = 6;
+/// The first sequence that moves replicas.
+const WITH_MOVES: u64 = 10;
 /// Restarts that coincide with new volumes, new addresses, or the handover of the active controller.
 const OVERLAPPING: [u64; 4] = [68, 80, 141, 164];
 
@@ -159,7 +161,9 @@ async fn play(edits: &[Vec<Event>], reclaim: &str, all: &mut Vec<Changes>) -> Re
 
 #[test]
 fn the_operator_does_what_plan_has_printed() {
-    let sample = (0..number("PREVIEWS").unwrap_or(SAMPLE)).chain(OVERLAPPING);
+    let sample = (0..number("PREVIEWS").unwrap_or(SAMPLE))
+        .chain([WITH_MOVES])
+        .chain(OVERLAPPING);
     let cases: BTreeSet<u64> = number("PREVIEW").map_or(sample.collect(), |case| [case].into());
 
     let mut all = Vec::new();

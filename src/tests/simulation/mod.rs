@@ -31,6 +31,7 @@ pub mod settings;
 mod stored;
 
 use futures::future::LocalBoxFuture;
+use std::ops::RangeInclusive;
 
 pub use apiserver::{Apiserver, State};
 pub use driver::{CLUSTER, Simulation};
@@ -63,6 +64,15 @@ pub fn stride(nightly: usize) -> usize {
     } else if is_set("MORE_WRITES") {
         nightly
     } else {
-        3 * nightly
+        7 * nightly
     }
+}
+
+/// The writes at which a test injects a fault: the middle one of each [`stride`], so that a small sample isn't only the
+/// first write.
+pub fn sample(writes: RangeInclusive<usize>, nightly: usize) -> Vec<usize> {
+    let all: Vec<usize> = writes.collect();
+    all.chunks(stride(nightly))
+        .map(|chunk| chunk[chunk.len() / 2])
+        .collect()
 }

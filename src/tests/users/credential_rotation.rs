@@ -5,7 +5,7 @@ use super::application::Application;
 use super::{is_ready, password_of, put, rights_of, topic, until_ready};
 use crate::kafka::{ScramMechanism, Secret, scram};
 use crate::planner::scram_password::derived_iterations;
-use crate::tests::simulation::{Fault, Simulation, on_one_thread, secrets, stride};
+use crate::tests::simulation::{Fault, Simulation, on_one_thread, sample, secrets};
 use serde_json::{Value, json};
 use std::collections::HashMap;
 
@@ -140,7 +140,7 @@ fn a_kill_during_a_rotation_does_not_affect_applications() {
         });
 
         for fault in [Fault::KillBefore, Fault::KillUnanswered, Fault::KillAfter] {
-            for write in writes.clone().step_by(stride(2)) {
+            for write in sample(writes.clone(), 2) {
                 on_one_thread(async {
                     let (mut simulation, rights) = ready(kind).await;
                     simulation.arm_fault((write, fault));

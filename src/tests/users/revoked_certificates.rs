@@ -2,7 +2,7 @@
 
 use super::application::Application;
 use super::{put, rights_of, told, topic, until_deleted, until_ready, until_rejected};
-use crate::tests::simulation::{Fault, Simulation, on_one_thread, stride};
+use crate::tests::simulation::{Fault, Simulation, on_one_thread, sample};
 use serde_json::{Value, json};
 
 fn user(kind: &str) -> Value {
@@ -84,7 +84,7 @@ fn a_kill_of_the_operator_gives_an_old_certificate_no_acls() {
     });
 
     for fault in [Fault::KillBefore, Fault::KillUnanswered, Fault::KillAfter] {
-        for write in writes.clone().step_by(stride(3)) {
+        for write in sample(writes.clone(), 3) {
             on_one_thread(async {
                 let mut simulation = ready().await;
                 let old = Application::start(&simulation, "app").unwrap();
