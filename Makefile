@@ -16,7 +16,7 @@ demo: runner ## start a local Kubernetes cluster with the operator, a Kafka clus
 	cargo e2e demo
 
 test: runner ## run all checks (format, lints, unit tests, charts), and a tour of the features on real Kafka
-	cargo e2e test tour --check
+	cargo e2e test tour --quick --check
 
 test-all: runner ## run the same checks, and all end-to-end suites on a new local cluster
 	cargo e2e test --check

@@ -70,6 +70,9 @@ pub struct TestArgs {
     /// Also run the tests that take too long for CI.
     #[arg(long)]
     pub full: bool,
+    /// Leave out the tests of the tour that don't fit into the time of `make test`.
+    #[arg(long, conflicts_with = "full")]
+    pub quick: bool,
     /// Also run the checks that need no cluster: the quick ones first, the slow ones at the same time as the suites.
     #[arg(long)]
     pub check: bool,

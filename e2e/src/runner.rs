@@ -256,7 +256,7 @@ fn on_cluster(
         {
             containerd::load(&target.name, &operator::image_for(purpose)?)?;
         }
-        return work(&Context::new(target.clone(), arguments.full, arguments.only.clone())?);
+        return work(&context_for(target, arguments)?);
     }
 
     let is_named = target.name != local_cluster::args::DEFAULT_CLUSTER;
@@ -276,7 +276,7 @@ fn on_cluster(
     let network = local_cluster::args::Network::default();
     let loaded = operator::image_beside(purpose, || up::up(name, &UpArgs { nodes, kafka, network }))
         .and_then(|archive| archive.map_or(Ok(()), |archive| containerd::load(name, &archive)));
-    let result = loaded.and_then(|()| work(&Context::new(fresh.clone(), arguments.full, arguments.only.clone())?));
+    let result = loaded.and_then(|()| work(&context_for(&fresh, arguments)?));
 
     end(name, arguments.keep)?;
     result
@@ -290,7 +290,7 @@ fn as_guest(
     suites: &[&Suite],
     work: impl FnOnce(&Context) -> Result<bool>,
 ) -> Result<bool> {
-    let context = Context::new(target.clone(), arguments.full, arguments.only.clone())?;
+    let context = context_for(target, arguments)?;
     let mut namespaces: Vec<&str> = suites.iter().flat_map(|suite| suite.namespaces).copied().collect();
     if needs_operator(suites) {
         namespaces.push(install::NAMESPACE);
@@ -308,6 +308,12 @@ fn as_guest(
         );
     }
     result
+}
+
+fn context_for(target: &Target, arguments: &TestArgs) -> Result<Context> {
+    let mut context = Context::new(target.clone(), arguments.full, arguments.only.clone())?;
+    context.quick = arguments.quick;
+    Ok(context)
 }
 
 fn needs_operator(suites: &[&Suite]) -> bool {

@@ -36,6 +36,8 @@ pub struct Context {
     target: Target,
     /// Whether to run the tests that take too long for CI.
     pub full: bool,
+    /// Whether to leave out the tests that don't fit into `make test`.
+    pub quick: bool,
     /// Run only tests whose name contains one of these texts.
     pub only: Vec<String>,
     /// `None` on the caller's own cluster.
@@ -53,6 +55,7 @@ impl Context {
         Ok(Self {
             target,
             full,
+            quick: false,
             only,
             audit,
         })

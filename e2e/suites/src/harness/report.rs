@@ -36,6 +36,8 @@ pub struct Report {
     only: Vec<String>,
     /// Whether to run the tests that take too long for CI.
     full: bool,
+    /// Whether to leave out the tests that don't fit into `make test`.
+    quick: bool,
 }
 
 impl Report {
@@ -44,6 +46,7 @@ impl Report {
         Self {
             only: context.only.clone(),
             full: context.full,
+            quick: context.quick,
             ..Self::default()
         }
     }
@@ -94,6 +97,15 @@ impl Report {
         }
         self.skip(name, &format!("{takes}: --full"));
         true
+    }
+
+    /// Like [`Report::test`], but not with `--quick`.
+    pub fn unless_quick(&mut self, name: &str, check: impl FnOnce() -> Result<()>) {
+        if self.quick {
+            self.skip(name, "`make test-all` runs it");
+        } else {
+            self.test(name, check);
+        }
     }
 
     /// Prints that a test can't run here, and why. It counts neither as passed nor as failed.

@@ -1,5 +1,5 @@
-//! The suite that `make test` runs. It uses each kind of resource and each disruptive action once, on a cluster that the last
-//! release has created. The tests share that cluster, and run in this order.
+//! Uses each kind of resource and each disruptive action once, on a cluster that the last release has created. The tests share
+//! that cluster, and run in this order. `make test` runs the quick ones.
 
 pub(super) mod application;
 mod listeners;
@@ -73,29 +73,29 @@ fn run(context: &Context) -> Result<Report> {
         report.test("kubectl rollout restart restarts one broker", || {
             manifests::rollout_restart(context)
         });
-        report.test(
+        report.unless_quick(
             "a listener gets another port while clients connect to the former and the new address",
             || listeners::other_port(context, &application),
         );
         report.test("a broker joins, gets replicas, and is decommissioned", || {
             decommission(context)
         });
-        report.test("the brokers get volumes of another class, one after the other", || {
+        report.unless_quick("the brokers get volumes of another class, one after the other", || {
             volumes::rolled(
                 context,
                 "other-class",
                 &json!({"volumes": [{"size": "1Gi", "storageClassName": "encrypted"}]}),
             )
         });
-        report.test(
+        report.unless_quick(
             "a lost quorum is recovered while an edit of the controllers waits",
             || recovery::with_waiting_edit(context, &application),
         );
-        report.test(
+        report.unless_quick(
             "after hibernation and a restore, the brokers start on PVCs that weren't bound yet",
             || restore::unbound_claims(context, &application),
         );
-        report.test("Debezium copies a table of PostgreSQL into a topic", || {
+        report.unless_quick("Debezium copies a table of PostgreSQL into a topic", || {
             connect::Pipeline {
                 context,
                 namespace: NAMESPACE,
@@ -103,7 +103,7 @@ fn run(context: &Context) -> Result<Report> {
             }
             .capture_one_table()
         });
-        report.test("that topic is saved to S3, and restored with a prefix", || {
+        report.unless_quick("that topic is saved to S3, and restored with a prefix", || {
             let records = disaster::restore_with_prefix(context, NAMESPACE, CLUSTER, "shop.public.orders")?;
             ensure!(records == Some(100), "{records:?} records are restored");
             Ok(())
