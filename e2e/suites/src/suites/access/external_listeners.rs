@@ -151,10 +151,13 @@ fn reach(context: &Context, listener: &str) -> Result<()> {
     )?;
     round_trip(&client, &servers, "/tmp/outside.properties", (listener, ""))?;
     if listener == "services" {
-        let known = client.run(
-            60,
-            &format!("{BIN}/kafka-broker-api-versions.sh --bootstrap-server {servers} --command-config /tmp/outside.properties"),
-        )?;
+        // This tool tries once, and gives a login only five seconds.
+        let list = format!(
+            "{BIN}/kafka-broker-api-versions.sh --bootstrap-server {servers} --command-config /tmp/outside.properties"
+        );
+        let known = context.wait_until("the brokers are listed", Duration::from_mins(1), || {
+            client.run(60, &list).map(Some)
+        })?;
         for broker in 100..103 {
             let name = format!("{CLUSTER}-{listener}-{broker}");
             let path = "jsonpath={.spec.clusterIP}:{.spec.ports[0].port}";
