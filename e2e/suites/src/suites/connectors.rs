@@ -66,6 +66,10 @@ fn run(context: &Context) -> Result<Report> {
             || shop.sinks(),
         );
         report.test(
+            "a row that is too large stops the source until the status is followed",
+            || shop.large_row(),
+        );
+        report.test(
             "workers take a trust store, a variable from a Secret and log levels",
             || shop.worker_settings(),
         );
@@ -205,8 +209,13 @@ impl Shop<'_> {
 
     fn sinks(&self) -> Result<()> {
         let sink = |config: Value| {
-            let mut all =
-                json!({"file": "/tmp/sink", "errors.tolerance": "all", "consumer.override.metadata.max.age.ms": 5000});
+            let mut all = json!({
+                "file": "/tmp/sink",
+                "errors.tolerance": "all",
+                "consumer.override.metadata.max.age.ms": 5000,
+                "consumer.override.client.rack": "a",
+                "consumer.override.partition.assignment.strategy": "org.apache.kafka.clients.consumer.CooperativeStickyAssignor",
+            });
             resources::merge(&mut all, &config);
             let class = "org.apache.kafka.connect.file.FileStreamSinkConnector";
             self.create(
@@ -226,6 +235,10 @@ impl Shop<'_> {
                 json!({"topics": "shop-history", "errors.deadletterqueue.topic.name": "dead"}),
                 ["AclMissing", "Write on Topic dead"],
             ),
+            (
+                json!({"topics": "shop-history", "file": "${configmaps:settings:file}"}),
+                ["InvalidConfig", "no config provider configmaps"],
+            ),
         ] {
             sink(config)?;
             self.pipeline.says("pkcr/sink", &words)?;
@@ -242,6 +255,24 @@ impl Shop<'_> {
         self.plugin
             .eventually("topic consume dev shop.dead", 0, &["returns"])
             .map(drop)
+    }
+
+    fn large_row(&self) -> Result<()> {
+        let topic = json!({"cluster": "dev", "partitions": 1, "config": {"max.message.bytes": "5000000"}});
+        self.create("KafkaTopic", "shop.shop.images", &topic)?;
+        self.pipeline.ready("pkt/shop.shop.images")?;
+
+        self.sql(
+            "create table if not exists images (item varchar(50) primary key, body longtext); \
+             insert into images values ('large-row', repeat('x', 2000000))",
+        )?;
+        let setting = "producer.override.max.request.size";
+        self.pipeline.says("pkcr/shop", &["RecordTooLargeException", setting])?;
+
+        self.pipeline
+            .patch("pkcr/shop", &json!({"config": {setting: 5_000_000}}))?;
+        self.pipeline.ready("pkcr/shop")?;
+        self.expect_once("images", "large-row")
     }
 
     fn worker_settings(&self) -> Result<()> {
