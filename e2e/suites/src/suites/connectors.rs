@@ -181,13 +181,24 @@ impl Shop<'_> {
         })
     }
 
+    fn task_starts(&self) -> Result<usize> {
+        let log = self.pipeline.kubectl(&["logs", "connect-pipes-0", "-c", "worker"])?;
+        Ok(log.matches("Starting task pipes.shop-0").count())
+    }
+
     fn new_tables(&self) -> Result<()> {
         self.insert("carts", "first-cart")?;
         self.expect_once("carts", "first-cart")?;
 
         let without_creation =
             json!({"topic.creation.default.partitions": null, "topic.creation.default.replication.factor": null});
+        let starts_before = self.task_starts()?;
         self.apply("shop", &json!({"config": without_creation}))?;
+
+        // The task keeps its former settings for some seconds after `Ready`.
+        self.pipeline.context.wait_until("the task has restarted", READY, || {
+            Ok((self.task_starts()? > starts_before).then_some(()))
+        })?;
         self.pipeline.ready("pkcr/shop")?;
         self.insert("orders", "after-the-edit")?;
         self.expect_once("orders", "after-the-edit")?;
