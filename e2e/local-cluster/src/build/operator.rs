@@ -168,6 +168,11 @@ fn compile(source: &Path, target: &Path, purpose: Purpose, to: &Path) -> Result<
     cargo.args(["--package", "productionkafka", "--bin", "productionkafka"]);
     cargo.arg("--target-dir").arg(target);
 
+    if purpose == Purpose::Suites {
+        // The unit tests enable it. Without it here, they would compile all that depends on tokio again.
+        cargo.args(["--features", "tokio/test-util"]);
+    }
+
     let mut output = target.to_owned();
     if purpose == Purpose::Release {
         let triple = format!("{}-unknown-linux-gnu", std::env::consts::ARCH);
