@@ -15,7 +15,7 @@ runner:
 demo: runner ## start a local Kubernetes cluster with the operator, a Kafka cluster, and a client that writes and reads records
 	cargo e2e demo
 
-test: runner ## run all checks (format, lints, unit tests, charts), and a tour of the features on real Kafka
+test: runner ## run all checks (format, lints, unit tests, charts), and a short tour on real Kafka
 	cargo e2e test tour --quick --check
 
 test-all: runner ## run the same checks, and all end-to-end suites on a new local cluster
