@@ -84,6 +84,10 @@ serviceAccount:
   name: ""
   annotations: {}
 
+# Lets a ProductionKafka have listeners without TLS or login, and topics that are created by writing. Each such exception
+# needs a reason and an end date. If false, new and changed exceptions are rejected; existing ones stay.
+allowSecurityExceptions: false
+
 rbac:
   # If false, the chart creates no cluster-wide objects, so a tenant without cluster-wide permissions can install it. This
   # needs `watchNamespaces` and `admissionPolicies.enabled: false`. The operator then can't read StorageClasses, Kubernetes

@@ -16,7 +16,10 @@ pub const OWNED_KEYS: [(&str, &str); 29] = [
         "allow.everyone.if.no.acl.found",
         "security: authorisation can't be switched off",
     ),
-    ("auto.create.topics.enable", "KafkaTopic resources"),
+    (
+        "auto.create.topics.enable",
+        "KafkaTopic resources, or security.autoCreateTopics",
+    ),
     ("broker.id", "nodePools"),
     ("broker.rack", "highAvailability.rack"),
     (

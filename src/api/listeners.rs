@@ -1,5 +1,6 @@
-//! Client listeners. TLS always; the internal listeners (controllers, replication) are the operator's own.
+//! Client listeners. The internal listeners (controllers, replication) are the operator's own.
 
+use super::Exception;
 use k8s_openapi::api::networking::v1::IPBlock;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use kube::KubeSchema;
@@ -8,7 +9,11 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 /// A listener for clients.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, KubeSchema)]
+#[x_kube(
+    validation = ("has(self.exception) == (self.authentication.type == 'None' || has(self.tls) && self.tls == 'Disabled')", "exception, with reason and until, is required for a listener without TLS or login, and not allowed for others"),
+    validation = ("!has(self.tls) || self.tls != 'Disabled' || self.authentication.type in ['None', 'ScramSha512']", "tls: Disabled is only possible with the authentication types None and ScramSha512")
+)]
 #[serde(rename_all = "camelCase")]
 pub struct Listener {
     /// Name of the listener. Kafka uses it in upper case. `controller` and `replication` are reserved.
@@ -20,8 +25,14 @@ pub struct Listener {
     /// From where clients reach the listener.
     #[serde(default)]
     pub exposure: Exposure,
-    /// How clients authenticate. All connections use TLS.
+    /// How clients authenticate.
     pub authentication: Authentication,
+    /// `Disabled` needs an `exception`. Default: `Enabled`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tls: Option<ListenerTls>,
+    /// Allows `tls: Disabled` and the authentication type `None`. Such a listener must be internal and have `allowedPeers`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub exception: Option<Exception>,
     /// Who may connect, as NetworkPolicy peers. Empty: all pods of the namespace for an internal listener, and every address for
     /// an exposed one.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -30,6 +41,23 @@ pub struct Listener {
     /// A server certificate of your own. Default: the operator issues one with the cluster CA.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub certificate: Option<ListenerCertificate>,
+}
+
+impl Listener {
+    pub fn has_tls(&self) -> bool {
+        self.tls != Some(ListenerTls::Disabled)
+    }
+
+    /// Whether the Secret of a user with this authentication can have its address. Secrets are always for TLS.
+    pub fn is_for_secrets(&self, authentication: AuthenticationType) -> bool {
+        self.has_tls() && self.authentication.kind == authentication
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum ListenerTls {
+    Enabled,
+    Disabled,
 }
 
 /// From where clients reach the listener. Every type but `Internal` gives each broker an address of its own.
@@ -245,7 +273,7 @@ const fn https() -> i32 {
     443
 }
 
-/// How clients authenticate. All connections use TLS.
+/// How clients authenticate.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, KubeSchema)]
 #[x_kube(
     validation = ("has(self.plain) == (self.type == 'Plain')", "plain is required for type: Plain and not allowed for other \
@@ -278,6 +306,8 @@ pub enum AuthenticationType {
     OAuth,
     /// SASL/GSSAPI.
     Kerberos,
+    /// No login. It needs an `exception`, and clients may do what `security.authorization.anonymous` lists.
+    None,
 }
 
 /// Users of SASL/PLAIN.

@@ -23,6 +23,7 @@ mod cluster;
 pub(crate) mod conditions;
 mod connect;
 mod connector;
+mod exceptions;
 pub mod forbidden_settings;
 mod listeners;
 mod logging;
@@ -60,12 +61,13 @@ pub use connect::{
     WorkerPods,
 };
 pub use connector::{ConnectorState, KafkaConnector, KafkaConnectorSpec, KafkaConnectorStatus, TaskState, TaskStatus};
+pub use exceptions::{AnonymousAccess, Exception, ExceptionStatus, ExceptionType};
 /// Another name of [`forbidden_settings`], for programs that use it.
 #[doc(hidden)]
 pub use forbidden_settings as refused;
 pub use listeners::{
     Authentication, AuthenticationType, Exposure, ExposureType, Gateway, Kerberos, Listener, ListenerCertificate,
-    LoadBalancer, NetworkPeer, NodeAddressType, NodePort, OAuth, Plain, TrafficPolicy,
+    ListenerTls, LoadBalancer, NetworkPeer, NodeAddressType, NodePort, OAuth, Plain, TrafficPolicy,
 };
 pub use logging::{LogLevel, Logging};
 pub use maintenance::{

@@ -1,7 +1,7 @@
-//! How secure: certificates, authorisation, network policies, encryption at rest. There's no switch that turns TLS or
-//! authorisation off.
+//! How secure: certificates, authorisation, network policies, encryption at rest. There's no switch that turns
+//! authorisation off, or TLS between nodes.
 
-use super::DurationText;
+use super::{AnonymousAccess, DurationText, Exception};
 use kube::KubeSchema;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -28,6 +28,10 @@ pub struct Security {
     /// Delegation tokens (KIP-48) for SCRAM listeners. Default: Kafka issues none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub delegation_tokens: Option<DelegationTokens>,
+    /// An exception: a client with the ACL Create creates a topic by using it (`auto.create.topics.enable`). A change restarts
+    /// the brokers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub auto_create_topics: Option<Exception>,
 }
 
 /// How long delegation tokens are valid.
@@ -164,6 +168,9 @@ pub struct Authorization {
     /// What the authorizer logs. `All` includes allowed requests.
     #[serde(default)]
     pub audit: Audit,
+    /// What clients of listeners with the authentication type `None` may do. Default: nothing.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub anonymous: Option<AnonymousAccess>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

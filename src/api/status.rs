@@ -1,6 +1,6 @@
 //! `status` of a `ProductionKafka`: bounded whatever the size of the cluster, and written only when it differs.
 
-use super::NodeStatus;
+use super::{ExceptionStatus, NodeStatus};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -40,6 +40,9 @@ pub struct ProductionKafkaStatus {
     /// How clients reach each listener.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub listeners: Vec<ListenerStatus>,
+    /// Listeners without TLS or login, and `autoCreateTopics`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub exceptions: Vec<ExceptionStatus>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rollout: Option<RolloutStatus>,
     #[serde(skip_serializing_if = "Option::is_none")]

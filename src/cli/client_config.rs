@@ -189,7 +189,7 @@ fn listener(user: &KafkaUser, cluster: &ProductionKafka, named: Option<&str>) ->
         .spec
         .listeners
         .iter()
-        .filter(|listener| listener.authentication.kind == kind)
+        .filter(|listener| listener.is_for_secrets(kind))
         .map(|listener| listener.name.as_str())
         .collect();
 

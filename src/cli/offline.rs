@@ -62,6 +62,7 @@ fn validated(resource: &ProductionKafka, source: &Source) -> Result<Cluster, Fin
         zones: Some(source.zones.clone()),
         may_delete_volumes: true,
         protects: true,
+        allows_exceptions: true,
         ..ValidationFacts::default()
     };
     validate(&resource, &facts)

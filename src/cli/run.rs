@@ -33,6 +33,7 @@ use std::time::Duration;
 
 /// Arguments of `run`; each can be given by its environment variable.
 #[derive(Debug, clap::Args)]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub struct Args {
     /// Namespaces to watch, separated by commas; none: all.
     #[arg(long, env = "WATCH_NAMESPACES", value_delimiter = ',')]
@@ -59,6 +60,9 @@ pub struct Args {
     /// The API server refuses to delete clusters that ask for protection (an admission policy of the chart).
     #[arg(long, env = "DELETION_PROTECTION")]
     deletion_protection: bool,
+    /// Accept listeners without TLS or login, and topics that are created by writing.
+    #[arg(long, env = "ALLOW_SECURITY_EXCEPTIONS")]
+    allow_security_exceptions: bool,
     /// ServiceAccount in whose annotation an admission policy of the chart reads who leads; none: there's no such policy.
     #[arg(long, env = "LEADER_ANNOUNCEMENT")]
     leader_announcement: Option<String>,
@@ -267,6 +271,7 @@ fn context(
             cluster_domain: args.cluster_domain.clone(),
             may_delete_volumes: args.delete_volumes,
             protects: args.deletion_protection,
+            allows_exceptions: args.allow_security_exceptions,
         },
         stores,
         connections: Arc::new(Network(metrics)),

@@ -24,6 +24,8 @@ pub struct Settings {
     pub may_delete_volumes: bool,
     /// The API server rejects the deletion of protected resources.
     pub protects: bool,
+    /// Resources may have security exceptions.
+    pub allows_exceptions: bool,
 }
 
 /// Clock and random numbers, which tests replace.

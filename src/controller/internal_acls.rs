@@ -1,5 +1,5 @@
 //! ACLs of the operator's own helpers in Kafka: ACL Jobs, mirrors, backups and restores. Each has exactly those that it
-//! needs.
+//! needs. The ACLs of clients without a login are written in the same way.
 
 use crate::api::Pattern;
 use crate::error::{ReconcileError, in_kafka};
@@ -24,10 +24,10 @@ pub fn allow(principal: &str, kind: AclResourceType, pattern: &Pattern, operatio
 }
 
 fn failed(source: KafkaError) -> ReconcileError {
-    in_kafka("give the operator's helpers their ACLs")(source)
+    in_kafka("change the ACLs of a principal without a KafkaUser")(source)
 }
 
-async fn acls_of(admin: &dyn KafkaAdmin, principal: String) -> Result<Vec<AclBinding>, ReconcileError> {
+pub async fn acls_of(admin: &dyn KafkaAdmin, principal: String) -> Result<Vec<AclBinding>, ReconcileError> {
     let filter = AclFilter {
         principal: Some(principal),
         ..AclFilter::default()
@@ -57,19 +57,49 @@ pub async fn only(
             count = unwanted.len(),
             "removing ACLs that a helper of the operator doesn't need"
         );
-        for batch in unwanted.chunks(MAX_ACLS_PER_REQUEST) {
-            admin.delete_acls(batch.to_vec()).await.map_err(failed)?;
-        }
+        delete(admin, &unwanted).await?;
     }
 
+    create_missing(admin, &principal, &existing, &wanted).await
+}
+
+/// The same for a principal whose clients are running: what they may do before and afterwards is never denied in
+/// between.
+pub async fn replace(
+    admin: &dyn KafkaAdmin,
+    principal: &str,
+    existing: &BTreeSet<AclBinding>,
+    wanted: &BTreeSet<AclBinding>,
+) -> Result<(), ReconcileError> {
+    create_missing(admin, principal, existing, wanted).await?;
+
+    let unwanted = existing.difference(wanted).cloned();
+    let (denied, allowed): (Vec<_>, Vec<_>) = unwanted.partition(|acl| acl.permission == AclPermission::Deny);
+    delete(admin, &allowed).await?;
+    delete(admin, &denied).await
+}
+
+async fn delete(admin: &dyn KafkaAdmin, acls: &[AclBinding]) -> Result<(), ReconcileError> {
+    for batch in acls.chunks(MAX_ACLS_PER_REQUEST) {
+        admin.delete_acls(batch.to_vec()).await.map_err(failed)?;
+    }
+    Ok(())
+}
+
+async fn create_missing(
+    admin: &dyn KafkaAdmin,
+    principal: &str,
+    existing: &BTreeSet<AclBinding>,
+    wanted: &BTreeSet<AclBinding>,
+) -> Result<(), ReconcileError> {
     // An Allow must never be in force without the Denies that limit it.
-    let missing = wanted.difference(&existing).cloned();
+    let missing = wanted.difference(existing).cloned();
     let (denied, allowed): (Vec<_>, Vec<_>) = missing.partition(|acl| acl.permission == AclPermission::Deny);
     for batch in denied
         .chunks(MAX_ACLS_PER_REQUEST)
         .chain(allowed.chunks(MAX_ACLS_PER_REQUEST))
     {
-        create(admin, &principal, batch.to_vec()).await?;
+        create(admin, principal, batch.to_vec()).await?;
     }
 
     Ok(())

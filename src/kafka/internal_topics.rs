@@ -1,7 +1,7 @@
 //! Topics that Kafka itself creates and needs. Other topics that begin with two underscores are ordinary ones, such as
 //! Debezium's heartbeats.
 
-const TOPICS: [&str; 5] = [
+pub const TOPICS: [&str; 5] = [
     "__cluster_metadata",
     "__consumer_offsets",
     "__remote_log_metadata",

@@ -26,6 +26,11 @@ pub enum ClientAuth {
     Plain(Plain),
     OAuth(OAuth),
     Kerberos(Kerberos),
+    /// TLS without a login.
+    Anonymous,
+    PlaintextAnonymous,
+    /// A method of its own, so that no user's Secret gets the address of such a listener.
+    PlaintextScram,
 }
 
 /// What a listener needs beside its spec while it changes (`listener_changes`).
@@ -48,6 +53,18 @@ pub struct FormerAddress {
 }
 
 impl ClientAuth {
+    pub const fn has_tls(&self) -> bool {
+        !matches!(self, Self::PlaintextAnonymous | Self::PlaintextScram)
+    }
+
+    pub const fn has_login(&self) -> bool {
+        !matches!(self, Self::Anonymous | Self::PlaintextAnonymous)
+    }
+
+    pub const fn is_exception(&self) -> bool {
+        !self.has_tls() || !self.has_login()
+    }
+
     /// Whether clients log in by the same method.
     pub fn is_like(&self, other: &Self) -> bool {
         std::mem::discriminant(self) == std::mem::discriminant(other)

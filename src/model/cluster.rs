@@ -4,8 +4,8 @@ use super::pool::{BLOCK, Pool, Roles, is_collector};
 use super::workload::{BrokerLimits, Workload};
 use super::{ClientListener, ClusterNames, ClusterState, KafkaVersion, NodeNames, NodeVolume, dynamic_config};
 use crate::api::{
-    Audit, ExtraMetadata, Finalize, KeyAlgorithm, LogLevel, MaintenanceWindow, NetworkPeer, Profile, Quotas,
-    SingleReplicaPartitions, Team, Thresholds, TlsVersion,
+    AnonymousAccess, Audit, ExceptionStatus, ExceptionType, ExtraMetadata, Finalize, KeyAlgorithm, LogLevel,
+    MaintenanceWindow, NetworkPeer, Profile, Quotas, SingleReplicaPartitions, Team, Thresholds, TlsVersion,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -95,6 +95,17 @@ pub struct SecuritySettings {
     pub run_as_user: Option<i64>,
     /// `None`: delegation tokens are disabled.
     pub delegation_tokens: Option<TokenLifetimes>,
+    /// The exceptions of the spec, without what is observed of them.
+    pub exceptions: Vec<ExceptionStatus>,
+    /// `None`: no listener is without a login.
+    pub anonymous: Option<AnonymousAccess>,
+}
+
+impl SecuritySettings {
+    pub fn creates_topics_automatically(&self) -> bool {
+        let mut all = self.exceptions.iter();
+        all.any(|exception| exception.allows == ExceptionType::AutoCreateTopics)
+    }
 }
 
 /// Secrets with CAs that are managed outside the operator; `None`: the operator manages the CA.

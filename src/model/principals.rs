@@ -44,6 +44,9 @@ pub const RESTORE: Names = Names {
     reserved: " kafka-restore@internal",
 };
 
+/// Kafka's name for every client without a login.
+pub const ANONYMOUS: &str = "User:ANONYMOUS";
+
 impl Names {
     pub fn common_name(self) -> &'static str {
         self.reserved.trim_start().trim_end_matches("@internal")

@@ -227,7 +227,7 @@ fn modules(listeners: &[&ClientListener]) -> String {
         ClientAuth::Plain(_) => Some("org.apache.kafka.common.security.plain.PlainLoginModule"),
         ClientAuth::OAuth(_) => Some("org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule"),
         ClientAuth::Kerberos(_) => Some("com.sun.security.auth.module.Krb5LoginModule"),
-        ClientAuth::ScramSha512 | ClientAuth::Mtls => None,
+        _ => None,
     });
     let all: BTreeSet<&str> = named.chain([SCRAM_MODULE]).collect();
     all.into_iter().collect::<Vec<_>>().join(",")
@@ -245,7 +245,7 @@ fn authentication_options(listeners: &[&ClientListener]) -> Vec<String> {
             ClientAuth::Plain(_) => has_plain = true,
             ClientAuth::OAuth(oauth) => jwks_endpoints.push(oauth.jwks_endpoint.as_str()),
             ClientAuth::Kerberos(_) => has_kerberos = true,
-            ClientAuth::ScramSha512 | ClientAuth::Mtls => {}
+            _ => {}
         }
     }
 

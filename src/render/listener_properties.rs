@@ -1,4 +1,4 @@
-//! Listener configuration of a node: ports, advertised addresses, protocols and key stores. Every listener uses TLS.
+//! Listener configuration of a node: ports, advertised addresses, protocols and key stores.
 //!
 //! | listener | protocol | authentication | trusts |
 //! |---|---|---|---|
@@ -7,6 +7,7 @@
 //! | client, `ScramSha512`, `Plain` | SASL_SSL | broker by certificate, client by password | – |
 //! | client, `OAuth` | SASL_SSL | broker by certificate, client by signed token | keys of the JWKS endpoint |
 //! | client, `Kerberos` | SASL_SSL | broker by certificate and ticket, client by ticket | the realm |
+//! | client, with an exception | PLAINTEXT, SASL_PLAINTEXT or SSL | none, or client by password | – |
 
 use super::file_paths::{KERBEROS, LISTENER_FILES, certificate_file, oauth_authority};
 use super::file_paths::{SERVER_TLS, TLS};
@@ -170,8 +171,12 @@ fn protocols(input: &Input<'_>, node: &Node<'_>) -> String {
     let mut map = vec![format!("{CONTROLLER}:SSL"), format!("{REPLICATION}:SSL")];
     map.extend(reachable(input, node).into_iter().map(|listener| {
         let protocol = match listener.authentication {
-            ClientAuth::Mtls => "SSL",
-            _ => "SASL_SSL",
+            ClientAuth::Mtls | ClientAuth::Anonymous => "SSL",
+            ClientAuth::PlaintextAnonymous => "PLAINTEXT",
+            ClientAuth::PlaintextScram => "SASL_PLAINTEXT",
+            ClientAuth::ScramSha512 | ClientAuth::Plain(_) | ClientAuth::OAuth(_) | ClientAuth::Kerberos(_) => {
+                "SASL_SSL"
+            }
         };
         format!("{}:{protocol}", listener.kafka_name())
     }));
@@ -216,7 +221,9 @@ fn client(settings: &mut BTreeMap<String, String>, listener: &ClientListener, no
     } else {
         format!("{SERVER_TLS}/server.pem")
     };
-    key_store(settings, &name, &key_file);
+    if listener.authentication.has_tls() {
+        key_store(settings, &name, &key_file);
+    }
 
     if listener.authentication == ClientAuth::Mtls {
         trust(settings, &name, &format!("{SERVER_TLS}/clients-ca.crt"));
@@ -226,12 +233,12 @@ fn client(settings: &mut BTreeMap<String, String>, listener: &ClientListener, no
 
     let prefix = prefix(&name);
     let keys = match &listener.authentication {
-        ClientAuth::ScramSha512 => scram(),
+        ClientAuth::ScramSha512 | ClientAuth::PlaintextScram => scram(),
         // The users are in the JAAS file that the JVM loads at start.
         ClientAuth::Plain(_) => vec![(MECHANISMS, "PLAIN".to_owned())],
         ClientAuth::OAuth(oauth) => oauth_bearer(&listener.name, oauth),
         ClientAuth::Kerberos(kerberos) => gssapi(kerberos, node),
-        ClientAuth::Mtls => Vec::new(),
+        ClientAuth::Mtls | ClientAuth::Anonymous | ClientAuth::PlaintextAnonymous => Vec::new(),
     };
 
     settings.extend(keys.into_iter().map(|(key, value)| (format!("{prefix}{key}"), value)));

@@ -11,7 +11,7 @@
 //!
 //! Client ports are open to the `allowedPeers` of the listener and to the operator, which checks the certificate that
 //! brokers present. Without `allowedPeers`, an internal listener is open to every pod of the namespace, and an exposed
-//! one to everybody. The namespaces of teams are added.
+//! one to everybody. The namespaces of teams are added, unless the listener has no TLS or no login.
 //!
 //! Traffic of the operator is allowed only from its own namespace, if that is known, because any pod could have the
 //! operator's labels.
@@ -167,7 +167,12 @@ pub(super) fn workers(
     let (manager, listeners) = match manager {
         Manager::Operator(namespace) => (
             operator(*namespace),
-            by_name(cluster).into_iter().flat_map(pod_ports).collect(),
+            // Without a login, a connector would get past the ACLs of its workers.
+            by_name(cluster)
+                .into_iter()
+                .filter(|listener| !listener.authentication.is_exception())
+                .flat_map(pod_ports)
+                .collect(),
         ),
         Manager::Mirror(name) => (
             pods(labels::mirror_labels(&cluster.names, name)),
@@ -337,11 +342,15 @@ fn clients(cluster: &Cluster, listener: &ClientListener, operator: &NetworkPolic
         .teams
         .iter()
         .filter(|team| team.listeners.is_empty() || team.listeners.contains(&listener.name));
-    peers.extend(teams.map(|team| NetworkPolicyPeer {
-        namespace_selector: Some(labels::matching(labels::namespace(&team.namespace))),
-        ..NetworkPolicyPeer::default()
-    }));
-    peers.push(operator.clone());
+    if !listener.authentication.is_exception() {
+        peers.extend(teams.map(|team| NetworkPolicyPeer {
+            namespace_selector: Some(labels::matching(labels::namespace(&team.namespace))),
+            ..NetworkPolicyPeer::default()
+        }));
+    }
+    if listener.authentication.has_tls() {
+        peers.push(operator.clone());
+    }
 
     NetworkPolicyIngressRule {
         from: Some(peers),

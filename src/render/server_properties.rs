@@ -152,6 +152,9 @@ pub fn server_properties(input: &Input<'_>, node: &Node<'_>) -> String {
     if roles.broker {
         extend(&mut all, &BROKERS);
         racks(&mut all, cluster, node);
+        if cluster.security.creates_topics_automatically() {
+            extend(&mut all, &[("auto.create.topics.enable", "true")]);
+        }
     }
 
     // Settings that brokers apply without a restart are cluster-wide dynamic configuration. In this file, they would

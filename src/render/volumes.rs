@@ -134,7 +134,7 @@ fn authentication_secrets(input: &Input<'_>, node: &Node<'_>) -> Vec<(String, St
                     secrets.push((name, path, source(secret.clone(), OAUTH_KEYS)));
                 }
             }
-            ClientAuth::Plain(_) | ClientAuth::ScramSha512 | ClientAuth::Mtls => {}
+            _ => {}
         }
     }
 

@@ -80,6 +80,7 @@ fn findings(kind: &str, resource: &Value) -> Result<Vec<Finding>, String> {
         cluster_domain: "cluster.local".into(),
         zones,
         protects: true,
+        allows_exceptions: true,
         ..ValidationFacts::default()
     };
 

@@ -93,6 +93,9 @@ spec:
         {{- if ne .Values.leaseName "productionkafka" }}
         - --lease={{ .Values.leaseName }}
         {{- end }}
+        {{- if .Values.allowSecurityExceptions }}
+        - --allow-security-exceptions
+        {{- end }}
         {{- if .Values.rbac.deleteVolumes }}
         - --delete-volumes
         {{- end }}

@@ -47,6 +47,19 @@ spec:
   validations:
   - expression: size(variables.problems) == 0
     messageExpression: '"spec.tuning.config: " + variables.problems[0]'
+  {{- if not .Values.allowSecurityExceptions }}
+  {{- $advice := "is a security exception, and this operator allows none: remove it, or install the operator with the chart value allowSecurityExceptions: true" }}
+  # An exception that exists stays valid while it doesn't change.
+  - expression: >-
+      dyn(object).spec.listeners.all(listener, !has(listener.exception) || (oldObject != null &&
+      dyn(oldObject).spec.listeners.exists(former, former.name == listener.name && former.?exception == listener.?exception &&
+      former.?tls == listener.?tls && former.authentication.type == listener.authentication.type)))
+    message: {{ printf "spec.listeners: a listener without TLS or login %s" $advice | quote }}
+  - expression: >-
+      !dyn(object).spec.?security.?autoCreateTopics.hasValue() ||
+      (oldObject != null && dyn(oldObject).spec.?security.?autoCreateTopics == dyn(object).spec.?security.?autoCreateTopics)
+    message: {{ printf "spec.security.autoCreateTopics: %s" $advice | quote }}
+  {{- end }}
 ---
 # Limits the names of a topic's settings, for the same reason.
 apiVersion: admissionregistration.k8s.io/v1

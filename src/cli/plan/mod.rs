@@ -58,6 +58,9 @@ pub struct Args {
     /// The API server refuses to delete clusters that ask for protection.
     #[arg(long, env = "DELETION_PROTECTION")]
     deletion_protection: bool,
+    /// The operator accepts security exceptions.
+    #[arg(long, env = "ALLOW_SECURITY_EXCEPTIONS")]
+    allow_security_exceptions: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
@@ -102,6 +105,7 @@ async fn report_of(args: &Args) -> Result<(String, Verdict), PlanError> {
         cluster_domain: args.cluster_domain.clone(),
         may_delete_volumes: args.delete_volumes,
         protects: args.deletion_protection,
+        allows_exceptions: args.allow_security_exceptions,
     };
     let tunnel = PortForward::new(&client, &ClusterKey::of(&resource));
     let context = context(client, settings, Arc::new(tunnel), Environment::real());

@@ -63,7 +63,7 @@ fn can_log_in(user: &KafkaUser, cluster: &ProductionKafkaSpec) -> bool {
     cluster.listeners.iter().any(|listener| {
         let is_named = user.spec.listener.as_ref().is_none_or(|name| *name == listener.name);
         let is_open = of_team.is_empty() || of_team.contains(&listener.name);
-        listener.authentication.kind == authentication && is_named && is_open
+        listener.is_for_secrets(authentication) && is_named && is_open
     })
 }
 

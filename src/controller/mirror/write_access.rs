@@ -6,12 +6,13 @@ use crate::controller::context::Context;
 use crate::controller::user::principals::name_of;
 use crate::error::{ReconcileError, in_kafka};
 use crate::kafka::{AclBinding, AclFilter, AclResourceType};
+use crate::model::principals::ANONYMOUS;
 use crate::planner::acl::bindings::bindings;
 use crate::planner::acl::fence;
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
-/// `KafkaUser`s that can still write to the mirrored topics.
+/// `KafkaUser`s, and clients without a login, that can still write to the mirrored topics.
 pub async fn writers(
     context: &Context,
     handle: &ClusterHandle,
@@ -19,7 +20,8 @@ pub async fn writers(
 ) -> Result<BTreeSet<String>, ReconcileError> {
     let users = UsersByName::of(context, handle);
     let mut writers = fence::writers(topic_acls(handle).await?, &mirror.spec.copies());
-    writers.retain(|principal| users.get(principal).is_some());
+    let has_anonymous_clients = handle.cluster.security.anonymous.is_some();
+    writers.retain(|principal| users.get(principal).is_some() || (has_anonymous_clients && principal == ANONYMOUS));
     Ok(writers)
 }
 
@@ -35,7 +37,8 @@ pub async fn still_denied(
 
     acls.retain(|acl| {
         let is_unwanted = |user: &KafkaUser| !bindings(&user.spec, &acl.principal).contains(acl);
-        fence::is_denial(acl, &copies) && users.get(&acl.principal).is_some_and(is_unwanted)
+        let is_anonymous = acl.principal == ANONYMOUS && handle.cluster.security.anonymous.is_some();
+        fence::is_denial(acl, &copies) && (is_anonymous || users.get(&acl.principal).is_some_and(is_unwanted))
     });
     Ok(acls.into_iter().map(|acl| acl.principal).collect())
 }

@@ -21,6 +21,7 @@ use crate::k8s::apply;
 use crate::kafka::acls::AclBinding;
 use crate::model::names::ClusterKey;
 use crate::model::ports;
+use crate::model::principals::ANONYMOUS;
 use crate::planner::acl::batches::PrincipalAcls;
 use crate::planner::acl::{AclDocument, fence};
 use crate::planner::ready_state::ReadyState;
@@ -217,7 +218,9 @@ fn orphaned_acls(
         let mut owners = handle.cluster.teams.iter().filter(|team| {
             crate::planner::teams::is_within(principal.trim_start_matches("User:"), &team.user_prefixes)
         });
+        let is_managed_otherwise = principal == ANONYMOUS && handle.cluster.security.anonymous.is_some();
         reconciliation.prunes(handle)
+            && !is_managed_otherwise
             && owners.all(|team| reconciliation.context.stores.knows_all_users(&team.namespace))
     };
     let orphaned = validation::orphaned_acls(users, snapshot, prunes, handle.state.principals);

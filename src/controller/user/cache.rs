@@ -6,6 +6,7 @@ use super::snapshot::UsersSnapshot;
 use crate::api::{PasswordFrom, Pattern};
 use crate::controller::queue::requeue::LONGEST_RETRY;
 use crate::controller::resource::ClusterMissing;
+use crate::kafka::AclBinding;
 use crate::model::age::is_recent;
 use crate::model::backoff::backoff;
 use crate::planner::acl::batches::{AclState, PrincipalAcls};
@@ -15,7 +16,7 @@ use crate::planner::revoked_certificates::Former;
 use crate::planner::scram_password::derived_iterations;
 use crate::secret::Redacted;
 use jiff::Timestamp;
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
 
 /// Keys of the certificate in a user's Secret.
@@ -153,6 +154,8 @@ pub struct UsersCache {
     pub job_delays: u8,
     /// Topics that are copied from another cluster. Users can't write to them.
     pub closed: Vec<Pattern>,
+    /// The ACLs of clients without a login that were written last.
+    pub anonymous: BTreeSet<AclBinding>,
     /// No documents of finished Jobs are left.
     pub is_clean: bool,
     /// What the cluster's status says about its users.

@@ -3,6 +3,7 @@
 pub(crate) mod acl_job_permissions;
 pub(crate) mod acl_job_state;
 mod acls;
+mod anonymous;
 pub mod cache;
 mod certificate;
 pub(crate) mod change;

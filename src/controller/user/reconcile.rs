@@ -7,8 +7,8 @@ use super::cache::UsersCache;
 use super::principals::{FINALIZER, has_finalizer};
 use super::reconciliation::{CHUNK, Reconciliation};
 use super::{
-    acl_job_state, acls, change, deletion, ownership, refresh, revocation, revoked_certificates, secret_updates,
-    status, succession, teams, validation,
+    acl_job_state, acls, anonymous, change, deletion, ownership, refresh, revocation, revoked_certificates,
+    secret_updates, status, succession, teams, validation,
 };
 use crate::api::{KafkaUser, TeamResource};
 use crate::controller::cluster::handle::ClusterHandle;
@@ -120,6 +120,8 @@ async fn run_steps(
     if let Some(snapshot) = &reconciliation.cache.snapshot {
         reconciliation.cache.report.impostors = Some(validation::impostors(snapshot));
     }
+
+    anonymous::reconcile(handle, reconciliation.cache, is_full).await;
 
     ownership::note_foreign_access(reconciliation, is_full, reconciliation.prunes(handle));
     revoked_certificates::follow_certificates(reconciliation, handle).await?;

@@ -135,6 +135,13 @@ fn judge(
     }
 
     let newer = check_newer_rules(user, staying, users);
+    let is_anonymous = format!("User:{}", name_of(user)) == principals::ANONYMOUS;
+    if is_anonymous && handle.cluster.security.anonymous.is_some() {
+        return Some(invalid(
+            "spec.authentication.principalName: the cluster has a listener without a login, so its \
+             security.authorization.anonymous has the roles of ANONYMOUS: delete this resource",
+        ));
+    }
     if matches!(newer, Some(Finding::Refused(_))) {
         return newer;
     }

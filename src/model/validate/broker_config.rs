@@ -71,6 +71,7 @@ fn of_operator(spec: &ProductionKafkaSpec, key: &str) -> Option<String> {
     match field_of(key) {
         Some(REPLICATION_FACTOR) => Some(availability.replication_factor.to_string()),
         Some(MIN_IN_SYNC_REPLICAS) => Some(availability.min_in_sync_replicas.to_string()),
+        _ if key == "auto.create.topics.enable" => Some(spec.security.auto_create_topics.is_some().to_string()),
         _ => {
             let replica_selector = availability.rack.is_some().then_some(REPLICA_SELECTOR);
             let mut known = CONSTANTS.into_iter().chain(replica_selector);

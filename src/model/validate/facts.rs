@@ -72,6 +72,8 @@ pub struct ValidationFacts {
     pub may_delete_volumes: bool,
     /// An admission policy protects clusters from deletion.
     pub protects: bool,
+    /// Resources may have security exceptions.
+    pub allows_exceptions: bool,
     /// Minor version of Kubernetes 1; `None`: unknown.
     pub kubernetes: Option<u32>,
     /// The last spec that was accepted for this cluster.

@@ -3,7 +3,7 @@
 use super::facts::ValidationFacts;
 use super::findings::Findings;
 use super::kubernetes_names::{is_dns_label, is_label_key};
-use crate::api::{Authentication, AuthenticationType, ExposureType, Listener, NetworkPeer, NodeAddressType, NodePort};
+use crate::api::{AuthenticationType, ExposureType, Listener, NetworkPeer, NodeAddressType, NodePort};
 use crate::model::ListenerTransition;
 use crate::model::{ClientAuth, ClientListener, ports};
 use ipnet::IpNet;
@@ -52,7 +52,7 @@ pub fn check(listeners: &[Listener], facts: &ValidationFacts, findings: &mut Fin
         oauth(listener, &path, findings);
         secrets(listener, &path, facts, findings);
 
-        let Some(authentication) = authentication(&listener.authentication) else {
+        let Some(authentication) = authentication(listener) else {
             findings.add(
                 format!("{path}.authentication"),
                 "has a type without the settings of that type: add them",
@@ -356,8 +356,12 @@ fn kerberos(listeners: &[Listener], findings: &mut Findings) {
 }
 
 /// `None`: the settings for the authentication type are missing. The API server rejects this, too.
-fn authentication(given: &Authentication) -> Option<ClientAuth> {
+fn authentication(listener: &Listener) -> Option<ClientAuth> {
+    let given = &listener.authentication;
     Some(match given.kind {
+        AuthenticationType::None if listener.has_tls() => ClientAuth::Anonymous,
+        AuthenticationType::None => ClientAuth::PlaintextAnonymous,
+        AuthenticationType::ScramSha512 if !listener.has_tls() => ClientAuth::PlaintextScram,
         AuthenticationType::ScramSha512 => ClientAuth::ScramSha512,
         AuthenticationType::Mtls => ClientAuth::Mtls,
         AuthenticationType::Plain => ClientAuth::Plain(given.plain.clone()?),

@@ -11,6 +11,7 @@ mod capacity;
 mod changes;
 mod classes;
 mod encryption_at_rest;
+pub mod exceptions;
 pub(crate) mod facts;
 pub(crate) mod findings;
 mod image;
@@ -70,6 +71,7 @@ pub fn validate(resource: &ProductionKafka, facts: &ValidationFacts) -> Result<C
 
     let security = security::check(&spec.security, &spec.listeners, &mut findings);
     let listeners = listeners::check(&spec.listeners, facts, &mut findings);
+    exceptions::check(spec, facts, &mut findings);
     listeners::peers(&spec.monitoring.allowed_peers, "spec.monitoring", &mut findings);
     metadata::of_object(&spec.services, "spec.services", &mut findings);
 

@@ -1,5 +1,6 @@
 //! Validates certificate lifetimes, external CAs, delegation tokens and super users.
 
+use super::exceptions;
 use super::findings::Findings;
 use crate::api::{AuthenticationType, DelegationTokens, DurationText, GivenAuthority, Listener, Security, Tls};
 use crate::model::{ExternalCas, SecuritySettings, TokenLifetimes, quantities};
@@ -86,6 +87,8 @@ pub fn check(security: &Security, listeners: &[Listener], findings: &mut Finding
         network_policy: security.network_policy.enabled,
         run_as_user: security.run_as_user,
         delegation_tokens,
+        exceptions: exceptions::of(security, listeners),
+        anonymous: exceptions::anonymous_access(security, listeners),
     })
 }
 
@@ -129,7 +132,7 @@ fn token_lifetimes(
     let expiry = duration(&tokens.expiry, "delegationTokens.expiry", findings);
     let max_lifetime = duration(&tokens.max_lifetime, "delegationTokens.maxLifetime", findings);
 
-    let uses_scram = |listener: &Listener| listener.authentication.kind == AuthenticationType::ScramSha512;
+    let uses_scram = |listener: &Listener| listener.is_for_secrets(AuthenticationType::ScramSha512);
     if !listeners.iter().any(uses_scram) {
         findings.add(
             "spec.security.delegationTokens",

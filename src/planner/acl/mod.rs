@@ -2,6 +2,7 @@
 //!
 //! Pure. The controller decides whose ACLs come next, and the ACL Job carries out the changes.
 
+pub mod anonymous;
 pub mod batches;
 pub mod bindings;
 mod diff;

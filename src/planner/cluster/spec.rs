@@ -88,6 +88,7 @@ pub fn as_accepted(accepted: &ProductionKafka, facts: ValidationFacts) -> (Produ
         secrets: None,
         node_address_types: None,
         protects: true,
+        allows_exceptions: true,
         zones: Some(zones.into_iter().collect()),
         ..facts
     };

@@ -29,6 +29,7 @@ impl Simulation {
             cluster_domain: "cluster.local".into(),
             may_delete_volumes: true,
             protects: true,
+            allows_exceptions: true,
         };
         let world = Environment {
             now: clock::now,

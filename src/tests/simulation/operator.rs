@@ -73,6 +73,7 @@ impl Operator {
                 cluster_domain: "cluster.local".into(),
                 may_delete_volumes: true,
                 protects: true,
+                allows_exceptions: true,
             },
             connections: Arc::new(SimulatedNetwork(Arc::clone(kafka))),
             recorder: Recorder::new(client.clone(), reporter),

@@ -171,13 +171,14 @@ async fn preview(
     args: &EditArgs,
 ) -> Result<Preview, String> {
     let _progress = Progress::start("planning");
-    // These edits change nothing that depends on the last two settings.
+    // These edits change nothing that depends on the last three settings.
     let settings = Settings {
         operator_image: DEFAULT_OPERATOR_IMAGE.to_owned(),
         operator_namespace: None,
         cluster_domain: args.cluster_domain.clone(),
         may_delete_volumes: true,
         protects: true,
+        allows_exceptions: true,
     };
     let tunnel = Arc::new(PortForward::new(&cluster.clients.watches, &cluster.key));
     let context = plan::context(cluster.clients.calls.clone(), settings, tunnel, Environment::real());

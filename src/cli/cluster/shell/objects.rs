@@ -26,10 +26,8 @@ impl<'a> ShellObjects<'a> {
         let name = &cluster.key.name;
 
         let usable = spec.listeners.iter().filter(|listener| {
-            matches!(
-                listener.authentication.kind,
-                AuthenticationType::ScramSha512 | AuthenticationType::Mtls
-            )
+            listener.is_for_secrets(AuthenticationType::ScramSha512)
+                || listener.is_for_secrets(AuthenticationType::Mtls)
         });
         let listener = usable.min_by_key(|listener| {
             (

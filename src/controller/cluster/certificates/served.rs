@@ -22,7 +22,8 @@ pub async fn observe(
             continue;
         };
 
-        for listener in &input.cluster.listeners {
+        let listeners = input.cluster.listeners.iter();
+        for listener in listeners.filter(|listener| listener.authentication.has_tls()) {
             let own = input.snapshot.addresses.own_serials.get(&listener.name);
             let wanted = match listener.certificate {
                 Some(_) => own.map(|serial| (serial.as_str(), None)),

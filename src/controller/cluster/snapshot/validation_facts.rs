@@ -123,6 +123,7 @@ pub async fn gather(
         cluster_domain: context.settings.cluster_domain.clone(),
         may_delete_volumes: context.settings.may_delete_volumes,
         protects: context.settings.protects,
+        allows_exceptions: context.settings.allows_exceptions,
         kubernetes: version.ok().and_then(|version| minor(&version.minor)),
         accepted: accepted.map(|accepted| AcceptedSpec {
             generation: accepted.metadata.generation.unwrap_or_default(),

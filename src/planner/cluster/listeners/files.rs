@@ -59,7 +59,7 @@ fn sources_of(listener: &ClientListener) -> impl Iterator<Item = Source<'_>> {
             let secret = oauth.ca_secret_name.as_ref();
             secret.map(|name| Source::Mounted(name, OAUTH_KEYS))
         }
-        ClientAuth::ScramSha512 | ClientAuth::Mtls => None,
+        _ => None,
     };
     let certificate = listener.certificate.as_deref().map(Source::Certificate);
     authentication.into_iter().chain(certificate)

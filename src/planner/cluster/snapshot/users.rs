@@ -4,6 +4,8 @@
 pub struct UsersReport {
     /// Why ACLs can't be changed.
     pub trouble: Option<String>,
+    /// The same for the ACLs of clients without a login.
+    pub anonymous_problem: Option<String>,
     /// Users with a password in Kafka whose name is reserved for the operator or for nodes. `None`: not checked since
     /// this process started.
     pub impostors: Option<Vec<String>>,

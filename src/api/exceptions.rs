@@ -1,0 +1,82 @@
+//! Exceptions from the security posture, for applications that can't meet it yet. Each has a reason and an end date.
+
+use super::{Pattern, UserRole};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// Why an exception exists, and for how long. The operator's chart must have `allowSecurityExceptions: true`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Exception {
+    /// Which applications need it, for whoever reviews the cluster.
+    #[schemars(length(min = 1, max = 256))]
+    pub reason: String,
+    /// Its last day in UTC, for example `2027-03-31`. After that day an alert fires, and nothing else changes.
+    #[schemars(length(min = 10, max = 10), regex(pattern = r"^[0-9]{4}-[0-9]{2}-[0-9]{2}$"))]
+    pub until: String,
+}
+
+/// What clients without a login may do. They can never change ACLs, users or the cluster, use the topics of Kafka and of the
+/// operator, or change a topic that a mirror copies to this cluster.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct AnonymousAccess {
+    /// Their roles, as those of a `KafkaUser`. Kafka denies everything else.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 200))]
+    pub roles: Vec<UserRole>,
+    /// Topics that they may create without the role `Admin`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 100))]
+    pub create_topics: Vec<Pattern>,
+}
+
+/// An exception that is in force.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct ExceptionStatus {
+    /// Name of the listener. Absent for `autoCreateTopics`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub listener: Option<String>,
+    /// What it allows.
+    pub allows: ExceptionType,
+    /// Its last day.
+    pub until: String,
+    /// That day has passed.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub expired: bool,
+    /// The spec doesn't have it any more, but not every broker has restarted since.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub removed: bool,
+    /// Open connections to the listener, read from the brokers every two minutes. Absent if that is unknown, for example
+    /// without `monitoring.jmxExporter`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub connections: Option<i32>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum ExceptionType {
+    NoTls,
+    NoLogin,
+    NoTlsAndNoLogin,
+    AutoCreateTopics,
+}
+
+impl ExceptionStatus {
+    /// What it allows, for messages.
+    pub fn summary(&self) -> String {
+        let listener = self.listener.as_deref().unwrap_or_default();
+        match self.allows {
+            ExceptionType::NoTls => format!("listener {listener} has no TLS"),
+            ExceptionType::NoLogin => format!("listener {listener} has no login"),
+            ExceptionType::NoTlsAndNoLogin => format!("listener {listener} has no TLS and no login"),
+            ExceptionType::AutoCreateTopics => "topics are created by writing".to_owned(),
+        }
+    }
+
+    /// When its last day ends.
+    pub fn end(&self) -> Option<jiff::Timestamp> {
+        let next_day = self.until.parse::<jiff::civil::Date>().ok()?.tomorrow().ok()?;
+        Some(next_day.to_zoned(jiff::tz::TimeZone::UTC).ok()?.timestamp())
+    }
+}
