@@ -611,3 +611,17 @@ tests:
         summary: volume kafka/data-0-orders-controllers-1-0 is more than 85 % full
         description: All controllers store the same log, so the quorum stops when their volumes are full.
         runbook_url: RUNBOOKS/disk-full.md
+- interval: 1m
+  input_series:
+  - series: 'productionkafka_cluster_exception_expiry_seconds{namespace="kafka",name="orders"}'
+    values: 1200x60
+  alert_rule_test:
+  - {eval_time: 19m, alertname: KafkaSecurityExceptionExpired, exp_alerts: []}
+  - eval_time: 40m
+    alertname: KafkaSecurityExceptionExpired
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: kafka, name: orders}
+      exp_annotations:
+        summary: a security exception of kafka/orders is past its end date
+        description: It's still in force. status.exceptions names it, and counts the connections that use it.
+        runbook_url: RUNBOOKS/security-exception.md

@@ -50,6 +50,7 @@ pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> V
         all.extend(filling_disk(resource, status));
         all.extend(load(resource, status));
         all.extend(lag(status));
+        all.extend(expired_exception(status));
         all.extend(status.not_ready.as_ref().map(dependents::diagnosis));
 
         if !all.iter().any(|diagnosis| diagnosis.health.needs_attention()) {
@@ -73,6 +74,16 @@ pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> V
         diagnosis.command = words.map(|words| command(&words, &resource.metadata));
     }
     all
+}
+
+fn expired_exception(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
+    let exception = status.exceptions.iter().find(|exception| exception.expired)?;
+    let message = format!(
+        "{}, which should have ended on {}",
+        exception.summary(),
+        exception.until
+    );
+    Some(Diagnosis::new(Health::Warning, "SecurityExceptionExpired", &message).see(Runbook::SecurityException))
 }
 
 /// The subcommand that shows more about the subject of a runbook.

@@ -19,6 +19,7 @@ pub enum Runbook {
     NetworkBusy,
     OperatorDown,
     QuorumLoss,
+    SecurityException,
     SlowRequests,
     TopicsAndUsers,
     UnderReplicatedPartitions,

@@ -199,6 +199,14 @@ groups:
       summary: "a certificate of {{ $labels.namespace }}/{{ $labels.name }} is about to end, or an authority is lost"
       description: "It should have been renewed long ago. The condition CertificatesValid says which."
       runbook_url: RUNBOOKS/certificate-expiry.md
+  - alert: KafkaSecurityExceptionExpired
+    expr: time() > productionkafka_cluster_exception_expiry_seconds
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: "a security exception of {{ $labels.namespace }}/{{ $labels.name }} is past its end date"
+      description: "It's still in force. status.exceptions names it, and counts the connections that use it."
+      runbook_url: RUNBOOKS/security-exception.md
   - alert: KafkaRolloutStuck
     expr: time() - productionkafka_cluster_rollout_since_timestamp_seconds > 3600
     for: 5m

@@ -3,8 +3,8 @@
 use super::cache::ClusterCache;
 use super::snapshot::consumer_lag::ConsumerLag;
 use crate::api::{
-    ConditionStatus, ConditionType, NodePhase, NodeStatus, ProductionKafka, ProductionKafkaStatus, QuorumStatus,
-    ReplicationStatus, RolloutPhase, conditions,
+    ConditionStatus, ConditionType, ExceptionStatus, NodePhase, NodeStatus, ProductionKafka, ProductionKafkaStatus,
+    QuorumStatus, ReplicationStatus, RolloutPhase, conditions,
 };
 use crate::controller::context::Context;
 use crate::planner::capacity::{Supply, Usage, Volume};
@@ -100,9 +100,26 @@ fn report(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, cache: &Cl
         topics_not_ready: unsigned(not_ready.topics),
         users_not_ready: unsigned(not_ready.users),
         users_locked_out: unsigned(not_ready.locked_out_users),
+        exception_expiry: wanted
+            .exceptions
+            .iter()
+            .filter_map(ExceptionStatus::end)
+            .min()
+            .and_then(unix_seconds),
+        exception_connections: exception_connections(&wanted.exceptions),
         rollout_since: since.and_then(unix_seconds),
         thresholds: thresholds(resource, cache),
     }
+}
+
+/// `None` without such a listener, or if the count of one is unknown.
+fn exception_connections(exceptions: &[ExceptionStatus]) -> Option<u64> {
+    let mut of_listeners = exceptions
+        .iter()
+        .filter(|exception| exception.listener.is_some())
+        .peekable();
+    of_listeners.peek()?;
+    of_listeners.map(|exception| unsigned(exception.connections?)).sum()
 }
 
 /// A hibernated cluster has only the metrics that don't depend on Kafka. So no alert fires because Kafka doesn't run.

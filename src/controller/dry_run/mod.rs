@@ -6,6 +6,7 @@
 
 mod capacity;
 pub(crate) mod draft;
+mod exceptions;
 mod kafka;
 mod live;
 mod nodes;
@@ -127,6 +128,7 @@ pub async fn draft_with_request(
     if let Some(before) = &before {
         let users = context.stores.users.naming(&key).objects;
         preview.notes.extend(users::notes(&users, &before.spec, &resource.spec));
+        preview.notes.extend(exceptions::notes(before, &resource.spec));
     }
 
     let before = before.and_then(|before| validate(&before, &facts).ok());

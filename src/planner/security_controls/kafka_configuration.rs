@@ -70,6 +70,24 @@ pub fn no_plaintext(seen: &LiveObjects) -> ControlResult {
     )
 }
 
+pub fn logins(seen: &LiveObjects) -> ControlResult {
+    let find_problem = |properties: &Properties<'_>| {
+        let has_login = |name: &str, protocol: &str| {
+            let key = format!("listener.name.{}.ssl.client.auth", name.to_ascii_lowercase());
+            protocol.starts_with("SASL_") || (protocol == "SSL" && properties.get(key.as_str()) == Some(&"required"))
+        };
+
+        // Control 25 is about the other two.
+        let map = properties.get("listener.security.protocol.map").copied().unwrap_or("");
+        let all = map.split(',').filter_map(|pair| pair.split_once(':'));
+        let mut of_clients = all.filter(|(name, _)| !["CONTROLLER", "REPLICATION"].contains(name));
+
+        let (name, _) = of_clients.find(|(name, protocol)| !has_login(name, protocol))?;
+        Some(format!("listener {name} has no login"))
+    };
+    each_pod(seen, find_problem, "a login on every listener")
+}
+
 pub fn tls_versions(seen: &LiveObjects) -> ControlResult {
     each_pod(
         seen,

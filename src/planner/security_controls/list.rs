@@ -1,4 +1,4 @@
-//! The 50 controls, in the order and with the numbers that reviews use. The meaning of a number never changes.
+//! The 51 controls, in the order and with the numbers that reviews use. The meaning of a number never changes.
 
 use super::live_objects::LiveObjects;
 use super::verdict::ControlResult;
@@ -25,7 +25,7 @@ const fn by_hand(id: u8, title: &'static str, advice: &'static str) -> Control {
     }
 }
 
-pub const CONTROLS: [Control; 50] = [
+pub const CONTROLS: [Control; 51] = [
     control(
         1,
         "the namespace enforces the restricted profile",
@@ -159,7 +159,7 @@ pub const CONTROLS: [Control; 50] = [
         23,
         "no listener speaks plaintext",
         kafka_configuration::no_plaintext,
-        "find out who changed the ConfigMap: the operator writes none like this",
+        "move the applications to a listener with TLS, and remove this one: docs/harden-a-cluster.md",
     ),
     control(
         24,
@@ -243,7 +243,7 @@ pub const CONTROLS: [Control; 50] = [
         37,
         "no topics by accident, no unclean elections",
         kafka_configuration::creation_and_elections,
-        "find out who changed the ConfigMap: the operator writes none like this",
+        "remove security.autoCreateTopics; if the resource doesn't have it, find out who changed the ConfigMap",
     ),
     control(
         38,
@@ -323,11 +323,17 @@ pub const CONTROLS: [Control; 50] = [
         workers::restricted,
         "remove what a webhook adds to the workers' pods",
     ),
+    control(
+        51,
+        "every client logs in",
+        kafka_configuration::logins,
+        "give each application a KafkaUser, and remove the listener: docs/harden-a-cluster.md",
+    ),
 ];
 
 #[derive(Clone, Copy)]
 pub struct Control {
-    /// Stable number, from 1 to 50.
+    /// Stable number, from 1 to 51.
     pub id: u8,
     pub title: &'static str,
     /// `None` if objects can't show the result.

@@ -1,4 +1,4 @@
-//! Checks a running cluster as a security reviewer would: 50 controls, each with what was checked, what was found and
+//! Checks a running cluster as a security reviewer would: 51 controls, each with what was checked, what was found and
 //! what to do. The checks use live objects, never what the operator intended to write. If objects can't show the
 //! result, the control says how to check it by hand; it is never skipped silently. Pure: the caller reads the objects.
 
@@ -38,8 +38,8 @@ pub struct Outcome {
 }
 
 /// Controls that only need the pods, their configuration and network policies.
-pub const OF_OBJECTS: [u8; 21] = [
-    2, 3, 4, 6, 7, 8, 23, 24, 25, 26, 29, 32, 33, 34, 35, 37, 39, 40, 41, 42, 44,
+pub const OF_OBJECTS: [u8; 22] = [
+    2, 3, 4, 6, 7, 8, 23, 24, 25, 26, 29, 32, 33, 34, 35, 37, 39, 40, 41, 42, 44, 51,
 ];
 /// Controls that only need the resource and its status.
 pub const OF_RESOURCE: [u8; 6] = [11, 21, 22, 31, 38, 43];

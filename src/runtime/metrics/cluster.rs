@@ -77,6 +77,10 @@ pub struct ClusterReport {
     pub topics_not_ready: Option<u64>,
     pub users_not_ready: Option<u64>,
     pub users_locked_out: Option<u64>,
+    /// When the first security exception should end, in seconds since 1970.
+    pub exception_expiry: Option<u64>,
+    /// Open connections to all listeners without TLS or login.
+    pub exception_connections: Option<u64>,
     pub thresholds: Thresholds,
 }
 
@@ -98,7 +102,7 @@ pub struct Thresholds {
 type Read = fn(&ClusterReport) -> Option<u64>;
 
 /// Name after the prefix `productionkafka_`, help text, and source of the value.
-const GAUGES: [(&str, &str, Read); 39] = [
+const GAUGES: [(&str, &str, Read); 41] = [
     (
         "cluster_hibernated",
         "1 if no Kafka pod should run (spec.maintenance.hibernated)",
@@ -214,6 +218,16 @@ const GAUGES: [(&str, &str, Read); 39] = [
         "cluster_certificate_expiry_seconds",
         "Expiry of the certificate that expires first, in Unix time",
         |report| report.certificate_expiry,
+    ),
+    (
+        "cluster_exception_expiry_seconds",
+        "End of the security exception that ends first, in Unix time; absent without exceptions",
+        |report| report.exception_expiry,
+    ),
+    (
+        "cluster_exception_connections",
+        "Open connections to listeners without TLS or login",
+        |report| report.exception_connections,
     ),
     (
         "cluster_observed_timestamp_seconds",

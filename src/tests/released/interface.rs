@@ -187,6 +187,8 @@ fn report(some: Option<u64>) -> ClusterReport {
         topics_not_ready: some,
         users_not_ready: some,
         users_locked_out: some,
+        exception_expiry: some,
+        exception_connections: some,
         thresholds: Thresholds {
             disk_warning_percent: some,
             disk_critical_percent: some,

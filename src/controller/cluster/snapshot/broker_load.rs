@@ -1,8 +1,8 @@
-//! Reads the latency and the traffic of brokers from their JMX exporters. They're only reported.
+//! Reads the latency, the traffic and the connections of brokers from their JMX exporters. They're only reported.
 
 use crate::controller::context::Context;
 use crate::model::age::is_recent;
-use crate::model::ports;
+use crate::model::{Cluster, ports};
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::snapshot::{BrokerLoad, LoadSample};
 use crate::runtime::scrape::sum;
@@ -21,6 +21,7 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 
 const LATENCY: &str = "kafka_network_requestmetrics_totaltimems";
 const REQUESTS: &str = "kafka_network_requestmetrics_requests_total";
+const CONNECTIONS: &str = "kafka_server_socket_server_metrics_connection_count";
 const BYTES_IN: [&str; 2] = [
     "kafka_server_brokertopicmetrics_bytesin_total",
     "kafka_server_brokertopicmetrics_replicationbytesin_total",
@@ -75,14 +76,17 @@ impl LoadCache {
                 load.tried_at = now;
                 load.failures = load.failures.saturating_add(1);
 
-                match read(context, input, *id).await {
+                let text = read(context, input, *id).await.unwrap_or_default();
+                match parse(&text, context.now()) {
                     Some(sample) => {
                         load.previous = load.last.replace(sample);
+                        load.connections = connections(&text, with_exceptions(&input.cluster));
                         load.failures = 0;
                     }
                     None if load.is_unknown() => {
                         load.previous = None;
                         load.last = None;
+                        load.connections.clear();
                     }
                     None => {}
                 }
@@ -92,19 +96,40 @@ impl LoadCache {
     }
 }
 
-async fn read(context: &Context, input: &ClusterInput, id: i32) -> Option<LoadSample> {
+async fn read(context: &Context, input: &ClusterInput, id: i32) -> Option<String> {
     let address = format!("{}:{}", input.pod(&input.node(id)?)?.host()?, ports::METRICS);
-    let path = path(input.cluster.broker_limits.network.is_some());
-    let text = context.connections.metrics(address, path, TIMEOUT).await?;
-    parse(&text, context.now())
+    context
+        .connections
+        .metrics(address, path(&input.cluster), TIMEOUT)
+        .await
+}
+
+/// Names of the listeners without TLS or login.
+fn with_exceptions(cluster: &Cluster) -> impl Iterator<Item = &str> {
+    let exceptions = cluster.security.exceptions.iter();
+    exceptions.filter_map(|exception| exception.listener.as_deref())
+}
+
+/// Each network thread of a listener has a series.
+#[expect(clippy::cast_possible_truncation, reason = "a count, far below the limit of i32")]
+fn connections<'a>(text: &str, listeners: impl Iterator<Item = &'a str>) -> BTreeMap<String, i32> {
+    let count = |listener: &str| {
+        let label = format!(r#"listener="{}""#, listener.to_ascii_uppercase());
+        let count = sum(text, CONNECTIONS, |labels| labels.contains(&label))?;
+        Some((listener.to_owned(), count.clamp(0.0, 1e6) as i32))
+    };
+    listeners.filter_map(count).collect()
 }
 
 /// The traffic has lines for each topic, too. The exporter selects a counter by its name without `_total`.
-fn path(with_traffic: bool) -> String {
+fn path(cluster: &Cluster) -> String {
     let mut metrics: Vec<&str> = Vec::new();
-    if with_traffic {
+    if cluster.broker_limits.network.is_some() {
         metrics.extend(BYTES_IN);
         metrics.extend(BYTES_OUT);
+    }
+    if with_exceptions(cluster).next().is_some() {
+        metrics.push(CONNECTIONS);
     }
     metrics.extend([LATENCY, REQUESTS]);
 
@@ -133,6 +158,17 @@ fn parse(text: &str, at: Timestamp) -> Option<LoadSample> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_listener_that_the_broker_does_not_report_has_no_count() {
+        let text = format!(
+            r#"{CONNECTIONS}{{listener="PLAIN",network_processor="0"}} 2.0
+{CONNECTIONS}{{listener="PLAIN",network_processor="1"}} 1.0
+{CONNECTIONS}{{listener="PLAIN2",network_processor="2"}} 9.0"#
+        );
+        let counts = connections(&text, ["plain", "new"].into_iter());
+        assert_eq!(counts, BTreeMap::from([("plain".to_owned(), 3)]));
+    }
 
     #[test]
     fn other_requests_percentiles_and_single_topics_are_left_out() {

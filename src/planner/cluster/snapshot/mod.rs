@@ -154,6 +154,8 @@ pub struct BrokerLoad {
     pub failures: u8,
     pub previous: Option<LoadSample>,
     pub last: Option<LoadSample>,
+    /// Open connections in the last reading, by name of the listener. Only listeners with an exception are read.
+    pub connections: BTreeMap<String, i32>,
 }
 
 impl BrokerLoad {

@@ -5,6 +5,7 @@ mod capacity;
 pub mod causes;
 mod conditions;
 mod data_loss;
+mod exceptions;
 mod hibernation;
 mod lag;
 mod nodes;
@@ -55,7 +56,7 @@ pub fn status(input: &ClusterInput, mut notices: Vec<Notice>) -> ProductionKafka
     ] {
         verdict.set(&mut status, kind);
     }
-    security_controls::secure(input, &status.nodes, &status.conditions).set(&mut status, ConditionType::Secure);
+    security_controls::secure(input, &status).set(&mut status, ConditionType::Secure);
 
     notices.extend(causes::of_changes(input));
     if input.snapshot.hibernation.is_resting() {
@@ -97,6 +98,7 @@ fn fields(input: &ClusterInput) -> ProductionKafkaStatus {
             .map(|view| replication::replication(view, cluster.min_in_sync_replicas)),
         nodes,
         listeners: listeners(cluster, &input.state.observed.listeners, &input.snapshot.addresses),
+        exceptions: exceptions::status(input),
         rollout: report.rollout.clone(),
         upgrade: report.upgrade.clone(),
         capacity: capacity::status(input, old.and_then(|old| old.capacity.as_ref())),

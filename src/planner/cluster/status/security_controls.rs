@@ -2,9 +2,10 @@
 //! the objects that it writes (it reverts changes by others) and from the resource. The command also checks those that
 //! need more permissions or other objects.
 
+use super::exceptions;
 use super::verdict::Verdict;
 use crate::api::conditions::bounded;
-use crate::api::{Condition, DELETION_PROTECTION, NodeStatus};
+use crate::api::{DELETION_PROTECTION, ProductionKafkaStatus};
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::security_controls::live_objects::LiveObjects;
 use crate::planner::security_controls::{self, OF_OBJECTS, OF_RESOURCE, Outcome};
@@ -36,7 +37,7 @@ pub fn of_objects(children: &[&DesiredObject]) -> Vec<Outcome> {
 const RESERVED_USERS: &str = "ReservedUsers";
 
 /// Determines `Secure`, also from the other conditions of the same status.
-pub fn secure(input: &ClusterInput, nodes: &[NodeStatus], conditions: &[Condition]) -> Verdict {
+pub fn secure(input: &ClusterInput, status: &ProductionKafkaStatus) -> Verdict {
     let cluster = &input.cluster;
     let impostors = input.snapshot.users.impostors.as_ref();
     let mut last = input.status().into_iter().flat_map(|status| &status.conditions);
@@ -62,6 +63,10 @@ pub fn secure(input: &ClusterInput, nodes: &[NodeStatus], conditions: &[Conditio
         return Verdict::no("StackedCertificateAuthorities", message.to_owned());
     }
 
+    if !status.exceptions.is_empty() {
+        return Verdict::no("SecurityExceptions", bounded(&exceptions::message(&status.exceptions)));
+    }
+
     let finalizers: &[&str] = if input.snapshot.finalizer_failed {
         &[]
     } else {
@@ -75,7 +80,7 @@ pub fn secure(input: &ClusterInput, nodes: &[NodeStatus], conditions: &[Conditio
             },
             "maintenance": {"deletionProtection": input.resource.spec.maintenance.deletion_protection},
         },
-        "status": {"conditions": conditions, "nodes": nodes},
+        "status": {"conditions": status.conditions, "nodes": status.nodes},
     });
     let seen = LiveObjects {
         resource,

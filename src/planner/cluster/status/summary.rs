@@ -69,6 +69,9 @@ pub fn summarize(
 pub fn forget_kafka(status: &mut ProductionKafkaStatus) {
     status.broker_load = None;
     status.lagging_groups = Vec::new();
+    for exception in &mut status.exceptions {
+        exception.connections = None;
+    }
 
     for kind in [
         ConditionType::QuorumHealthy,
