@@ -61,6 +61,14 @@ pub struct ProductionKafkaSpec {
     #[schemars(length(min = 1, max = 16))]
     #[x_kube(merge_strategy = kube::core::ListMerge::Map(vec!["name".into()]))]
     pub listeners: Vec<Listener>,
+    /// More names of bootstrap Services, each with the ports of all internal listeners, for applications that have the address
+    /// of a former cluster. The certificates have these names at once. A Service is created once no other has its name.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(
+        length(max = 8),
+        inner(length(min = 1, max = 63), regex(pattern = r"^[a-z]([-a-z0-9]*[a-z0-9])?$"))
+    )]
+    pub bootstrap_aliases: Vec<String>,
     /// More labels and annotations of all Services. A change needs no restart.
     #[serde(default, skip_serializing_if = "ExtraMetadata::is_empty")]
     pub services: ExtraMetadata,

@@ -40,6 +40,9 @@ pub struct ProductionKafkaStatus {
     /// How clients reach each listener.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub listeners: Vec<ListenerStatus>,
+    /// Names in `bootstrapAliases` that a Service of somebody else still has.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub pending_aliases: Vec<String>,
     /// Listeners without TLS or login, and `autoCreateTopics`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub exceptions: Vec<ExceptionStatus>,

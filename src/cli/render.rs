@@ -70,7 +70,10 @@ fn objects(cluster: &Cluster, operator_image: &str, zones: &[String]) -> Vec<Des
         operator_namespace: None,
         certificates: &BTreeMap::new(),
         withhold_voters: &BTreeSet::new(),
-        addresses: &ObservedListeners::default(),
+        addresses: &ObservedListeners {
+            free_aliases: cluster.bootstrap_aliases.iter().cloned().collect(),
+            ..ObservedListeners::default()
+        },
     })
 }
 

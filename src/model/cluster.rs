@@ -26,6 +26,8 @@ pub struct Cluster {
     pub topology_key: Option<String>,
     pub security: SecuritySettings,
     pub listeners: Vec<ClientListener>,
+    /// Names of more Services for the internal listeners.
+    pub bootstrap_aliases: Vec<String>,
     /// More labels and annotations of all Services.
     pub service_metadata: ExtraMetadata,
     /// Quotas of users without quotas of their own. `None`: the operator leaves Kafka's default quotas alone.

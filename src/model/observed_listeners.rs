@@ -40,6 +40,8 @@ pub struct ObservedListeners {
     pub bootstrap: BTreeMap<String, String>,
     /// Additional host names and addresses for the certificates of all brokers, by listener.
     pub bootstrap_hosts: BTreeMap<String, Vec<String>>,
+    /// The bootstrap aliases that no Service of somebody else has. Only these are rendered.
+    pub free_aliases: BTreeSet<String>,
     /// Addresses of the brokers' Kubernetes nodes that a pod can't read itself, by [`node_address_key`].
     pub node_addresses: BTreeMap<String, String>,
     /// Kubernetes has no TLSRoute API, or the operator may not list TLSRoutes.

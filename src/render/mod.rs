@@ -87,6 +87,7 @@ pub fn desired_objects(input: &Input<'_>) -> Vec<DesiredObject> {
         &input.addresses.node_addresses,
     ));
     children.extend(services::services(input.cluster, input.state));
+    children.extend(services::aliases(input.cluster, input.addresses));
     children.extend(network_policies::network_policies(
         input.cluster,
         input.operator_namespace,

@@ -16,6 +16,9 @@ use std::collections::BTreeSet;
 /// Annotation from which external-dns reads the host name for a Service.
 const EXTERNAL_DNS: &str = "external-dns.alpha.kubernetes.io/hostname";
 
+/// Beginning of the name of a port that a listener had before.
+const FORMER_PORT: &str = "former-";
+
 type Annotations = BTreeMap<String, String>;
 
 pub(super) fn services(cluster: &Cluster, state: &ClusterState) -> Vec<DesiredObject> {
@@ -34,6 +37,31 @@ pub(super) fn services(cluster: &Cluster, state: &ClusterState) -> Vec<DesiredOb
 
     services.extend(listeners.iter().map(|listener| bootstrap(cluster, listener)));
     services
+}
+
+/// Services with the ports of all internal listeners, under names that applications know from a former cluster.
+pub(super) fn aliases(cluster: &Cluster, addresses: &ObservedListeners) -> Vec<DesiredObject> {
+    let internal = by_name(cluster).into_iter().filter(|listener| !listener.is_exposed());
+    let mut ports: Vec<ServicePort> = internal.flat_map(client_ports).collect();
+
+    // While a port passes from one listener to another, both have it. Its present listener comes first.
+    ports.sort_by_key(|port| {
+        (
+            port.port,
+            port.name.as_ref().is_some_and(|name| name.starts_with(FORMER_PORT)),
+        )
+    });
+    ports.dedup_by_key(|port| port.port);
+
+    let spec = ServiceSpec {
+        type_: Some("ClusterIP".into()),
+        selector: Some(labels::role_selector(&cluster.names, labels::BROKER)),
+        ports: Some(ports),
+        ..ServiceSpec::default()
+    };
+    let names = cluster.bootstrap_aliases.iter();
+    let free = names.filter(|name| addresses.free_aliases.contains(*name));
+    free.map(|name| service(cluster, name, spec.clone())).collect()
 }
 
 /// The listener for the Secrets of users with this authentication, and its address. `None` until every broker has one.
@@ -264,7 +292,7 @@ fn service(cluster: &Cluster, name: &str, spec: ServiceSpec) -> DesiredObject {
 fn client_ports(listener: &ClientListener) -> Vec<ServicePort> {
     let former: BTreeSet<i32> = listener.transition.former.iter().map(|former| former.port).collect();
     let former = former.into_iter().filter(|number| *number != listener.port);
-    let former_ports = former.map(|number| port(&format!("former-{number}"), number));
+    let former_ports = former.map(|number| port(&format!("{FORMER_PORT}{number}"), number));
 
     let to_listener = |port| ServicePort {
         target_port: Some(IntOrString::String(listener.name.clone())),

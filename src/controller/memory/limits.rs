@@ -75,6 +75,7 @@ impl Limited for ProductionKafka {
             image: None,
             node_pools: Vec::new(),
             listeners: Vec::new(),
+            bootstrap_aliases: Vec::new(),
             default_user_quotas: None,
             teams: Vec::new(),
             security: api::Security::default(),

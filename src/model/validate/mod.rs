@@ -2,6 +2,7 @@
 //! field and what to do. What follows validation can't fail. The module must not do any I/O: what it needs to know
 //! about Kubernetes and Kafka is passed in as `ValidationFacts`.
 
+mod aliases;
 mod annotations;
 mod availability;
 pub mod backup;
@@ -85,6 +86,7 @@ pub fn validate(resource: &ProductionKafka, facts: &ValidationFacts) -> Result<C
     let jvm_options = jvm::check(&spec.tuning.jvm.options, &mut findings);
 
     let object_names = cluster_names(resource, facts);
+    aliases::check(spec, &object_names, &mut findings);
     node_ids::check(&object_names, &pools, facts, &mut findings);
     changes::check(&pools, &object_names, facts, &mut findings);
     restored::check(&pools, &object_names, facts, &mut findings);
@@ -153,6 +155,7 @@ fn build(resource: &ProductionKafka, facts: &ValidationFacts, parts: Parts) -> C
             .map(|rack| rack.topology_key.clone()),
         security: parts.security,
         listeners: parts.listeners,
+        bootstrap_aliases: spec.bootstrap_aliases.clone(),
         service_metadata: spec.services.clone(),
         default_user_quotas: spec.default_user_quotas.clone(),
         teams: spec.teams.clone(),

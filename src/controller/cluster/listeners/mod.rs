@@ -100,6 +100,25 @@ pub async fn observe(context: &Context, view: KubernetesView<'_>) -> Result<List
     })
 }
 
+/// The watch has only the operator's Services, so one of somebody else is read in each reconciliation.
+async fn free_aliases(context: &Context, cluster: &Cluster) -> Result<BTreeSet<String>, ReconcileError> {
+    let mut free = BTreeSet::new();
+    for name in &cluster.bootstrap_aliases {
+        let key = ObjectKey::new(ObjectKind::Service, &cluster.names.namespace, name);
+        let watched_owner = context.objects.child(&key).and_then(|child| child.owner_uid);
+
+        let is_free = watched_owner.as_ref() == Some(&cluster.uid)
+            || request::get(context, &key).await?.is_none_or(|live| {
+                let mut owners = live.metadata.owner_references.iter().flatten();
+                owners.any(|owner| owner.uid == cluster.uid)
+            });
+        if is_free {
+            free.insert(name.clone());
+        }
+    }
+    Ok(free)
+}
+
 impl ListenerCache {
     /// A Service is only read again if the watch has reported another resourceVersion.
     async fn read_services(&mut self, context: &Context, view: KubernetesView<'_>) -> Result<(), ReconcileError> {
@@ -127,6 +146,7 @@ impl ListenerCache {
             }
         }
         self.snapshot.services = services;
+        self.snapshot.free_aliases = free_aliases(context, cluster).await?;
         Ok(())
     }
 

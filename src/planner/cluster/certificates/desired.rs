@@ -142,6 +142,7 @@ fn of_listeners(cluster: &Cluster, node: &Node<'_>, addresses: &ObservedListener
 
     let reachable = |listener: &&ClientListener| addresses.is_reachable(listener, node.id);
     let mut services = vec![names.nodes_service()];
+    services.extend_from_slice(&cluster.bootstrap_aliases);
     for listener in cluster.listeners.iter().filter(reachable) {
         if listener.is_exposed() {
             services.push(names.broker_service(&listener.name, node.id));

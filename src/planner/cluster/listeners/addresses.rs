@@ -20,6 +20,7 @@ const FIRST_BROKERS: usize = 5;
 #[derive(Clone, Debug, Default)]
 pub struct ListenerSnapshot {
     pub services: BTreeMap<String, ServiceSnapshot>,
+    pub free_aliases: BTreeSet<String>,
     /// Addresses of the brokers' Kubernetes nodes.
     pub node_addresses: BTreeMap<String, String>,
     /// TLSRoutes that the Gateway has accepted. `None` if Kubernetes doesn't have this kind.
@@ -101,6 +102,7 @@ fn by_services(view: KubernetesView<'_>, snapshot: &ListenerSnapshot) -> Observe
     let brokers: Vec<&Node<'_>> = nodes.iter().filter(|node| node.roles.broker).collect();
     let mut addresses = ObservedListeners {
         node_addresses: snapshot.node_addresses.clone(),
+        free_aliases: snapshot.free_aliases.clone(),
         ..ObservedListeners::default()
     };
 

@@ -79,6 +79,7 @@ fn fields(input: &ClusterInput) -> ProductionKafkaStatus {
     let quorum = input.quorum().and_then(|view| quorum::status(view, input));
     let is_ready = |node: &&NodeStatus| node.is_broker() && node.phase == NodePhase::Running && !node.leaving;
     let features = input.features().into_iter().flat_map(|features| &features.finalized);
+    let is_pending = |alias: &&String| !input.snapshot.addresses.free_aliases.contains(*alias);
     let loggers = report.log_levels.as_ref().map(|levels| &levels.set);
 
     ProductionKafkaStatus {
@@ -98,6 +99,7 @@ fn fields(input: &ClusterInput) -> ProductionKafkaStatus {
             .map(|view| replication::replication(view, cluster.min_in_sync_replicas)),
         nodes,
         listeners: listeners(cluster, &input.state.observed.listeners, &input.snapshot.addresses),
+        pending_aliases: cluster.bootstrap_aliases.iter().filter(is_pending).cloned().collect(),
         exceptions: exceptions::status(input),
         rollout: report.rollout.clone(),
         upgrade: report.upgrade.clone(),

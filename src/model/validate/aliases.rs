@@ -1,0 +1,39 @@
+//! Validates `bootstrapAliases`.
+
+use super::findings::Findings;
+use super::kubernetes_names::is_dns_label;
+use crate::api::{ExposureType, ProductionKafkaSpec};
+use crate::model::ClusterNames;
+use std::collections::BTreeSet;
+
+pub fn check(spec: &ProductionKafkaSpec, names: &ClusterNames, findings: &mut Findings) {
+    let mut listeners = spec.listeners.iter();
+    let has_internal_listener = listeners.any(|listener| listener.exposure.kind == ExposureType::Internal);
+
+    let mut seen = BTreeSet::new();
+    for alias in &spec.bootstrap_aliases {
+        let problem = if !is_dns_label(alias) || !alias.starts_with(|first: char| first.is_ascii_lowercase()) {
+            "isn't the name of a Service: write it without the namespace"
+        } else if !seen.insert(alias) {
+            "is listed twice: remove one"
+        } else if is_own_service(alias, spec, names) {
+            "is the name of another Service of this cluster: remove it"
+        } else if !has_internal_listener {
+            "would have no port, because no listener is internal: remove it"
+        } else {
+            continue;
+        };
+        findings.add(format!("spec.bootstrapAliases[{alias}]"), problem);
+    }
+}
+
+fn is_own_service(name: &str, spec: &ProductionKafkaSpec, names: &ClusterNames) -> bool {
+    let broker = name.rsplit('-').next().and_then(|id| id.parse().ok());
+    let is_of_listener = |listener: &str| {
+        name == names.bootstrap_service(listener) || broker.is_some_and(|id| name == names.broker_service(listener, id))
+    };
+
+    name == names.nodes_service()
+        || name == names.controllers_service()
+        || spec.listeners.iter().any(|listener| is_of_listener(&listener.name))
+}
