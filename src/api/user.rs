@@ -32,6 +32,8 @@ use serde::{Deserialize, Serialize};
     validation = ("has(self.clusterNamespace) == has(oldSelf.clusterNamespace) && (!has(self.clusterNamespace) || self.clusterNamespace == oldSelf.clusterNamespace)", "clusterNamespace can't be changed: delete the resource and create it again"),
     validation = ("!has(self.listener) || self.authentication.type != 'External'", "listener isn't possible with type: External: such a user has no Secret"),
     validation = ("!has(self.pkcs12) || !self.pkcs12 || self.authentication.type != 'External'", "pkcs12 isn't possible with type: External: such a user has no Secret"),
+    validation = ("!has(self.secretAlias) || self.authentication.type != 'External'", "secretAlias isn't possible with type: External: such a user has no Secret"),
+    validation = ("!has(self.secretAlias) || !self.secretAlias.endsWith('-kafka-credentials')", "secretAlias can't end with -kafka-credentials: such names belong to the Secrets of users"),
     validation = ("self.authentication.type == oldSelf.authentication.type", "authentication.type can't be changed: create a KafkaUser with another name, move the application to its Secret, then delete this one"),
     validation = ("!has(self.authentication.principalName) && !has(oldSelf.authentication.principalName) || has(self.authentication.principalName) && has(oldSelf.authentication.principalName) && self.authentication.principalName == oldSelf.authentication.principalName", "authentication.principalName can't be changed: delete the KafkaUser and create it again")
 )]
@@ -68,6 +70,14 @@ pub struct KafkaUserSpec {
     /// also `user.p12` with `user.password`.
     #[serde(default, skip_serializing_if = "is_false")]
     pub pkcs12: bool,
+    /// Name of a second Secret with the same content, for applications that mount the Secret of a former operator. It's created
+    /// once no other Secret has this name. If you remove the field, the Secret stays as it is.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(
+        length(min = 1, max = 200),
+        regex(pattern = r"^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$")
+    )]
+    pub secret_alias: Option<String>,
 }
 
 /// How the user authenticates.
@@ -326,6 +336,9 @@ pub struct KafkaUserStatus {
     /// invalid, these are the last valid ones.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub acls: Vec<String>,
+    /// `spec.secretAlias`, while a Secret of somebody else still has this name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub pending_alias: Option<String>,
     /// Number of ACLs.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub acl_count: Option<i32>,

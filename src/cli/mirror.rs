@@ -280,6 +280,7 @@ fn permissions(mirror: &KafkaMirror) -> KafkaUser {
         &format!("mirror-{}", mirror.spec.cluster),
         KafkaUserSpec {
             pkcs12: false,
+            secret_alias: None,
             cluster_namespace: None,
             listener: None,
             cluster: mirror.name_any(),

@@ -57,8 +57,8 @@ pub use origin::{origin, template_of};
 pub use pod::revision_of;
 pub use secrets::{
     FORMER, SINCE, UserOwner, acl_sync_tls_secret, clients_ca_secret, cluster_ca_cert_secret, cluster_ca_secret,
-    credentials_secret, credentials_secret_with, delegation_secret, listener_files_secret, node_tls_secret,
-    operator_tls_secret,
+    credentials_secret, credentials_secret_named, credentials_secret_with, delegation_secret, listener_files_secret,
+    node_tls_secret, operator_tls_secret,
 };
 pub use server_properties::log_dir;
 pub use services::{bootstrap_servers, client_address, client_addresses};

@@ -75,6 +75,16 @@ pub fn credentials_secret(user: &UserOwner<'_>, texts: &Texts) -> DesiredObject 
 
 /// The same with more keys, whose values need not be text.
 pub fn credentials_secret_with(user: &UserOwner<'_>, texts: &Texts, files: BTreeMap<String, Vec<u8>>) -> DesiredObject {
+    credentials_secret_named(&names::credentials(user.name), user, texts, files)
+}
+
+/// The same under another name.
+pub fn credentials_secret_named(
+    name: &str,
+    user: &UserOwner<'_>,
+    texts: &Texts,
+    files: BTreeMap<String, Vec<u8>>,
+) -> DesiredObject {
     let cluster = ClusterNames {
         cluster: user.cluster.to_owned(),
         namespace: user.namespace.to_owned(),
@@ -89,7 +99,7 @@ pub fn credentials_secret_with(user: &UserOwner<'_>, texts: &Texts, files: BTree
     let metadata = ObjectMeta {
         annotations: Some(annotations).filter(|annotations| !annotations.is_empty()),
         owner_references: Some(vec![labels::owner("KafkaUser", user.name, user.uid)]),
-        ..labels::plain(user.namespace, &names::credentials(user.name), labels)
+        ..labels::plain(user.namespace, name, labels)
     };
     secret_with(metadata, texts, files)
 }

@@ -109,6 +109,7 @@ fn users(snapshot: &Snapshot, cluster: &str, namespace: &str, imported: &mut Imp
         let authentication = authentication(name, &resource, has_password, imported);
         let spec = KafkaUserSpec {
             pkcs12: false,
+            secret_alias: None,
             cluster_namespace: None,
             listener: None,
             cluster: cluster.to_owned(),

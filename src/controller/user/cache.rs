@@ -100,6 +100,8 @@ pub struct UserCache {
     pub is_absent: bool,
     /// The operator has looked for a Secret that was restored from a backup.
     pub was_rescued: bool,
+    /// `spec.secretAlias`, if a Secret of somebody else has this name.
+    pub pending_alias: Option<String>,
     /// ACLs under each of its names in Kafka.
     pub grants: Vec<PrincipalAcls>,
     /// Since when Kafka has been observed to have everything that the current phase of the rotation needs.

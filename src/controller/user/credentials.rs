@@ -10,6 +10,7 @@ use super::key_stores;
 use super::ownership::Before;
 use super::password_from::{self, Source};
 use super::principals::{name_of, reported_generation};
+use super::secret_alias;
 use crate::api::{KafkaUser, UserAuthenticationType};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
@@ -240,13 +241,22 @@ pub async fn keep(
         template: &user.spec.secret,
     };
     let stores = key_stores::files(context, user, texts).await?;
+    let alias = user.spec.secret_alias.as_ref();
+    let copy = alias.map(|alias| render::credentials_secret_named(alias, &owner, texts, stores.clone()));
     let secret = render::credentials_secret_with(&owner, texts, stores).into();
 
     // Used for one attempt only: after that the Secret may exist, even if the attempt failed.
     if std::mem::take(&mut cached.is_absent) {
-        return secrets::make(context, &names, &secret).await;
+        secrets::make(context, &names, &secret).await?;
+    } else {
+        secrets::keep(context, &names, &secret).await?;
     }
-    secrets::keep(context, &names, &secret).await
+
+    let Some(copy) = copy else {
+        cached.pending_alias = None;
+        return Ok(());
+    };
+    secret_alias::keep(context, &names, user, cached, copy).await
 }
 
 /// Reads the credentials in the user's Secret. The outer `None` means that the Secret doesn't exist, the inner one that

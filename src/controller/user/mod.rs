@@ -21,6 +21,7 @@ pub(crate) mod refresh;
 pub(crate) mod revocation;
 pub(crate) mod revoked_certificates;
 pub mod scram;
+mod secret_alias;
 pub(crate) mod secret_updates;
 pub(crate) mod snapshot;
 pub(crate) mod status;

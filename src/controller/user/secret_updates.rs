@@ -362,6 +362,8 @@ fn is_due(
     let rotates = changes(cached) && wait.is_zero() && (since.is_some() || by_time);
 
     let rereads_password = is_full && user.spec.authentication.password_from.is_some();
+    // No event reports that the Secret of somebody else is gone.
+    let checks_alias = is_full && cached.pending_alias.is_some();
     let is_certificate_due = own.until.is_some_and(|until| until <= now);
     // A request that came during the last rotation.
     let is_requested = own.rotation.phase == Phase::Steady && own.rotation.is_open(credentials::request(user));
@@ -369,15 +371,21 @@ fn is_due(
     rotates
         || is_requested
         || rereads_password
+        || checks_alias
         || is_certificate_due
-        || (cached.settled && !has_deletion_marker(reconciliation.context, user))
+        || (cached.settled && !has_deletion_markers(reconciliation.context, user, cached))
 }
 
-/// Whether the ConfigMap exists that Kubernetes deletes together with the user's Secret.
-fn has_deletion_marker(context: &Context, user: &KafkaUser) -> bool {
-    let name = render::deletion_marker_name(&names::credentials(&user.name_any()));
-    let key = ObjectKey::new(ObjectKind::ConfigMap, &user.namespace().unwrap_or_default(), &name);
-    context.objects.has_child(&key)
+/// Whether the ConfigMaps exist that Kubernetes deletes together with the user's Secret and with its copy.
+fn has_deletion_markers(context: &Context, user: &KafkaUser, cached: &UserCache) -> bool {
+    let has_marker = |secret: &String| {
+        let name = render::deletion_marker_name(secret);
+        let key = ObjectKey::new(ObjectKind::ConfigMap, &user.namespace().unwrap_or_default(), &name);
+        context.objects.has_child(&key)
+    };
+
+    has_marker(&names::credentials(&user.name_any()))
+        && (cached.pending_alias.is_some() || user.spec.secret_alias.iter().all(has_marker))
 }
 
 /// Whether Kafka has everything that the current phase of the user's rotation needs.

@@ -239,6 +239,11 @@ fn status(
         } else {
             old.secret.clone()
         },
+        pending_alias: if cached.mark.is_some() {
+            cached.pending_alias.clone()
+        } else {
+            old.pending_alias.clone()
+        },
         acls,
         acl_count,
         rotation: if cached.own.is_some() {

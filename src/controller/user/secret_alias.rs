@@ -1,0 +1,35 @@
+//! The copy of a user's Secret under the name in `spec.secretAlias`.
+
+use super::cache::UserCache;
+use crate::api::KafkaUser;
+use crate::controller::context::Context;
+use crate::error::ReconcileError;
+use crate::k8s::{request, secrets};
+use crate::model::ClusterNames;
+use crate::render::DesiredObject;
+use kube::ResourceExt;
+
+/// Writes the copy, unless its name is taken. The user chooses the name, so only a Secret that this resource owns may be
+/// changed: the operator's own label doesn't suffice, because the Secrets with the keys of the CAs have it, too.
+pub async fn keep(
+    context: &Context,
+    names: &ClusterNames,
+    user: &KafkaUser,
+    cached: &mut UserCache,
+    copy: DesiredObject,
+) -> Result<(), ReconcileError> {
+    let live = request::get(context, &secrets::secret_key(&names.namespace, &copy.name)).await?;
+    let Some(live) = live else {
+        cached.pending_alias = None;
+        return secrets::make(context, names, &copy.into()).await;
+    };
+
+    let mut owners = live.owner_references().iter();
+    if !owners.any(|owner| Some(&owner.uid) == user.metadata.uid.as_ref()) {
+        cached.pending_alias = Some(copy.name);
+        return Ok(());
+    }
+
+    cached.pending_alias = None;
+    secrets::keep(context, names, &copy.into()).await
+}
