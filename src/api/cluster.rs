@@ -109,6 +109,9 @@ pub const RESERVE_PRINCIPALS: &str = "productionkafka.dev/reserve-principals";
 /// Annotation with a time. Losses that the operator has noticed until then leave the status.
 pub const ACKNOWLEDGE_DATA_LOSS: &str = "productionkafka.dev/acknowledge-data-loss";
 
+/// Annotation with a time. Until then the authorizer also logs allowed requests. Nothing restarts.
+pub const AUDIT_UNTIL: &str = "productionkafka.dev/audit-until";
+
 /// Of new clusters.
 pub fn default_version() -> String {
     "4.4.0".into()

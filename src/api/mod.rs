@@ -51,8 +51,8 @@ pub use backup::{
 };
 pub use capacity::{BrokerLimits, Capacity, Workload};
 pub use cluster::{
-    ACKNOWLEDGE_DATA_LOSS, ProductionKafka, ProductionKafkaSpec, REBALANCE, REBALANCE_THROTTLE, RESERVE_PRINCIPALS,
-    default_version,
+    ACKNOWLEDGE_DATA_LOSS, AUDIT_UNTIL, ProductionKafka, ProductionKafkaSpec, REBALANCE, REBALANCE_THROTTLE,
+    RESERVE_PRINCIPALS, default_version,
 };
 pub use conditions::ConditionType;
 pub(crate) use connect::LEAST_WORKER_GRACE_PERIOD;

@@ -1,6 +1,8 @@
 //! Log levels of the resource apply while Kafka runs, and again after each restart.
 
-use super::simulation::{CLUSTER, Simulation, on_one_thread};
+use super::simulation::{CLUSTER, Simulation, clock, on_one_thread};
+use crate::api::AUDIT_UNTIL;
+use crate::model::log_levels::AUTHORIZER;
 use serde_json::json;
 
 const RAFT: &str = "org.apache.kafka.raft.KafkaRaftClient";
@@ -50,6 +52,33 @@ fn levels_change_without_a_restart_and_survive_one() {
         let status = simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"].take();
         assert_eq!(status["loggers"], json!(null));
         simulation.assert_no_violations();
+    });
+}
+
+#[test]
+fn the_authorizer_logs_allowed_requests_only_until_the_time_of_the_annotation() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        let pods = simulation.pod_uids();
+        let has_level = |simulation: &Simulation, level: &str| levels(simulation, AUTHORIZER, &[0, 100]) == [level; 2];
+
+        let until = clock::now() + jiff::SignedDuration::from_hours(1);
+        simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
+            cluster["metadata"]["annotations"][AUDIT_UNTIL] = json!(until);
+        });
+        assert!(simulation.until(|simulation| has_level(simulation, "DEBUG")).await);
+
+        // The operator ends before its status has the logger.
+        simulation.kill();
+        simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
+            cluster["status"].as_object_mut().unwrap().remove("loggers");
+        });
+        Simulation::pass_time(3600);
+        assert!(simulation.until(|simulation| has_level(simulation, "INFO")).await);
+
+        simulation.settle().await.unwrap();
+        simulation.stay_quiet().await.unwrap();
+        assert_eq!(simulation.pod_uids(), pods);
     });
 }
 

@@ -2,7 +2,9 @@
 //! looks after the cluster as if it weren't there.
 
 use super::findings::Findings;
-use crate::api::{ACKNOWLEDGE_DATA_LOSS, ProductionKafka, REBALANCE, REBALANCE_THROTTLE, RESERVE_PRINCIPALS};
+use crate::api::{
+    ACKNOWLEDGE_DATA_LOSS, AUDIT_UNTIL, ProductionKafka, REBALANCE, REBALANCE_THROTTLE, RESERVE_PRINCIPALS,
+};
 use crate::model::quantities;
 use kube::ResourceExt;
 
@@ -12,7 +14,7 @@ const MIN_THROTTLE: u64 = 1024 * 1024;
 pub fn check(resource: &ProductionKafka, findings: &mut Findings) {
     let given = |key: &str| resource.annotations().get(key);
 
-    for name in [REBALANCE, ACKNOWLEDGE_DATA_LOSS] {
+    for name in [REBALANCE, ACKNOWLEDGE_DATA_LOSS, AUDIT_UNTIL] {
         if let Some(text) = given(name).filter(|text| text.parse::<jiff::Timestamp>().is_err()) {
             findings.add(
                 path(name),

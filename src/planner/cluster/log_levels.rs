@@ -6,11 +6,12 @@ use super::action::{Action, Plan};
 use super::input::ClusterInput;
 use super::report::{LogLevelCheck, LogLevels};
 use super::snapshot::live::Read;
+use crate::api::{AUDIT_UNTIL, LogLevel};
 use crate::model::Node;
 use crate::model::age::is_recent;
-use crate::model::log_levels::covers;
+use crate::model::log_levels::{AUTHORIZER, covers};
 use crate::planner::log_levels::{self, DesiredLevels};
-use jiff::SignedDuration;
+use jiff::{SignedDuration, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Interval of the checks while all nodes have the wanted levels.
@@ -26,7 +27,21 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     let former = last
         .map(|last| &last.set)
         .or(input.status().map(|status| &status.loggers));
-    let names: BTreeSet<&String> = cluster.log_levels.keys().chain(former.into_iter().flatten()).collect();
+
+    let audit_until = input
+        .annotation(AUDIT_UNTIL)
+        .and_then(|text| text.parse::<Timestamp>().ok());
+    let is_audited = audit_until.is_some_and(|until| input.now < until);
+    let mut levels = cluster.log_levels.clone();
+    if is_audited {
+        levels.insert(AUTHORIZER.to_owned(), LogLevel::Debug);
+    }
+
+    let mut names: BTreeSet<String> = levels.keys().chain(former.into_iter().flatten()).cloned().collect();
+    // Also after that time: an earlier process may have raised the level, and ended before it wrote the status.
+    if audit_until.is_some() {
+        names.insert(AUTHORIZER.to_owned());
+    }
     if names.is_empty() || input.kafka().is_none() {
         return;
     }
@@ -37,13 +52,13 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
         Some((node.id, pod.process.clone()?))
     };
     let running: BTreeMap<i32, String> = input.nodes().iter().filter_map(process).collect();
-    if running.is_empty() || last.is_some_and(|last| is_valid(last, input, &running)) {
+    if running.is_empty() || last.is_some_and(|last| last.is_audited == is_audited && is_valid(last, input, &running)) {
         return;
     }
 
-    let managed: Vec<String> = names.into_iter().cloned().collect();
+    let managed: Vec<String> = names.into_iter().collect();
     let wanted = DesiredLevels {
-        levels: &cluster.log_levels,
+        levels: &levels,
         audit: cluster.security.audit,
         managed: &managed,
     };
@@ -81,7 +96,7 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     // A logger that has left the resource stays managed until all nodes have their former levels back.
     let mut set = managed;
     if all_answered && changes_by_node.is_empty() {
-        set.retain(|name| cluster.log_levels.contains_key(name));
+        set.retain(|name| levels.contains_key(name));
     }
 
     plan.report.log_levels = Some(LogLevels {
@@ -90,6 +105,7 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
         set,
         unknown: cluster.log_levels.keys().filter(is_unknown).cloned().collect(),
         on_the_way,
+        is_audited,
         nodes,
     });
 

@@ -115,6 +115,8 @@ pub struct LogLevels {
     pub set: Vec<String>,
     /// Names in the resource that stand for no logger of any node.
     pub unknown: Vec<String>,
+    /// An annotation has asked the authorizer to log allowed requests.
+    pub is_audited: bool,
     /// Levels were changed, so the next check follows soon.
     pub on_the_way: bool,
 }
