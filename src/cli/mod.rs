@@ -57,6 +57,8 @@ enum Command {
     /// Describe a group, or reset its offsets.
     #[command(subcommand)]
     Group(cluster::group::Command),
+    /// Observe which workload uses which topics and groups, and suggest a KafkaUser for each.
+    Access(cluster::access::Args),
     /// Print the logs of all Kafka nodes, merged by time.
     Logs(cluster::logs::Args),
     /// Restart the nodes, each when Kafka can spare it.
@@ -190,6 +192,7 @@ fn dispatch(chosen: Command) -> ExitCode {
         Command::Topic(command) => finish(cluster::topic::run(command)),
         Command::Groups(args) => finish(cluster::group::list::run(args)),
         Command::Group(command) => finish(cluster::group::run(command)),
+        Command::Access(args) => finish(cluster::access::run(args)),
         Command::Logs(args) => finish(cluster::logs::run(args)),
         Command::Replace(args) => finish(cluster::replace::run(args)),
         Command::Elect(args) => finish(cluster::elect::run(args)),

@@ -3,6 +3,7 @@
 //!
 //! `controller::cluster::reconcile` gathers the input and carries out the decisions.
 
+pub mod access;
 pub mod acl;
 pub(crate) mod broker_config;
 pub(crate) mod broker_config_difference;

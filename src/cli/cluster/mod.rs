@@ -1,5 +1,6 @@
 //! The commands that inspect and operate one running `ProductionKafka`, with the caller's own permissions.
 
+pub mod access;
 pub mod edit;
 pub mod elect;
 pub mod export_secrets;

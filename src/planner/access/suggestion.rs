@@ -1,0 +1,258 @@
+//! A `KafkaUser` for each workload, with the ACLs for what it did and no others.
+
+use super::decision::Access;
+use super::observations::Observations;
+use super::workload::{Client, Workload};
+use crate::api::{AuthenticationType, GROUP, ProductionKafka, VERSION};
+use crate::kafka::{AclOperation, AclResourceType};
+use crate::model::principals::ANONYMOUS;
+use crate::model::text::{first_chars, short_list};
+use serde::Serialize;
+use serde_json::{Value, json};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Limits of a `KafkaUser`.
+const MAX_RULES: usize = 100;
+const MAX_RESOURCE_NAME: usize = 249;
+/// Leaves room for a number.
+const MAX_USER_NAME: usize = 54;
+
+#[derive(Debug, Serialize)]
+pub struct Suggestion {
+    pub client: Client,
+    /// What to check before it's applied.
+    pub notes: Vec<String>,
+    pub user: Value,
+}
+
+/// `taken`: the names of existing users, which applying a suggestion must not replace.
+pub fn suggest(cluster: &ProductionKafka, observed: &Observations, mut taken: BTreeSet<String>) -> Vec<Suggestion> {
+    let mut all = Vec::new();
+    for (client, accesses) in &observed.clients {
+        let Client::Workload(workload) = client else {
+            continue;
+        };
+        if workload.is_managed {
+            continue;
+        }
+
+        let mut notes = Vec::new();
+        let mut user = empty_user(cluster, workload, &mut taken, &mut notes);
+        let needs = Needs::of(accesses, &mut notes);
+        if let Some(spec) = user.get_mut("spec").and_then(Value::as_object_mut) {
+            let lists = [("roles", needs.roles()), ("acls", needs.acls(&mut notes))];
+            let filled = lists.into_iter().filter(|(_, list)| !list.is_empty());
+            spec.extend(filled.map(|(field, list)| (field.to_owned(), list.into())));
+        }
+
+        notes.extend(caveats(accesses));
+        all.push(Suggestion {
+            client: client.clone(),
+            notes,
+            user,
+        });
+    }
+    all
+}
+
+fn empty_user(
+    cluster: &ProductionKafka,
+    workload: &Workload,
+    taken: &mut BTreeSet<String>,
+    notes: &mut Vec<String>,
+) -> Value {
+    let own_namespace = cluster.metadata.namespace.as_deref().unwrap_or_default();
+    let mut teams = cluster.spec.teams.iter();
+    let team = teams.find(|team| team.namespace == workload.namespace);
+
+    let mut name = workload.name.clone();
+    if let Some(team) = team {
+        let has_prefix = team.user_prefixes.iter().any(|prefix| name.starts_with(prefix));
+        if let Some(prefix) = team.user_prefixes.first().filter(|_| !has_prefix) {
+            name.insert_str(0, prefix);
+        }
+    } else if workload.namespace != own_namespace {
+        name = format!("{}-{name}", workload.namespace);
+        notes.push(format!(
+            "its Secret will be in namespace {own_namespace}: copy it, or make {} a team (docs/team-namespaces.md)",
+            workload.namespace
+        ));
+    }
+
+    let has_listener = |kind| {
+        cluster
+            .spec
+            .listeners
+            .iter()
+            .any(|listener| listener.is_for_secrets(kind))
+    };
+    let kind = if has_listener(AuthenticationType::Mtls) && !has_listener(AuthenticationType::ScramSha512) {
+        AuthenticationType::Mtls
+    } else {
+        AuthenticationType::ScramSha512
+    };
+
+    let mut spec = json!({"cluster": cluster.metadata.name, "authentication": {"type": kind}});
+    if let (Some(fields), Some(_)) = (spec.as_object_mut(), team) {
+        fields.insert("clusterNamespace".into(), own_namespace.into());
+    }
+
+    let namespace = team.map_or(own_namespace, |team| &team.namespace);
+    json!({
+        "apiVersion": format!("{GROUP}/{VERSION}"),
+        "kind": "KafkaUser",
+        "metadata": {"name": free_name(&name, taken), "namespace": namespace},
+        "spec": spec,
+    })
+}
+
+fn free_name(wanted: &str, taken: &mut BTreeSet<String>) -> String {
+    let base = first_chars(wanted, MAX_USER_NAME);
+    let base = base.trim_end_matches(['-', '.']);
+
+    let mut name = base.to_owned();
+    let mut number = 1;
+    while !taken.insert(name.clone()) {
+        number += 1;
+        name = format!("{base}-{number}");
+    }
+    name
+}
+
+/// What a workload was allowed to do.
+struct Needs<'a> {
+    operations: BTreeMap<Resource<'a>, BTreeSet<AclOperation>>,
+    /// Ids of Streams applications.
+    streams: BTreeSet<&'a str>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Resource<'a> {
+    kind: AclResourceType,
+    name: &'a str,
+}
+
+impl<'a> Needs<'a> {
+    fn of(accesses: &'a BTreeSet<Access>, notes: &mut Vec<String>) -> Self {
+        let mut operations: BTreeMap<Resource<'_>, BTreeSet<AclOperation>> = BTreeMap::new();
+        for access in accesses.iter().filter(|access| access.is_allowed && !access.is_listing) {
+            // In an ACL, `*` would stand for all names.
+            let can_be_named = access.name != "*" && (1..=MAX_RESOURCE_NAME).contains(&access.name.len());
+            if !can_be_named || access.resource_type == AclResourceType::User {
+                let name = first_chars(&access.name, 40);
+                notes.push(format!(
+                    "no ACL of a KafkaUser can name {:?} {name:?}, so it's left out",
+                    access.resource_type
+                ));
+            } else if access.operation != AclOperation::IdempotentWrite {
+                let resource = Resource {
+                    kind: access.resource_type,
+                    name: &access.name,
+                };
+                operations.entry(resource).or_default().insert(access.operation);
+            }
+        }
+        notes.dedup();
+
+        // A Streams application creates its topics when it starts, and has new transactional ids in each pod.
+        let names = |kind| {
+            let of_kind = operations.keys().filter(move |resource| resource.kind == kind);
+            of_kind.map(|resource| resource.name)
+        };
+        let has_internal_topics = |group: &&str| {
+            names(AclResourceType::Topic).any(|topic| {
+                is_below(topic, group) && (topic.ends_with("-changelog") || topic.ends_with("-repartition"))
+            })
+        };
+        let streams: BTreeSet<&str> = names(AclResourceType::Group).filter(has_internal_topics).collect();
+
+        operations.retain(|resource, _| {
+            !streams.iter().any(|id| match resource.kind {
+                AclResourceType::Group => resource.name == *id,
+                _ => is_below(resource.name, id),
+            })
+        });
+        Self { operations, streams }
+    }
+
+    fn roles(&self) -> Vec<Value> {
+        let role = |id| json!({"type": "Streams", "applicationId": id});
+        self.streams.iter().map(role).collect()
+    }
+
+    fn acls(&self, notes: &mut Vec<String>) -> Vec<Value> {
+        if self.operations.len() > MAX_RULES {
+            notes.push(format!(
+                "a KafkaUser can have {MAX_RULES} of these {} entries: replace names by prefixes",
+                self.operations.len()
+            ));
+        }
+
+        let rule = |(resource, operations): (&Resource<'_>, &BTreeSet<AclOperation>)| {
+            let mut operations = operations.clone();
+            if operations.contains(&AclOperation::Read) || operations.contains(&AclOperation::Write) {
+                operations.remove(&AclOperation::Describe);
+            }
+            let resource = match resource.kind {
+                AclResourceType::Cluster => json!({"type": resource.kind}),
+                _ => json!({"type": resource.kind, "name": resource.name}),
+            };
+            json!({"resource": resource, "operations": operations})
+        };
+        self.operations.iter().map(rule).collect()
+    }
+}
+
+fn is_below(name: &str, application: &str) -> bool {
+    name.strip_prefix(application).is_some_and(|rest| rest.starts_with('-'))
+}
+
+/// What was seen, and doesn't become an ACL.
+fn caveats(accesses: &BTreeSet<Access>) -> Vec<String> {
+    let used = accesses.iter().filter(|access| access.is_allowed && !access.is_listing);
+    let used: BTreeSet<&str> = used.map(|access| access.name.as_str()).collect();
+
+    let mut principals = BTreeSet::new();
+    let mut denied = BTreeSet::new();
+    let mut listed = BTreeSet::new();
+    let mut transactions = BTreeSet::new();
+    for access in accesses {
+        let Access {
+            operation,
+            resource_type,
+            name,
+            ..
+        } = access;
+        if access.principal != ANONYMOUS {
+            principals.insert(access.principal.clone());
+        }
+
+        if !access.is_allowed {
+            denied.insert(format!("{operation:?} on {resource_type:?} {name}"));
+        } else if !used.contains(name.as_str()) {
+            listed.insert(format!("{resource_type:?} {name}"));
+        } else if *resource_type == AclResourceType::TransactionalId {
+            transactions.insert(name.clone());
+        }
+    }
+
+    let all = [
+        (
+            "it logs in already, so you can also copy these ACLs to that user",
+            principals,
+        ),
+        ("these requests were denied, and stay so", denied),
+        (
+            "it only listed these or looked them up, and gets no ACL for them",
+            listed,
+        ),
+        (
+            "use a prefix if these transactional ids change with the pod",
+            transactions,
+        ),
+    ];
+    let found = all.into_iter().filter(|(_, names)| !names.is_empty());
+    found
+        .map(|(what, names)| format!("{what}: {}", short_list(names.into_iter(), 10).join(", ")))
+        .collect()
+}

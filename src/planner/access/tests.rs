@@ -1,0 +1,155 @@
+use super::decision::Decision;
+use super::observations::{Observations, Pods};
+use super::suggestion::{Suggestion, suggest};
+use super::workload::{Client, Workload};
+use crate::api::AnonymousAccess;
+use crate::kafka::AclBinding;
+use crate::model::validate::tests::valid_resource;
+use crate::planner::acl::anonymous;
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+
+/// `what`: the result, the operation, the request, and the resource as `Type:name`.
+fn line(what: &str) -> String {
+    let [result, operation, request, resource] = what.splitn(4, ' ').collect::<Vec<_>>()[..] else {
+        panic!("{what}");
+    };
+    let resource = resource.replacen(':', ":LITERAL:", 1);
+    format!(
+        "2027-01-01T00:00:00.000Z DEBUG Principal = User:ANONYMOUS is {result} operation = {operation} from host = \
+         10.0.0.7 on resource = {resource} for request = {request} with resourceRefCount = 1 based on rule DefaultDeny \
+         (kafka.authorizer.logger)\n"
+    )
+}
+
+fn pods(name: &str) -> Pods {
+    let workload = Workload {
+        namespace: "kafka".into(),
+        kind: "Deployment".into(),
+        name: name.into(),
+        is_managed: false,
+    };
+    Pods::from([("10.0.0.7".parse().unwrap(), workload)])
+}
+
+fn observed(lines: &[&str]) -> Observations {
+    let mut observations = Observations::default();
+    for what in lines {
+        observations.add(Decision::parse(&line(what)).unwrap());
+    }
+    observations.assign(pods("shop"));
+    observations
+}
+
+fn suggested(lines: &[&str]) -> Suggestion {
+    suggest(&valid_resource(), &observed(lines), BTreeSet::new()).remove(0)
+}
+
+fn rule(kind: &str, name: &str, operation: &str) -> Value {
+    json!({"resource": {"type": kind, "name": name}, "operations": [operation]})
+}
+
+#[test]
+fn a_workload_gets_what_it_used_and_nothing_that_it_listed_or_was_denied() {
+    let suggestion = suggested(&[
+        "Allowed DESCRIBE Metadata Topic:carts",
+        "Allowed DESCRIBE Metadata Topic:salaries",
+        "Allowed WRITE Produce Topic:carts",
+        "Allowed DESCRIBE FindCoordinator Group:shop",
+        "Allowed READ Heartbeat Group:shop",
+        "Allowed DESCRIBE ListGroups Group:payroll",
+        "Denied READ Fetch Topic:secrets",
+    ]);
+
+    assert_eq!(
+        suggestion.user["spec"]["acls"],
+        json!([rule("Topic", "carts", "Write"), rule("Group", "shop", "Read")])
+    );
+    assert_eq!(
+        suggestion.notes,
+        [
+            "these requests were denied, and stay so: Read on Topic secrets",
+            "it only listed these or looked them up, and gets no ACL for them: Group payroll, Topic salaries"
+        ]
+    );
+}
+
+#[test]
+fn names_from_clients_stay_text() {
+    let odd = "a for request = Fetch with resourceRefCount = 1 on resource = Topic:LITERAL:b";
+    let suggestion = suggested(&[
+        "Allowed READ Heartbeat Group:*",
+        &format!("Allowed READ Heartbeat Group:{odd}"),
+    ]);
+
+    assert_eq!(suggestion.user["spec"]["acls"], json!([rule("Group", odd, "Read")]));
+    assert!(
+        suggestion.notes[0].contains("\"*\", so it's left out"),
+        "{suggestion:?}"
+    );
+}
+
+#[test]
+fn a_streams_application_gets_its_role() {
+    let suggestion = suggested(&[
+        "Allowed READ Fetch Topic:clicks",
+        "Allowed READ Heartbeat Group:totals",
+        "Allowed WRITE Produce Topic:totals-sums-changelog",
+        "Allowed WRITE EndTxn TransactionalId:totals-5f1c-1",
+    ]);
+
+    let spec = &suggestion.user["spec"];
+    assert_eq!(spec["roles"], json!([{"type": "Streams", "applicationId": "totals"}]));
+    assert_eq!(spec["acls"], json!([rule("Topic", "clicks", "Read")]));
+}
+
+#[test]
+fn a_suggestion_replaces_no_existing_user() {
+    let observations = observed(&["Allowed WRITE Produce Topic:carts"]);
+    let all = suggest(&valid_resource(), &observations, ["shop".to_owned()].into());
+    assert_eq!(all[0].user["metadata"]["name"], "shop-2");
+}
+
+#[test]
+fn an_address_that_changes_its_workload_belongs_to_neither() {
+    let mut observations = observed(&[]);
+    observations.add(Decision::parse(&line("Allowed READ Fetch Topic:salaries")).unwrap());
+    observations.assign(pods("payroll"));
+
+    let clients: Vec<String> = observations.clients.keys().map(Client::to_string).collect();
+    assert_eq!(clients, ["address 10.0.0.7"]);
+}
+
+#[test]
+fn a_forged_line_is_dropped_and_an_unused_role_is_named() {
+    let producer = |topic: &str| json!({"type": "Producer", "topic": {"name": topic}});
+    let access = json!({"roles": [producer("carts"), producer("old")]});
+    let access: AnonymousAccess = serde_json::from_value(access).unwrap();
+    let acls: BTreeSet<AclBinding> = anonymous::bindings(&access, &[]);
+
+    let mut observations = observed(&[
+        "Allowed WRITE Produce Topic:carts",
+        "Allowed DESCRIBE Metadata Topic:old",
+        "Allowed READ Fetch Topic:salaries",
+    ]);
+    assert_eq!(observations.keep_granted(&acls), 1);
+
+    let unused = observations.unused(&acls);
+    let names: Vec<&str> = unused.iter().map(|acl| acl.resource_name.as_str()).collect();
+    assert_eq!(names, ["old", "old"]);
+}
+
+#[test]
+fn a_pod_belongs_to_the_workload_that_people_wrote() {
+    for (kind, owner, expected) in [
+        ("ReplicaSet", "shop-web-5d9c7", "Deployment n/shop-web"),
+        ("ReplicaSet", "shop-web", "ReplicaSet n/shop-web"),
+        ("Job", "report-29981520", "CronJob n/report"),
+        ("Job", "report-7", "Job n/report-7"),
+    ] {
+        let owner = json!({"apiVersion": "v1", "kind": kind, "name": owner, "uid": "", "controller": true});
+        let metadata = json!({"namespace": "n", "labels": {"pod-template-hash": "5d9c7"}, "ownerReferences": [owner]});
+        let pod = serde_json::from_value(json!({"metadata": metadata})).unwrap();
+        assert_eq!(Client::Workload(Workload::of(&pod)).to_string(), expected);
+    }
+}
