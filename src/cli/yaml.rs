@@ -1,6 +1,7 @@
 //! Reads and writes YAML. All other code uses this module, so that the library can be replaced.
 
 use serde::{Serialize, de::DeserializeOwned};
+use serde_saphyr::DuplicateKeyPolicy;
 
 #[derive(Debug, thiserror::Error)]
 pub enum YamlError {
@@ -8,7 +9,16 @@ pub enum YamlError {
     Write(String),
     #[error("not valid YAML: {0}")]
     Read(String),
+    #[error(
+        "the file is too large: it can have {MAX_DOCUMENTS} resources with {MAX_VALUES} values together, 64 MiB of \
+         text, and 64 levels; split it"
+    )]
+    TooLarge,
 }
+
+/// Above what one namespace can have (docs/limits.md).
+const MAX_DOCUMENTS: usize = 50_000;
+const MAX_VALUES: usize = 5_000_000;
 
 /// Writes a value as a YAML document. Strings that other parsers could read as booleans or dates are quoted.
 pub fn to_string<T: Serialize>(value: &T) -> Result<String, YamlError> {
@@ -27,7 +37,52 @@ pub fn typed<T: DeserializeOwned>(text: &str) -> Result<T, YamlError> {
     serde_json::from_value(from_str(text)?).map_err(|error| YamlError::Read(error.to_string()))
 }
 
-/// Reads all YAML documents that aren't empty.
+/// Reads all YAML documents that aren't empty. Of a key that is repeated, the last value counts, as for kubectl.
 pub fn documents<T: DeserializeOwned>(text: &str) -> Result<Vec<T>, YamlError> {
-    serde_saphyr::from_multiple(text).map_err(|error| YamlError::Read(error.to_string()))
+    let read = |policy| serde_saphyr::from_multiple_with_options(text, options(policy));
+
+    let result = read(DuplicateKeyPolicy::Error).or_else(|error| {
+        let serde_saphyr::Error::DuplicateMappingKey { location, .. } = error.without_snippet() else {
+            return Err(error);
+        };
+        super::output::note(format_args!(
+            "warning: line {} repeats a key, and later lines may, too: the last value counts",
+            location.line()
+        ));
+        read(DuplicateKeyPolicy::LastWins)
+    });
+
+    result.map_err(|error| match error.without_snippet() {
+        serde_saphyr::Error::Budget { .. } => YamlError::TooLarge,
+        _ => YamlError::Read(error.to_string()),
+    })
+}
+
+fn options(duplicate_keys: DuplicateKeyPolicy) -> serde_saphyr::Options {
+    serde_saphyr::options! {
+        duplicate_keys: duplicate_keys,
+        budget: serde_saphyr::budget! {
+            max_documents: MAX_DOCUMENTS,
+            max_nodes: MAX_VALUES,
+            max_events: 2 * MAX_VALUES,
+        },
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::{Value, json};
+
+    #[test]
+    fn a_file_can_have_more_resources_than_a_namespace_and_has_a_limit() {
+        let file = |count| documents::<Value>(&"---\na: 1\n".repeat(count));
+        assert_eq!(file(20_000).unwrap().len(), 20_000);
+        assert!(matches!(file(MAX_DOCUMENTS + 1), Err(YamlError::TooLarge)));
+    }
+
+    #[test]
+    fn the_last_value_of_a_repeated_key_counts() {
+        assert_eq!(documents::<Value>("a: 1\na: 2").unwrap(), [json!({"a": 2})]);
+    }
 }
