@@ -62,7 +62,7 @@ pub(crate) fn print_error(error: &dyn std::error::Error) {
 
 /// An error and its causes on one line, without repetitions.
 pub fn with_causes(error: &dyn std::error::Error) -> String {
-    let causes = std::iter::successors(error.source(), |cause| cause.source()).map(ToString::to_string);
+    let causes = std::iter::successors(error.source(), |cause| cause.source()).map(message);
 
     let mut text = error.to_string();
     for cause in causes {
@@ -73,9 +73,32 @@ pub fn with_causes(error: &dyn std::error::Error) -> String {
     text
 }
 
+/// kube prints the API server's answer as a Rust structure, besides its message.
+fn message(cause: &(dyn std::error::Error + 'static)) -> String {
+    let boxed = || cause.downcast_ref::<Box<kube::Error>>().map(AsRef::as_ref);
+    match cause.downcast_ref::<kube::Error>().or_else(boxed) {
+        Some(kube::Error::Api(status)) => status.to_string(),
+        _ => cause.to_string(),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_answer_of_the_api_server_is_printed_without_its_structure() {
+        #[derive(Debug, thiserror::Error)]
+        #[error("read it")]
+        struct Failure(#[source] Box<kube::Error>);
+
+        let status = kube::core::Status::failure("\"east\" not found", "NotFound");
+        let text = with_causes(&Failure(Box::new(kube::Error::Api(Box::new(status)))));
+        assert!(
+            text.starts_with("read it: \"east\" not found") && !text.contains('{'),
+            "{text}"
+        );
+    }
 
     #[test]
     fn an_invalid_filter_is_named_in_the_error() {
