@@ -116,7 +116,12 @@ impl ManifestFlag {
 
 /// Moves kubectl's flags from before the subcommand to behind it. kubectl accepts them in both places.
 pub fn after_subcommand(mut words: Vec<OsString>) -> Vec<OsString> {
-    let is_flag = |word: &str| matches!(word, "-n" | "--namespace" | "--context" | "--kubeconfig");
+    let is_flag = |word: &str| {
+        matches!(
+            word,
+            "-n" | "--namespace" | "--context" | "--kubeconfig" | "--as" | "--as-group"
+        )
+    };
 
     let mut flag_words = 0;
     while let Some(word) = words.get(flag_words + 1).and_then(|word| word.to_str()) {

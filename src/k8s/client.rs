@@ -58,6 +58,12 @@ pub struct KubeContext {
     /// The kubeconfig. By default, that of kubectl.
     #[arg(long, value_name = "FILE")]
     pub kubeconfig: Option<std::path::PathBuf>,
+    /// User or service account to impersonate.
+    #[arg(long = "as", value_name = "USER")]
+    pub as_user: Option<String>,
+    /// Group to impersonate. It can be repeated.
+    #[arg(long, value_name = "GROUP", requires = "as_user")]
+    pub as_group: Vec<String>,
 }
 
 pub async fn connect() -> Result<Clients, ClientError> {
@@ -89,6 +95,11 @@ pub async fn config(chosen: &KubeContext) -> Result<Config, ClientError> {
             .await
             .map_err(|source| ClientError::Configuration(Box::new(source)))?
     };
+
+    if chosen.as_user.is_some() {
+        config.auth_info.impersonate.clone_from(&chosen.as_user);
+        config.auth_info.impersonate_groups = Some(chosen.as_group.clone());
+    }
 
     if let Some(cluster) = read().ok().and_then(|file| cluster_of(file, options.context)) {
         let own = cluster.proxy_url.filter(|url| !url.is_empty());
