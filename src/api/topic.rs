@@ -50,7 +50,7 @@ pub struct KafkaTopicSpec {
     #[schemars(length(min = 1, max = 249), regex(pattern = r"^[a-zA-Z0-9._-]+$"))]
     pub topic_name: Option<String>,
     /// Number of partitions. You can raise it, but not lower it. Default: an existing topic keeps its partitions, and a new one
-    /// gets one.
+    /// gets `num.partitions` of the cluster, or one.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 100_000))]
     pub partitions: Option<i32>,

@@ -140,6 +140,12 @@ fn high_minimum(found: &ExistingTopic, config: &BTreeMap<String, String>) -> Opt
     })
 }
 
+/// From the spec instead of Kafka's own default, which changes only when the controllers have restarted.
+fn default_partitions(cluster: &Cluster) -> i32 {
+    let given = cluster.config.get("num.partitions");
+    given.and_then(|text| text.trim().parse().ok()).unwrap_or(1)
+}
+
 /// The next step for a topic that isn't rejected.
 pub fn next_step(
     topic: &KafkaTopic,
@@ -151,7 +157,7 @@ pub fn next_step(
     let Some(found) = found else {
         return Step::Create(NewTopic {
             name,
-            partitions: Some(topic.spec.partitions.unwrap_or(1)),
+            partitions: Some(topic.spec.partitions.unwrap_or_else(|| default_partitions(cluster))),
             replication_factor: i16::try_from(factor(topic, cluster)).ok(),
             config: topic.spec.config.clone(),
         });

@@ -427,3 +427,21 @@ fn a_topic_without_a_finalizer_is_reported_and_does_not_block_others() {
         simulation.assert_no_violations();
     });
 }
+
+#[test]
+fn a_new_topic_without_partitions_gets_the_default_of_the_cluster() {
+    on_one_thread(async {
+        let mut simulation = Simulation::new(None);
+        simulation.create();
+        simulation.edit("productionkafkas", "orders", |cluster| {
+            cluster["spec"]["tuning"]["config"]["num.partitions"] = json!("12");
+        });
+        simulation.put_spec("KafkaTopic", "carts", &json!({"cluster": "orders"}));
+        simulation.settle().await.unwrap();
+
+        assert_eq!(
+            simulation.get("kafkatopics", "carts").unwrap()["status"]["partitions"],
+            12
+        );
+    });
+}
