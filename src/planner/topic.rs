@@ -140,6 +140,13 @@ fn high_minimum(found: &ExistingTopic, config: &BTreeMap<String, String>) -> Opt
     })
 }
 
+fn unclean_elections(config: &BTreeMap<String, String>) -> Option<String> {
+    let value = config.get("unclean.leader.election.enable")?;
+    let warning = "; warning: with unclean.leader.election.enable, a replica that is out of sync can become the leader, \
+        and acknowledged records are then lost";
+    value.trim().eq_ignore_ascii_case("true").then(|| warning.to_owned())
+}
+
 /// From the spec instead of Kafka's own default, which changes only when the controllers have restarted.
 fn default_partitions(cluster: &Cluster) -> i32 {
     let given = cluster.config.get("num.partitions");
@@ -199,7 +206,8 @@ pub fn next_step(
     } else {
         ""
     };
-    let warning = high_minimum(found, config).unwrap_or_default();
+    let warnings = [high_minimum(found, config), unclean_elections(config)];
+    let warning: String = warnings.into_iter().flatten().collect();
 
     Step::InPlace(ReadyState::ready(&format!(
         "topic {name} is as specified{kept}{warning}"

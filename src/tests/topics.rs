@@ -445,3 +445,17 @@ fn a_new_topic_without_partitions_gets_the_default_of_the_cluster() {
         );
     });
 }
+
+#[test]
+fn a_topic_with_unclean_elections_is_ready_with_a_warning() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        let config = json!({"unclean.leader.election.enable": "true"});
+        simulation.put_spec("KafkaTopic", "carts", &json!({"cluster": "orders", "config": config}));
+        simulation.settle().await.unwrap();
+
+        let ready = simulation.condition("kafkatopics", "carts", "Ready");
+        assert_eq!(ready["status"], "True");
+        assert!(ready["message"].as_str().unwrap().contains("are then lost"), "{ready}");
+    });
+}
