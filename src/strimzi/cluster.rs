@@ -1,7 +1,7 @@
 //! Converts a `Kafka` with its `KafkaNodePool`s.
 
 use super::fields::{Source, merged};
-use super::output::{CopiedKey, Draft, SecretCopy};
+use super::output::{CopiedKey, Draft, SecretCopy, Weight};
 use super::topics_and_users::{QUOTAS, keep_record_times, topic_name};
 use super::{listeners, pods};
 use serde_json::{Value, json};
@@ -32,6 +32,7 @@ pub fn convert(kafka: &mut Source, pools: &mut [Source], name: &str, members: &[
     let creation = format!("{CONFIG}/auto.create.topics.enable");
     if kafka.text(&creation).as_deref() != Some("false") {
         kafka.note(
+            Weight::Breaks,
             &creation,
             format!(
                 "applications can't create a topic by writing to it any more: write a KafkaTopic for each new one. \
@@ -86,7 +87,11 @@ fn node_pools(kafka: &mut Source, pools: &mut [Source]) -> Vec<Value> {
     }
 
     if pools.is_empty() {
-        kafka.note("/spec", "the input has no KafkaNodePool of this cluster: add them");
+        kafka.note(
+            Weight::Breaks,
+            "/spec",
+            "the input has no KafkaNodePool of this cluster: add them",
+        );
     }
 
     for field in [
@@ -115,6 +120,7 @@ fn node_pools(kafka: &mut Source, pools: &mut [Source]) -> Vec<Value> {
 
     if converted.iter().any(|pool| pool.get("resources").is_none()) {
         kafka.note(
+            Weight::Breaks,
             "/spec",
             "a pool without resources gets this operator's default memory limit: set resources to what the old pods \
              use (docs/cluster.md)",
@@ -138,6 +144,7 @@ fn pool_name(source: &mut Source) -> String {
         .unwrap_or(&source.name)
         .to_owned();
     source.note(
+        Weight::Information,
         "/metadata/name",
         format!("can have 20 characters, so the pool is called {name}"),
     );
@@ -176,6 +183,7 @@ fn volume(source: &mut Source, path: &str) -> Value {
     if source.take_if_equals(&at("type"), "ephemeral") {
         let size = source.text(&at("sizeLimit")).unwrap_or_else(|| "10Gi".into());
         source.note(
+            Weight::Lost,
             path,
             format!("there is no ephemeral storage, so each node gets a PVC of {size}: check that size"),
         );
@@ -191,6 +199,7 @@ fn availability(kafka: &mut Source, brokers: i64) -> Value {
         let path = format!("{CONFIG}/{key}");
         kafka.text(&path).and_then(|text| text.parse().ok()).unwrap_or_else(|| {
             kafka.note(
+                Weight::Information,
                 &path,
                 format!(
                     "has no number, so it becomes {default} instead of Kafka's 1: change highAvailability if that is \
@@ -216,6 +225,7 @@ fn authorization(kafka: &mut Source, members: &[&Source]) -> Value {
     let path = "/spec/kafka/authorization";
     if !kafka.has(path) {
         kafka.note(
+            Weight::Breaks,
             path,
             "the old cluster allows everything, and the new one nothing without an ACL: give each KafkaUser the \
              roles that its application needs (docs/users.md)",
@@ -248,6 +258,7 @@ fn authorization(kafka: &mut Source, members: &[&Source]) -> Value {
     for item in kafka.items(&format!("{path}/superUsers")) {
         super_users.extend(kafka.convert(&item, principal));
         kafka.leave_out(
+            Weight::Breaks,
             &item,
             "is no super user any more, because others could have its name here: give it ACLs, or add \
              User:COMMON-NAME to security.authorization.superUsers",
@@ -260,6 +271,7 @@ fn clients_ca(kafka: &mut Source, name: &str) -> SecretCopy {
     let old = format!("{}-clients-ca", kafka.name);
     let name = format!("{name}-imported-clients-ca");
     kafka.note(
+        Weight::Information,
         "/spec/clientsCa",
         format!(
             "users' certificates stay valid, but nobody renews the CA in Secret {name}: replace it before it expires \

@@ -1,7 +1,7 @@
 //! Converts a `KafkaConnect` or a `KafkaConnector`.
 
 use super::fields::{Source, merged};
-use super::output::Draft;
+use super::output::{Draft, Weight};
 use super::pods;
 use crate::model::connect::SecretReference;
 use serde_json::{Value, json};
@@ -17,6 +17,7 @@ pub fn workers(source: &mut Source, cluster: &str, connectors: &[Draft], acls: O
         "who may use no topic yet: add roles"
     };
     source.note(
+        Weight::Breaks,
         "/spec/authentication",
         format!("the workers log in to {cluster} as a user of their own, {access}"),
     );
@@ -31,11 +32,13 @@ pub fn workers(source: &mut Source, cluster: &str, connectors: &[Draft], acls: O
         ],
     );
     source.note(
+        Weight::Breaks,
         "/spec/groupId",
         "the workers get a new group and new internal topics, and their REST API is closed: write a KafkaConnector \
          for each connector that has none",
     );
     source.note(
+        Weight::Breaks,
         "/spec",
         "the workers can connect to Kafka only: allow your databases and downloads in egress (docs/connect.md)",
     );
@@ -91,6 +94,7 @@ fn plugins(source: &mut Source) -> Vec<Value> {
         converted.extend(source.convert(&path, convert_plugin));
         let name = source.get(&format!("{path}/name")).to_string();
         source.leave_out(
+            Weight::Breaks,
             &path,
             format!(
                 "plugin {name} is left out, so its connectors can't start: add it with the url and sha512 of each \
@@ -104,6 +108,7 @@ fn plugins(source: &mut Source) -> Vec<Value> {
 pub fn connector(source: &mut Source, connect: &str, namespace: &str) -> Draft {
     source.take_fields("/spec", &["state", "pause"]);
     source.note(
+        Weight::Breaks,
         "/spec/state",
         "is Stopped, because it would start from the beginning: set its offsets or its old group, then state: \
          Running (docs/move-from-strimzi.md)",
@@ -111,6 +116,7 @@ pub fn connector(source: &mut Source, connect: &str, namespace: &str) -> Draft {
 
     for key in ["name", "connector.class"] {
         source.leave_out(
+            Weight::Information,
             &format!("/spec/config/{key}"),
             "is left out, because it comes from the resource's name and class",
         );
@@ -133,6 +139,7 @@ pub fn connector(source: &mut Source, connect: &str, namespace: &str) -> Draft {
         });
         if uses_other_provider {
             source.note(
+                Weight::Breaks,
                 &format!("/spec/config/{key}"),
                 "the workers don't have this config provider, so the connector can't run: write ${secret:NAME:KEY}, \
                  and list the Secret in the KafkaConnect",
@@ -148,6 +155,7 @@ pub fn connector(source: &mut Source, connect: &str, namespace: &str) -> Draft {
         let overrides_connection = overrides.iter().any(|part| key.contains(part));
         if text.contains("-kafka-bootstrap") || overrides_connection {
             source.note(
+                Weight::Breaks,
                 &format!("/spec/config/{key}"),
                 "is an address or a login for the old cluster: change it, or remove it if it overrides that of the \
                  workers (docs/connect.md)",

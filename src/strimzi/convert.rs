@@ -1,7 +1,7 @@
 //! Finds which resources belong together, and converts them.
 
 use super::fields::{CLUSTER_LABEL, Source};
-use super::output::{Draft, Import, Part};
+use super::output::{Draft, Import, Part, Weight};
 use super::{cluster, connect, mirrors, topics_and_users};
 use kube::core::DynamicObject;
 use serde_json::Value;
@@ -55,7 +55,11 @@ pub fn convert(objects: Vec<DynamicObject>, namespace: &str, new_names: &BTreeMa
     for mut source in others {
         source.take("/spec");
         source.metadata = kube::core::ObjectMeta::default();
-        source.note("/apiVersion", "isn't a resource of Strimzi, and is skipped");
+        source.note(
+            Weight::Information,
+            "/apiVersion",
+            "isn't a resource of Strimzi, and is skipped",
+        );
         converter.import.finish(Part::Cluster, source);
     }
 
@@ -193,6 +197,7 @@ impl Converter<'_> {
         });
         if is_user_taken {
             source.note(
+                Weight::Breaks,
                 "/metadata/name",
                 format!(
                     "the workers can't start while the imported KafkaUser {user} has the name of their own user: \

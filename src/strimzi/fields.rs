@@ -1,5 +1,6 @@
 //! A resource whose fields are taken out one by one. Paths are JSON pointers.
 
+use super::output::Weight;
 use kube::ResourceExt as _;
 use kube::core::{DynamicObject, ObjectMeta};
 use serde_json::Value;
@@ -14,8 +15,14 @@ pub struct Source {
     /// The Kafka or KafkaConnect that it belongs to.
     pub parent: Option<String>,
     body: Value,
-    /// Fields, each with what the user has to know.
-    pub notes: Vec<[String; 2]>,
+    pub notes: Vec<FieldNote>,
+}
+
+/// What the user has to know about a field.
+pub struct FieldNote {
+    pub weight: Weight,
+    pub field: String,
+    pub message: String,
 }
 
 impl Source {
@@ -117,14 +124,18 @@ impl Source {
             .collect()
     }
 
-    pub fn note(&mut self, path: &str, message: impl Into<String>) {
-        self.notes.push([field(path), message.into()]);
+    pub fn note(&mut self, weight: Weight, path: &str, message: impl Into<String>) {
+        self.notes.push(FieldNote {
+            weight,
+            field: field(path),
+            message: message.into(),
+        });
     }
 
     /// Takes a field without converting it.
-    pub fn leave_out(&mut self, path: &str, message: impl Into<String>) {
+    pub fn leave_out(&mut self, weight: Weight, path: &str, message: impl Into<String>) {
         if !self.take(path).is_null() {
-            self.note(path, message);
+            self.note(weight, path, message);
         }
     }
 

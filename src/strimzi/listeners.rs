@@ -1,6 +1,7 @@
 //! Converts the listeners of a `Kafka`. Here, each has TLS and a login.
 
 use super::fields::Source;
+use super::output::Weight;
 use serde_json::{Value, json};
 use std::ops::RangeInclusive;
 
@@ -16,6 +17,7 @@ pub fn convert(kafka: &mut Source) -> Vec<Value> {
     let mut free_ports = PORTS.filter(|port| !taken.contains(port));
 
     kafka.note(
+        Weight::Breaks,
         LISTENERS,
         "the new cluster has other addresses and another CA: give applications bootstrap.servers and ca.crt of their \
          new Secret USER-kafka-credentials",
@@ -32,13 +34,18 @@ fn listener(kafka: &mut Source, path: &str, free_ports: &mut impl Iterator<Item 
     let mut name = kafka.text(&at("name")).unwrap_or_default();
     if crate::model::validate::listeners::TAKEN.contains(&name.as_str()) {
         name.push('2');
-        kafka.note(&at("name"), format!("is reserved, so the listener is called {name}"));
+        kafka.note(
+            Weight::Information,
+            &at("name"),
+            format!("is reserved, so the listener is called {name}"),
+        );
     }
 
     let port = kafka
         .convert(&at("port"), |port| port.as_i64().filter(|port| PORTS.contains(port)))
         .or_else(|| free_ports.next());
     kafka.leave_out(
+        Weight::Breaks,
         &at("port"),
         format!(
             "becomes {}, because listeners use the ports 9092 to 9399: change your firewalls",
@@ -48,6 +55,7 @@ fn listener(kafka: &mut Source, path: &str, free_ports: &mut impl Iterator<Item 
 
     if kafka.take(&at("tls")) != true {
         kafka.note(
+            Weight::Breaks,
             &at("tls"),
             format!(
                 "listener {name} gets TLS, so its applications can't connect as they are: set \
@@ -67,6 +75,7 @@ fn listener(kafka: &mut Source, path: &str, free_ports: &mut impl Iterator<Item 
             "configure OAuth, Kerberos or Plain instead (docs/authentication.md)"
         };
         kafka.note(
+            Weight::Breaks,
             &at("authentication"),
             format!("listener {name} gets ScramSha512, so its applications can't connect as they are: {remedy}"),
         );
@@ -91,6 +100,7 @@ fn listener(kafka: &mut Source, path: &str, free_ports: &mut impl Iterator<Item 
         _ => Value::Null,
     };
     kafka.leave_out(
+        Weight::Breaks,
         &at("type"),
         format!(
             "listener {name} can only be reached inside Kubernetes: set its exposure to LoadBalancer, NodePort or \
@@ -100,6 +110,7 @@ fn listener(kafka: &mut Source, path: &str, free_ports: &mut impl Iterator<Item 
 
     if exposure.is_null() && kafka.items(&at("networkPolicyPeers")).is_empty() {
         kafka.note(
+            Weight::Breaks,
             &at("networkPolicyPeers"),
             format!("only pods of this namespace can reach listener {name}: list other namespaces in its allowedPeers"),
         );
@@ -132,6 +143,7 @@ fn load_balancer(kafka: &mut Source, path: &str) -> Value {
 
     annotations.retain(|name, value| !name.contains("dns") && !value.to_string().contains("{node"));
     kafka.note(
+        Weight::Lost,
         path,
         format!(
             "each new load balancer gets only the annotations {:?}, and is public unless one prevents that: check \

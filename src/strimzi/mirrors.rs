@@ -2,7 +2,7 @@
 
 use super::fields::{CLUSTER_LABEL, Source};
 use super::listeners::LISTENERS;
-use super::output::{CopiedKey, Draft, Origin, SecretCopy};
+use super::output::{CopiedKey, Draft, Origin, SecretCopy, Weight};
 use crate::api::CREDENTIALS_OF;
 use crate::model::text::first_chars;
 use serde_json::{Value, json};
@@ -86,6 +86,7 @@ pub fn source_user(kafka: &mut Source, namespace: &str) -> Option<Value> {
         || authorization("delegateToKafkaAcls") == true;
     if kafka.has("/spec/kafka/authorization") && (!has_acls || login.is_none()) {
         kafka.note(
+            Weight::Breaks,
             "/spec/kafka/authorization",
             "the mirror gets no ACLs on the old cluster: let it read all topics and their settings, and describe all \
              groups",
@@ -95,6 +96,7 @@ pub fn source_user(kafka: &mut Source, namespace: &str) -> Option<Value> {
     let login = login?;
     if !kafka.has("/spec/entityOperator/userOperator") {
         kafka.note(
+            Weight::Breaks,
             "/spec/entityOperator",
             "has no userOperator, so Strimzi doesn't create the mirror's user: enable it, or create that user and \
              its Secret by hand",
@@ -121,6 +123,7 @@ pub fn for_move(kafka: &mut Source, cluster: &str, namespace: &str, secret: &str
     )?;
     if kafka.has(&format!("{path}/networkPolicyPeers")) {
         kafka.note(
+            Weight::Breaks,
             &path,
             format!(
                 "the mirror uses this listener: add pods with the label productionkafka.dev/mirrors-to={cluster} to \
@@ -175,16 +178,19 @@ pub fn cluster_path(source: &Source, in_place: &str, alias: &str) -> String {
 pub fn of_mirror_maker(source: &mut Source, cluster: &str) -> Vec<Result<Draft, String>> {
     let target = cluster_path(source, "/spec/target", "/spec/connectCluster");
     source.leave_out(
+        Weight::Information,
         &target,
         format!("the mirrors write to {cluster}, with credentials and settings from the operator"),
     );
     source.take_fields("/spec", &["connectCluster", "version", "replicas", "resources"]);
     source.note(
+        Weight::Lost,
         "/spec",
         "each mirror runs in one small pod, so version, replicas and resources are left out: for several workers, \
          set mirrorMaker (docs/mirrors.md)",
     );
     source.note(
+        Weight::Breaks,
         "/spec/mirrors",
         "applications can't write to the copies, and a new mirror doesn't continue where MirrorMaker was: delete the \
          moved copies first, or set startAt: Newest",
@@ -310,6 +316,7 @@ fn connection(source: &mut Source, path: &str) -> Result<Connection, String> {
 
     for trusted in source.items(&at("tls/trustedCertificates")) {
         source.leave_out(
+            Weight::Breaks,
             &format!("{trusted}/pattern"),
             "only ca.crt of this Secret is copied: add other certificates to the copy",
         );

@@ -1,6 +1,6 @@
 //! The result of an import.
 
-use super::fields::{CLUSTER_LABEL, Source, without_empty};
+use super::fields::{CLUSTER_LABEL, FieldNote, Source, without_empty};
 use super::{remedies, validation};
 use crate::api::{GROUP, VERSION};
 use serde_json::{Value, json};
@@ -21,8 +21,22 @@ pub enum Part {
     Workloads,
 }
 
+/// What happens if nobody acts on a note, the worst first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::Display)]
+pub enum Weight {
+    #[strum(to_string = "not converted")]
+    NotConverted,
+    #[strum(to_string = "applications break")]
+    Breaks,
+    #[strum(to_string = "a setting is lost")]
+    Lost,
+    #[strum(to_string = "for information")]
+    Information,
+}
+
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Note {
+    pub weight: Weight,
     /// No resource was written for it.
     pub is_failure: bool,
     pub part: Part,
@@ -93,7 +107,7 @@ impl Import {
     pub(super) fn add(&mut self, part: Part, source: &mut Source, draft: Result<Draft, String>) {
         let draft = match draft {
             Ok(draft) => draft,
-            Err(why) => return self.note(part, source, [String::new(), why], true),
+            Err(why) => return self.reject(part, source, why),
         };
 
         let metadata = json!({"name": draft.name, "namespace": self.namespace});
@@ -124,15 +138,15 @@ impl Import {
         // The user may correct the resource, and needs its Secrets then.
         self.secrets.extend(draft.secrets);
         for why in reasons {
-            self.note(part, source, [String::new(), why], true);
+            self.reject(part, source, why);
         }
     }
 
     /// Takes over the notes of a resource, and reports what is left of it.
     pub(super) fn finish(&mut self, part: Part, mut source: Source) {
         for path in source.leftovers("/spec") {
-            let (path, remedy) = remedies::of(&path);
-            source.note(&path, remedy);
+            let remedy = remedies::of(&path);
+            source.note(remedy.weight, &remedy.path, remedy.message);
         }
 
         let keys = source
@@ -147,6 +161,7 @@ impl Import {
             .collect();
         if !keys.is_empty() {
             source.note(
+                Weight::Information,
                 "/metadata",
                 format!(
                     "labels and annotations aren't copied, because tools use them to find their own objects: add \
@@ -157,40 +172,49 @@ impl Import {
         }
 
         for note in std::mem::take(&mut source.notes) {
-            self.note(part, &source, note, false);
+            self.note(part, &source, note);
         }
     }
 
-    fn note(&mut self, part: Part, source: &Source, [field, message]: [String; 2], is_failure: bool) {
-        self.notes
-            .entry(Note {
-                is_failure,
-                part,
-                kind: source.kind.clone(),
-                field,
-                message,
-            })
-            .or_default()
-            .insert(source.name.clone());
+    fn reject(&mut self, part: Part, source: &Source, why: String) {
+        let note = FieldNote {
+            weight: Weight::NotConverted,
+            field: String::new(),
+            message: why,
+        };
+        self.note(part, source, note);
     }
 
-    /// The notes on these parts, one on each line, the failures last.
+    fn note(&mut self, part: Part, source: &Source, note: FieldNote) {
+        let note = Note {
+            weight: note.weight,
+            is_failure: note.weight == Weight::NotConverted,
+            part,
+            kind: source.kind.clone(),
+            field: note.field,
+            message: note.message,
+        };
+        self.notes.entry(note).or_default().insert(source.name.clone());
+    }
+
+    /// The notes on these parts, one on each line, the worst first.
     pub fn report(&self, parts: &[Part]) -> Vec<String> {
-        let lines = self
-            .notes
-            .iter()
-            .filter(|(note, _)| parts.contains(&note.part))
-            .map(|(note, names)| {
-                let Note {
-                    kind, field, message, ..
-                } = note;
-                let names = names.iter().map(String::as_str).collect::<Vec<_>>().join(", ");
-                if note.is_failure {
-                    format!("not converted: {kind} {names}: {message}")
-                } else {
-                    format!("note: {kind} {names}: {field}: {message}")
-                }
-            });
+        let notes = self.notes.iter().filter(|(note, _)| parts.contains(&note.part));
+        let lines = notes.map(|(note, names)| {
+            let Note {
+                weight,
+                kind,
+                field,
+                message,
+                ..
+            } = note;
+            let names = names.iter().map(String::as_str).collect::<Vec<_>>().join(", ");
+            if note.is_failure {
+                format!("{weight}: {kind} {names}: {message}")
+            } else {
+                format!("{weight}: {kind} {names}: {field}: {message}")
+            }
+        });
         lines.collect()
     }
 }

@@ -1,6 +1,7 @@
 //! What brokers and Connect workers have in common: version, resources, JVM and pod template.
 
 use super::fields::{Source, merged};
+use super::output::Weight;
 use crate::api::default_version;
 use crate::model::KafkaVersion;
 use serde_json::{Value, json};
@@ -21,6 +22,7 @@ pub fn version(source: &mut Source, path: &str) -> String {
     }
 
     source.leave_out(
+        Weight::Breaks,
         path,
         format!(
             "becomes {}, because this operator doesn't run that version: clients must be of Kafka 2.1 or later",
@@ -43,6 +45,7 @@ pub fn settings(source: &mut Source, path: &str, container: &str) -> Value {
         );
         resources = merged(resources, json!({"limits": limits}));
         source.note(
+            Weight::Lost,
             &format!("{path}/resources"),
             "the memory request is the limit, too, from which the heap follows: raise it if the pods use more",
         );
@@ -91,6 +94,7 @@ fn template(source: &mut Source, path: &str, container: &str) -> Value {
     let grace = format!("{pod}/terminationGracePeriodSeconds");
     if source.get(&grace).as_i64().is_some_and(|seconds| seconds < 300) {
         source.leave_out(
+            Weight::Information,
             &grace,
             "is below 300, so the default applies. Applications aren't affected",
         );
@@ -104,6 +108,7 @@ fn template(source: &mut Source, path: &str, container: &str) -> Value {
         let rule = format!("{pod}/{rule}");
         if source.get(&rule).to_string().contains("strimzi.io/") {
             source.leave_out(
+                Weight::Lost,
                 &rule,
                 "is left out, because it selects Strimzi's pods: write it again with the label \
                  productionkafka.dev/cluster",

@@ -1,7 +1,7 @@
 //! Converts a `KafkaTopic` or a `KafkaUser`.
 
 use super::fields::Source;
-use super::output::{CopiedKey, Draft, SecretCopy};
+use super::output::{CopiedKey, Draft, SecretCopy, Weight};
 use crate::api::{IMPORTED_PASSWORD, PASSWORD_OF};
 use serde_json::{Value, json};
 
@@ -31,6 +31,7 @@ pub fn topic(source: &mut Source, cluster: &str) -> Option<Draft> {
     if is_unmanaged || topic_name(source).starts_with("__") {
         source.take("/spec");
         source.note(
+            Weight::Information,
             "/spec",
             "gets no KafkaTopic, because Strimzi doesn't manage it or its name begins with __. The mirror copies \
              such a name only if you add it to its topics",
@@ -49,12 +50,13 @@ pub fn topic(source: &mut Source, cluster: &str) -> Option<Draft> {
         ),
     ] {
         for key in keys.split(' ') {
-            source.leave_out(&format!("/spec/config/{key}"), remedy);
+            source.leave_out(Weight::Lost, &format!("/spec/config/{key}"), remedy);
         }
     }
 
     keep_record_times(source, "/spec/config/message.timestamp.type");
     source.note(
+        Weight::Information,
         "/spec",
         "deleting the new resource keeps the topic: for Strimzi's behaviour, set deletionPolicy: Delete",
     );
@@ -86,6 +88,7 @@ pub fn user(source: &mut Source, cluster: &str) -> Draft {
     let password = (kind == Some("ScramSha512")).then(|| password(source));
     if matches!(kind, Some("ScramSha512" | "Mtls")) {
         source.note(
+            Weight::Breaks,
             "/spec/authentication",
             "the new Secret USER-kafka-credentials has no user.p12, user.password or sasl.jaas.config: let \
              applications read its client.properties before you delete Strimzi's Secret",
@@ -100,6 +103,7 @@ pub fn user(source: &mut Source, cluster: &str) -> Draft {
         .collect();
     if acls.is_empty() {
         source.note(
+            Weight::Breaks,
             "/spec/authorization",
             "has no ACLs, so it can do nothing unless it's a super user: add roles (docs/users.md)",
         );
@@ -124,6 +128,7 @@ pub fn user(source: &mut Source, cluster: &str) -> Draft {
 /// It's copied, because Kubernetes deletes Strimzi's Secret together with Strimzi's resource.
 fn password(source: &mut Source) -> SecretCopy {
     source.leave_out(
+        Weight::Lost,
         "/spec/authentication/password",
         "the current password is copied once: to follow your own Secret, name it in passwordFrom (docs/users.md)",
     );
@@ -177,6 +182,7 @@ fn acl(source: &mut Source, path: &str) -> Value {
 pub fn keep_record_times(source: &mut Source, path: &str) {
     if source.take_if_equals(path, "LogAppendTime") {
         source.note(
+            Weight::Breaks,
             path,
             "is left out, because copied records would lose their times: add it again right after `mirror promote`",
         );

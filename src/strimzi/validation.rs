@@ -2,6 +2,7 @@
 //! note.
 
 use super::fields::Source;
+use super::output::Weight;
 use super::schema::SchemaCheck;
 use crate::api::{KafkaConnect, KafkaConnector, KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka};
 use crate::model::validate::workers;
@@ -31,6 +32,7 @@ pub fn repair(kind: &str, resource: &mut Value, source: &mut Source) -> Vec<Stri
         .unwrap_or_default();
     for field in check.removed {
         source.note(
+            Weight::Lost,
             "/spec",
             format!("{field} doesn't exist in a {kind}, and is left out: look for an equivalent in docs/reference.md"),
         );
@@ -50,7 +52,7 @@ pub fn repair(kind: &str, resource: &mut Value, source: &mut Source) -> Vec<Stri
                 .map(|why| format!("the {kind} would be invalid: {why}; change that in a copy of the input"))
                 .collect();
         };
-        source.note("/spec", format!("left out of the {kind}: {removed}"));
+        source.note(Weight::Lost, "/spec", format!("left out of the {kind}: {removed}"));
     }
 }
 

@@ -20,7 +20,8 @@ use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Resources go to standard output. Standard error has a note for each field without an equivalent.
+    after_help = "Resources go to standard output. Standard error has a note for each field without an equivalent, in this \
+order: not converted, applications break, a setting is lost, for information.
 
 Exit codes: 0 every resource was converted; 3 some weren't, or a Secret is missing; 1 an error."
 )]
