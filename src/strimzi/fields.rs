@@ -26,7 +26,8 @@ pub struct FieldNote {
 }
 
 impl Source {
-    pub fn new(object: DynamicObject) -> Self {
+    pub fn new(mut object: DynamicObject) -> Self {
+        restore_whole_numbers(&mut object.data);
         Self {
             name: object.name_any(),
             parent: object.labels().get(CLUSTER_LABEL).cloned(),
@@ -152,6 +153,20 @@ impl Source {
         };
 
         below.iter().flat_map(|path| self.leftovers(path)).collect()
+    }
+}
+
+/// Helm prints 86400000 as `8.64e+07`, and kubectl makes a whole number of it again.
+fn restore_whole_numbers(value: &mut Value) {
+    match value {
+        Value::Array(items) => items.iter_mut().for_each(restore_whole_numbers),
+        Value::Object(fields) => fields.values_mut().for_each(restore_whole_numbers),
+        Value::Number(number) if number.is_f64() => {
+            if let Ok(whole) = number.as_f64().unwrap_or_default().to_string().parse::<i64>() {
+                *value = whole.into();
+            }
+        }
+        _ => {}
     }
 }
 

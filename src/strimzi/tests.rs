@@ -32,6 +32,29 @@ fn printed(documents: Value) -> String {
     [lines, import.report(Part::value_variants())].concat().join("\n")
 }
 
+/// The running cluster with merge patches for its documents.
+fn patched(patches: &[(usize, Value)]) -> Value {
+    let mut all = documents(RUNNING);
+    for (index, patch) in patches {
+        json_patch::merge(&mut all[*index], patch);
+    }
+    all
+}
+
+fn kafka(patch: &Value) -> (usize, Value) {
+    (0, json!({"spec": {"kafka": patch}}))
+}
+
+#[track_caller]
+fn assert_prints(text: &str, wanted: &[&str], unwanted: &[&str]) {
+    for part in wanted {
+        assert!(text.contains(part), "{part:?} is missing:\n{text}");
+    }
+    for part in unwanted {
+        assert!(!text.contains(part), "{part:?} is there:\n{text}");
+    }
+}
+
 #[test]
 fn a_cluster_with_node_pools() {
     insta::assert_snapshot!(printed(documents(RUNNING)));
@@ -137,4 +160,22 @@ fn what_protects_data_and_access_is_kept() {
     let mut all = documents(LEGACY);
     all[7]["spec"]["mirrors"][0]["sourceConnector"]["config"] = json!({"topics.exclude": "private.*"});
     assert!(printed(all).contains("can't exclude topics"));
+}
+
+#[test]
+fn numbers_as_helm_prints_them_are_whole_numbers() {
+    let text = printed(patched(&[
+        kafka(&json!({"config": {"message.max.bytes": 1.048_576e7}})),
+        (
+            2,
+            json!({"spec": {"partitions": 3.0, "config": {"retention.ms": 8.64e7}}}),
+        ),
+        (3, json!({"spec": {"quotas": {"producerByteRate": 1.048_576e7}}})),
+    ]));
+    let wanted = [
+        r#"message.max.bytes: "10485760""#,
+        r#"retention.ms: "86400000""#,
+        "producerByteRate: 10485760\n",
+    ];
+    assert_prints(&text, &wanted, &["not converted"]);
 }
