@@ -81,6 +81,8 @@ pub struct Import {
     pub secrets: Vec<SecretCopy>,
     /// With the names of the resources that each is about.
     pub notes: BTreeMap<Note, BTreeSet<String>>,
+    /// Kind and name of each resource.
+    pub(super) written: BTreeSet<String>,
 }
 
 /// A converted resource that isn't validated yet.
@@ -119,11 +121,7 @@ impl Import {
         });
 
         let mut reasons = validation::repair(draft.kind, &mut resource, source);
-        let is_duplicate = self
-            .resources
-            .values()
-            .flatten()
-            .any(|other| other.get("metadata") == Some(&metadata) && other.get("kind") == resource.get("kind"));
+        let is_duplicate = !self.written.insert(format!("{} {}", draft.kind, draft.name));
         if is_duplicate {
             reasons.push(format!(
                 "another resource becomes {} {}, too: rename one of them",

@@ -26,7 +26,7 @@ order: not converted, applications break, a setting is lost, for information.
 Exit codes: 0 every resource was converted; 3 some weren't, or a Secret is missing; 1 an error."
 )]
 pub struct Args {
-    /// Files with Strimzi's resources and their Secrets, or `-` for standard input. By default, the namespace is read.
+    /// Files or folders with Strimzi's resources and their Secrets, or `-` for standard input. By default, the namespace is read.
     #[arg(short, long, num_args = 1..)]
     file: Vec<PathBuf>,
     /// What to print. By default: cluster, mirror and workloads.
@@ -60,7 +60,7 @@ pub async fn run(args: Args) -> CommandResult {
         None => args
             .file
             .iter()
-            .map(|path| file(path))
+            .map(|path| file_or_folder(path))
             .collect::<Result<Vec<_>, _>>()?
             .concat(),
     };
@@ -123,6 +123,28 @@ pub async fn run(args: Args) -> CommandResult {
 
     import.report(&parts).iter().map(plain).for_each(output::note);
     Ok(exit_code(is_incomplete))
+}
+
+/// Of a folder, the files that `kubectl apply -f` reads.
+fn file_or_folder(path: &Path) -> Result<Vec<DynamicObject>, CommandError> {
+    if !path.is_dir() {
+        return file(path);
+    }
+
+    let paths = std::fs::read_dir(path).and_then(|entries| {
+        let paths = entries.map(|entry| Ok(entry?.path()));
+        paths.collect::<std::io::Result<BTreeSet<PathBuf>>>()
+    });
+    let paths = paths.map_err(|error| CommandError::Io(format!("read {}", path.display()), error))?;
+
+    let mut objects = Vec::new();
+    for path in paths.iter().filter(|path| path.is_file()) {
+        let extension = path.extension().and_then(|extension| extension.to_str());
+        if matches!(extension, Some("yaml" | "yml" | "json")) {
+            objects.extend(file(path)?);
+        }
+    }
+    Ok(objects)
 }
 
 fn file(path: &Path) -> Result<Vec<DynamicObject>, CommandError> {
