@@ -1,15 +1,16 @@
 //! Converts a `Kafka` with its `KafkaNodePool`s.
 
-use super::fields::{Source, merged};
+use super::fields::{Source, as_number, merged};
 use super::output::{CopiedKey, Draft, SecretCopy, Weight};
-use super::topics_and_users::{QUOTAS, keep_record_times, topic_name};
+use super::replication::Replication;
+use super::topics_and_users::{ClusterDefaults, QUOTAS, keep_record_times, topic_name};
 use super::{listeners, pods};
 use serde_json::{Value, json};
 
 const CONFIG: &str = "/spec/kafka/config";
 
 /// `members`: its topics and users.
-pub fn convert(kafka: &mut Source, pools: &mut [Source], name: &str, members: &[&Source]) -> Draft {
+pub fn convert(kafka: &mut Source, pools: &mut [Source], name: &str, members: &[&Source]) -> (Draft, ClusterDefaults) {
     let topics = members
         .iter()
         .filter(|member| member.kind == "KafkaTopic")
@@ -27,7 +28,8 @@ pub fn convert(kafka: &mut Source, pools: &mut [Source], name: &str, members: &[
     let broker_count = brokers
         .filter_map(|pool| pool.get("replicas")?.as_i64())
         .fold(0, i64::saturating_add);
-    let availability = availability(kafka, broker_count);
+    let replication = Replication::of(kafka, broker_count);
+    let default_partitions = as_number(kafka.get(&format!("{CONFIG}/num.partitions"))).unwrap_or(1);
 
     let creation = format!("{CONFIG}/auto.create.topics.enable");
     if kafka.text(&creation).as_deref() != Some("false") {
@@ -60,7 +62,8 @@ pub fn convert(kafka: &mut Source, pools: &mut [Source], name: &str, members: &[
     let spec = json!({
         "version": version,
         "nodePools": pools,
-        "highAvailability": availability,
+        "highAvailability": merged(replication.high_availability(), rack(kafka)),
+        "maintenance": replication.maintenance(),
         "listeners": listeners,
         "security": {
             "authorization": authorization,
@@ -69,10 +72,15 @@ pub fn convert(kafka: &mut Source, pools: &mut [Source], name: &str, members: &[
         "defaultUserQuotas": quotas,
         "tuning": {"config": kafka.settings(CONFIG)},
     });
-    Draft {
+    let draft = Draft {
         secrets: Vec::from_iter(ca),
         ..Draft::new("ProductionKafka", name, spec)
-    }
+    };
+    let defaults = ClusterDefaults {
+        replication,
+        partitions: default_partitions,
+    };
+    (draft, defaults)
 }
 
 fn node_pools(kafka: &mut Source, pools: &mut [Source]) -> Vec<Value> {
@@ -194,31 +202,9 @@ fn volume(source: &mut Source, path: &str) -> Value {
     json!({"size": source.take(&at("size")), "storageClassName": source.take(&at("class"))})
 }
 
-fn availability(kafka: &mut Source, brokers: i64) -> Value {
-    let mut number = |key: &str, default: i64| {
-        let path = format!("{CONFIG}/{key}");
-        kafka.text(&path).and_then(|text| text.parse().ok()).unwrap_or_else(|| {
-            kafka.note(
-                Weight::Information,
-                &path,
-                format!(
-                    "has no number, so it becomes {default} instead of Kafka's 1: change highAvailability if that is \
-                     too many"
-                ),
-            );
-            default
-        })
-    };
-
-    let factor = number("default.replication.factor", brokers.clamp(1, 3));
-    let minimum = number("min.insync.replicas", factor.saturating_sub(1).max(1));
-
+fn rack(kafka: &mut Source) -> Value {
     kafka.take_if_equals("/spec/kafka/rack/type", "topology-label");
-    json!({
-        "replicationFactor": factor,
-        "minInSyncReplicas": minimum,
-        "rack": kafka.take_fields("/spec/kafka/rack", &["topologyKey"]),
-    })
+    json!({"rack": kafka.take_fields("/spec/kafka/rack", &["topologyKey"])})
 }
 
 fn authorization(kafka: &mut Source, members: &[&Source]) -> Value {

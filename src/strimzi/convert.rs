@@ -2,6 +2,7 @@
 
 use super::fields::{CLUSTER_LABEL, Source};
 use super::output::{Draft, Import, Part, Weight};
+use super::topics_and_users::ClusterDefaults;
 use super::{cluster, connect, mirrors, topics_and_users};
 use kube::core::DynamicObject;
 use serde_json::Value;
@@ -13,6 +14,8 @@ struct Converter<'a> {
     rest: Vec<Source>,
     import: Import,
     new_names: &'a BTreeMap<String, String>,
+    /// By the cluster's name in Strimzi.
+    defaults: BTreeMap<String, ClusterDefaults>,
 }
 
 /// Converts the resources of one namespace. `new_names`: names of clusters, by their names in Strimzi.
@@ -29,6 +32,7 @@ pub fn convert(objects: Vec<DynamicObject>, namespace: &str, new_names: &BTreeMa
         rest,
         import,
         new_names,
+        defaults: BTreeMap::new(),
     };
 
     for kafka in converter.take("Kafka", None) {
@@ -109,7 +113,8 @@ impl Converter<'_> {
             .iter()
             .filter(|source| source.parent.as_ref() == Some(&kafka.name))
             .collect();
-        let draft = cluster::convert(&mut kafka, &mut pools, &name, &members);
+        let (draft, defaults) = cluster::convert(&mut kafka, &mut pools, &name, &members);
+        self.defaults.insert(kafka.name.clone(), defaults);
         self.import.add(Part::Cluster, &mut kafka, Ok(draft));
         for source in pools.into_iter().chain([kafka]) {
             self.import.finish(Part::Cluster, source);
@@ -140,9 +145,12 @@ impl Converter<'_> {
             .clone()
             .ok_or_else(|| format!("it has no label {CLUSTER_LABEL}, so Strimzi ignores it, too: add the label"));
 
+        let defaults = source.parent.as_ref().and_then(|parent| self.defaults.get(parent));
+        let defaults = defaults.copied().unwrap_or_default();
+
         let draft = match source.kind.as_str() {
             "KafkaTopic" => {
-                let draft = topics_and_users::topic(source, &self.new_name(&parent?));
+                let draft = topics_and_users::topic(source, &self.new_name(&parent?), defaults);
                 return Ok(draft.into_iter().map(Ok).collect());
             }
             "KafkaUser" => topics_and_users::user(source, &self.new_name(&parent?)),

@@ -81,6 +81,10 @@ impl Source {
         self.convert(path, as_text)
     }
 
+    pub fn number(&mut self, path: &str) -> Option<i64> {
+        self.convert(path, as_number)
+    }
+
     /// Takes a field if it has one of these values, and returns the equivalent.
     pub fn choice(&mut self, path: &str, pairs: &[[&'static str; 2]]) -> Option<&'static str> {
         self.convert(path, |value| {
@@ -168,6 +172,10 @@ fn restore_whole_numbers(value: &mut Value) {
         }
         _ => {}
     }
+}
+
+pub fn as_number(value: &Value) -> Option<i64> {
+    as_text(value)?.trim().parse().ok()
 }
 
 fn as_text(value: &Value) -> Option<String> {

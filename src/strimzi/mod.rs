@@ -12,6 +12,7 @@ mod mirrors;
 pub mod output;
 mod pods;
 mod remedies;
+mod replication;
 mod schema;
 #[cfg(test)]
 mod tests;

@@ -179,3 +179,41 @@ fn numbers_as_helm_prints_them_are_whole_numbers() {
     ];
     assert_prints(&text, &wanted, &["not converted"]);
 }
+
+#[test]
+fn a_topic_keeps_its_spare_replica_and_one_without_any_is_named() {
+    let with_replicas = |replicas: i32| {
+        let no_minimum = kafka(&json!({"config": {"min.insync.replicas": null}}));
+        printed(patched(&[no_minimum, (2, json!({"spec": {"replicas": replicas}}))]))
+    };
+    let kept = r#"min.insync.replicas: "1""#;
+    let blocks = "KafkaTopic payments: spec.replicas: leaves no spare replica";
+
+    assert_prints(&with_replicas(3), &["minInSyncReplicas: 2"], &[kept, blocks]);
+    assert_prints(&with_replicas(2), &[kept], &[blocks]);
+    assert_prints(&with_replicas(1), &[blocks], &[]);
+
+    let no_settings = kafka(&json!({"config": null}));
+    let one_broker = printed(patched(&[no_settings, (1, json!({"spec": {"replicas": 1}}))]));
+    assert_prints(
+        &one_broker,
+        &["singleReplicaPartitions: Restart\n"],
+        &["no spare", "not converted"],
+    );
+}
+
+#[test]
+fn the_positions_of_groups_keep_their_replicas() {
+    for offsets in [json!(3), json!(null)] {
+        let config = json!({"default.replication.factor": 1, "offsets.topic.replication.factor": offsets});
+        let text = printed(patched(&[kafka(&json!({"config": config}))]));
+        assert_prints(&text, &["replicationFactor: 3", "becomes 3 instead of 1"], &[]);
+    }
+}
+
+#[test]
+fn a_topic_that_depends_on_the_default_partitions_is_named() {
+    let twelve = kafka(&json!({"config": {"num.partitions": 12}}));
+    let text = printed(patched(&[twelve, (2, json!({"spec": {"partitions": null}}))]));
+    assert_prints(&text, &["spec.partitions: isn't set, so the topic gets 12"], &[]);
+}

@@ -2,6 +2,7 @@
 
 use super::fields::Source;
 use super::output::{CopiedKey, Draft, SecretCopy, Weight};
+use super::replication::Replication;
 use crate::api::{IMPORTED_PASSWORD, PASSWORD_OF};
 use serde_json::{Value, json};
 
@@ -12,6 +13,23 @@ pub const QUOTAS: [&str; 4] = [
     "controllerMutationRate",
 ];
 
+/// What topics and users get from their cluster.
+#[derive(Clone, Copy)]
+pub struct ClusterDefaults {
+    pub replication: Replication,
+    pub partitions: i64,
+}
+
+impl Default for ClusterDefaults {
+    /// For a cluster that isn't in the input.
+    fn default() -> Self {
+        Self {
+            replication: Replication::assumed(),
+            partitions: 1,
+        }
+    }
+}
+
 pub fn topic_name(source: &Source) -> String {
     source
         .get("/spec/topicName")
@@ -21,7 +39,7 @@ pub fn topic_name(source: &Source) -> String {
 }
 
 /// `None` if the topic needs no resource.
-pub fn topic(source: &mut Source, cluster: &str) -> Option<Draft> {
+pub fn topic(source: &mut Source, cluster: &str, defaults: ClusterDefaults) -> Option<Draft> {
     let is_unmanaged = source
         .metadata
         .annotations
@@ -52,6 +70,19 @@ pub fn topic(source: &mut Source, cluster: &str) -> Option<Draft> {
         for key in keys.split(' ') {
             source.leave_out(Weight::Lost, &format!("/spec/config/{key}"), remedy);
         }
+    }
+
+    defaults.replication.keep_spare_replica(source);
+    if !source.has("/spec/partitions") && defaults.partitions > 1 {
+        source.note(
+            Weight::Breaks,
+            "/spec/partitions",
+            format!(
+                "isn't set, so the topic gets {} (num.partitions): if the old topic has fewer, set that number, or \
+                 keys move to other partitions",
+                defaults.partitions
+            ),
+        );
     }
 
     keep_record_times(source, "/spec/config/message.timestamp.type");
