@@ -3,6 +3,7 @@
 use super::fields::{Source, as_number, merged};
 use super::output::{CopiedKey, Draft, SecretCopy, Weight};
 use super::replication::Replication;
+use super::selectors::Renamed;
 use super::topics_and_users::{ClusterDefaults, QUOTAS, keep_record_times, topic_name};
 use super::{listeners, pods};
 use serde_json::{Value, json};
@@ -19,7 +20,8 @@ pub fn convert(kafka: &mut Source, pools: &mut [Source], name: &str, members: &[
 
     keep_record_times(kafka, &format!("{CONFIG}/log.message.timestamp.type"));
 
-    let pools = node_pools(kafka, pools);
+    let old = kafka.name.clone();
+    let pools = node_pools(kafka, pools, Renamed { old: &old, new: name });
     let brokers = pools.iter().filter(|pool| {
         pool.get("roles")
             .and_then(Value::as_array)
@@ -83,14 +85,14 @@ pub fn convert(kafka: &mut Source, pools: &mut [Source], name: &str, members: &[
     (draft, defaults)
 }
 
-fn node_pools(kafka: &mut Source, pools: &mut [Source]) -> Vec<Value> {
+fn node_pools(kafka: &mut Source, pools: &mut [Source], cluster: Renamed<'_>) -> Vec<Value> {
     if pools.is_empty() && kafka.has("/spec/zookeeper") {
         let both = [
             ["/spec/zookeeper", "controllers", "Controller"],
             ["/spec/kafka", "brokers", "Broker"],
         ];
         return both
-            .map(|[path, name, role]| merged(json!({"name": name, "roles": [role]}), pool(kafka, path)))
+            .map(|[path, name, role]| merged(json!({"name": name, "roles": [role]}), pool(kafka, path, cluster)))
             .into();
     }
 
@@ -122,7 +124,7 @@ fn node_pools(kafka: &mut Source, pools: &mut [Source]) -> Vec<Value> {
             .filter_map(|role| source.choice(role, &[["controller", "Controller"], ["broker", "Broker"]]))
             .collect();
         let name = pool_name(source);
-        merged(json!({"name": name, "roles": roles}), pool(source, "/spec"))
+        merged(json!({"name": name, "roles": roles}), pool(source, "/spec", cluster))
     });
     let converted: Vec<Value> = converted.collect();
 
@@ -137,29 +139,28 @@ fn node_pools(kafka: &mut Source, pools: &mut [Source]) -> Vec<Value> {
     converted
 }
 
-/// Pools usually differ at the end of their names.
 fn pool_name(source: &mut Source) -> String {
-    if source.name.len() <= 20 {
-        return source.name.clone();
+    let name = short_pool_name(&source.name).to_owned();
+    if name != source.name {
+        source.note(
+            Weight::Information,
+            "/metadata/name",
+            format!("can have 20 characters, so the pool is called {name}"),
+        );
     }
-
-    let mut suffixes = source
-        .name
-        .match_indices('-')
-        .filter_map(|(index, _)| source.name.get(index + 1..));
-    let name = suffixes
-        .find(|suffix| suffix.len() <= 20 && suffix.starts_with(char::is_alphabetic))
-        .unwrap_or(&source.name)
-        .to_owned();
-    source.note(
-        Weight::Information,
-        "/metadata/name",
-        format!("can have 20 characters, so the pool is called {name}"),
-    );
     name
 }
 
-fn pool(source: &mut Source, path: &str) -> Value {
+/// Pools usually differ at the end of their names.
+pub fn short_pool_name(name: &str) -> &str {
+    let suffixes = name.match_indices('-').filter_map(|(index, _)| name.get(index + 1..));
+    let mut candidates = std::iter::once(name).chain(suffixes);
+    candidates
+        .find(|short| short.len() <= 20 && short.starts_with(char::is_alphabetic))
+        .unwrap_or(name)
+}
+
+fn pool(source: &mut Source, path: &str, cluster: Renamed<'_>) -> Value {
     let storage = format!("{path}/storage");
     let volumes = if source.take_if_equals(&format!("{storage}/type"), "jbod") {
         source.items(&format!("{storage}/volumes"))
@@ -179,7 +180,7 @@ fn pool(source: &mut Source, path: &str) -> Value {
         "replicas": source.take(&format!("{path}/replicas")),
         "storage": {"volumes": volumes, "persistentVolumeClaims": claims},
     });
-    merged(own, pods::settings(source, path, "kafkaContainer"))
+    merged(own, pods::settings(source, path, Some(cluster)))
 }
 
 fn volume(source: &mut Source, path: &str) -> Value {

@@ -69,7 +69,7 @@ pub fn workers(source: &mut Source, cluster: &str, connectors: &[Draft], acls: O
         "acls": acls,
         "config": config,
     });
-    let spec = merged(spec, pods::settings(source, "/spec", "connectContainer"));
+    let spec = merged(spec, pods::settings(source, "/spec", None));
     Draft::new("KafkaConnect", &source.name.replace('.', "-"), spec)
 }
 

@@ -14,6 +14,7 @@ mod pods;
 mod remedies;
 mod replication;
 mod schema;
+mod selectors;
 #[cfg(test)]
 mod tests;
 mod topics_and_users;

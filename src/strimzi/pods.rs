@@ -2,6 +2,7 @@
 
 use super::fields::{Source, merged};
 use super::output::Weight;
+use super::selectors::{self, Renamed};
 use crate::api::default_version;
 use crate::model::KafkaVersion;
 use serde_json::{Value, json};
@@ -32,8 +33,8 @@ pub fn version(source: &mut Source, path: &str) -> String {
     default_version()
 }
 
-/// The fields `resources`, `jvm` and `template`.
-pub fn settings(source: &mut Source, path: &str, container: &str) -> Value {
+/// The fields `resources`, `jvm` and `template`. `cluster`: `None` for Connect workers.
+pub fn settings(source: &mut Source, path: &str, cluster: Option<Renamed<'_>>) -> Value {
     let mut resources = source.take_fields(&format!("{path}/resources"), &["requests", "limits"]);
     if let (Some(memory), None) = (
         resources.pointer("/requests/memory"),
@@ -54,7 +55,7 @@ pub fn settings(source: &mut Source, path: &str, container: &str) -> Value {
     json!({
         "resources": resources,
         "jvm": jvm(source, &format!("{path}/jvmOptions")),
-        "template": template(source, &format!("{path}/template"), container),
+        "template": template(source, &format!("{path}/template"), cluster),
     })
 }
 
@@ -89,7 +90,12 @@ fn jvm(source: &mut Source, path: &str) -> Value {
     json!({"heap": heap, "options": flags.chain(properties).collect::<Vec<_>>()})
 }
 
-fn template(source: &mut Source, path: &str, container: &str) -> Value {
+fn template(source: &mut Source, path: &str, cluster: Option<Renamed<'_>>) -> Value {
+    let container = if cluster.is_some() {
+        "kafkaContainer"
+    } else {
+        "connectContainer"
+    };
     let pod = format!("{path}/pod");
     let grace = format!("{pod}/terminationGracePeriodSeconds");
     if source.get(&grace).as_i64().is_some_and(|seconds| seconds < 300) {
@@ -100,21 +106,7 @@ fn template(source: &mut Source, path: &str, container: &str) -> Value {
         );
     }
 
-    for rule in [
-        "affinity/podAffinity",
-        "affinity/podAntiAffinity",
-        "topologySpreadConstraints",
-    ] {
-        let rule = format!("{pod}/{rule}");
-        if source.get(&rule).to_string().contains("strimzi.io/") {
-            source.leave_out(
-                Weight::Lost,
-                &rule,
-                "is left out, because it selects Strimzi's pods: write it again with the label \
-                 productionkafka.dev/cluster",
-            );
-        }
-    }
+    selectors::convert(source, &pod, cluster);
 
     let mut take_known = |list: String, is_known: &dyn Fn(&Value) -> bool| -> Vec<Value> {
         source

@@ -217,3 +217,35 @@ fn a_topic_that_depends_on_the_default_partitions_is_named() {
     let text = printed(patched(&[twelve, (2, json!({"spec": {"partitions": null}}))]));
     assert_prints(&text, &["spec.partitions: isn't set, so the topic gets 12"], &[]);
 }
+
+#[test]
+fn anti_affinity_selects_the_new_nodes_and_no_job() {
+    let with_selector = |selector: Value| {
+        let term = json!({"topologyKey": "kubernetes.io/hostname", "labelSelector": selector});
+        let rule = json!({"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}});
+        printed(patched(&[kafka(&json!({"template": {"pod": {"affinity": rule}}}))]))
+    };
+    let own = [
+        "productionkafka.dev/cluster: orders-pk",
+        "productionkafka.dev/component: node",
+    ];
+    let excludes = "exclude each other";
+
+    let by_name = json!({"key": "strimzi.io/name", "operator": "In", "values": ["orders-kafka"]});
+    for selector in [
+        json!({"matchLabels": {"strimzi.io/cluster": "orders"}}),
+        json!({"matchExpressions": [by_name]}),
+    ] {
+        assert_prints(
+            &with_selector(selector),
+            &own,
+            &["strimzi.io/name", excludes, "is left out"],
+        );
+    }
+
+    let every_kafka = with_selector(json!({"matchLabels": {"app.kubernetes.io/name": "kafka"}}));
+    assert_prints(&every_kafka, &[excludes, own[1]], &[]);
+
+    let other = with_selector(json!({"matchLabels": {"strimzi.io/cluster": "bank"}}));
+    assert_prints(&other, &["is left out"], &["labelSelector"]);
+}

@@ -65,7 +65,7 @@ const MAY_IMPORT: [(&str, &[&str]); 17] = [
     ("overview", &["api", "planner", "render", "runtime"]),
     ("runtime", &[]),
     ("secret", &[]),
-    ("strimzi", &["api", "model", "planner"]),
+    ("strimzi", &["api", "model", "planner", "render"]),
     ("unsafe_recovery", &[]),
     ("model", &["api"]),
     ("pki", &["api", "model"]),
