@@ -47,6 +47,8 @@ pub fn convert(kafka: &mut Source, pools: &mut [Source], name: &str, members: &[
         );
     }
 
+    note_defaults(kafka);
+
     let listeners = listeners::convert(kafka);
     let has_certificates = listeners
         .iter()
@@ -201,6 +203,27 @@ fn volume(source: &mut Source, path: &str) -> Value {
 
     source.take_if_equals(&at("type"), "persistent-claim");
     json!({"size": source.take(&at("size")), "storageClassName": source.take(&at("class"))})
+}
+
+/// Notes where Strimzi did something else although no field says so.
+fn note_defaults(kafka: &mut Source) {
+    let everyone = format!("{CONFIG}/allow.everyone.if.no.acl.found");
+    if kafka.take_if_equals(&everyone, "true") {
+        kafka.note(
+            Weight::Breaks,
+            &everyone,
+            "a topic or group without ACLs is closed here: give each KafkaUser the roles that it needs (docs/users.md)",
+        );
+    }
+
+    if !kafka.has(&format!("{CONFIG}/max.connections.per.ip")) {
+        kafka.note(
+            Weight::Information,
+            CONFIG,
+            "each broker accepts 10,000 connections, 1,000 from one address, and 200 new ones a second: raise \
+             max.connections, max.connections.per.ip or max.connection.creation.rate if that is too few",
+        );
+    }
 }
 
 fn rack(kafka: &mut Source) -> Value {

@@ -114,6 +114,18 @@ pub fn connector(source: &mut Source, connect: &str, namespace: &str) -> Draft {
          Running (docs/move-from-strimzi.md)",
     );
 
+    if ["topics", "topics.regex"]
+        .iter()
+        .any(|key| source.has(&format!("/spec/config/{key}")))
+    {
+        source.note(
+            Weight::Breaks,
+            "/spec/config",
+            "copied records have other offsets. A sink that keeps offsets outside of Kafka then replaces or skips \
+             data: give an S3 sink a new directory, and reset the channels of a Snowflake sink",
+        );
+    }
+
     for key in ["name", "connector.class"] {
         source.leave_out(
             Weight::Information,

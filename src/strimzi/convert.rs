@@ -70,6 +70,11 @@ pub fn convert(objects: Vec<DynamicObject>, namespace: &str, new_names: &BTreeMa
     converter.import
 }
 
+fn secret_prefix(kafka: &Source) -> &str {
+    let prefix = kafka.get("/spec/entityOperator/userOperator/secretPrefix");
+    prefix.as_str().unwrap_or_default()
+}
+
 impl Converter<'_> {
     fn take(&mut self, kind: &str, parent: Option<&String>) -> Vec<Source> {
         self.rest
@@ -99,13 +104,19 @@ impl Converter<'_> {
             .or_default()
             .extend(source_user);
 
+        let default_secret = format!("{}{user}", secret_prefix(&kafka));
+        let secret = existing_user
+            .as_ref()
+            .and_then(|user| user.get("/status/secret").as_str());
         let mirror = mirrors::for_move(
             &mut kafka,
             &name,
             &self.import.namespace,
-            existing_user.as_ref().map_or(&user, topics_and_users::secret_of),
+            secret.unwrap_or(&default_secret),
         );
         self.import.add(Part::Mirror, &mut kafka, mirror);
+
+        self.prepare_members(&kafka);
 
         let mut pools = self.take("KafkaNodePool", Some(&kafka.name));
         let members: Vec<&Source> = self
@@ -118,6 +129,36 @@ impl Converter<'_> {
         self.import.add(Part::Cluster, &mut kafka, Ok(draft));
         for source in pools.into_iter().chain([kafka]) {
             self.import.finish(Part::Cluster, source);
+        }
+    }
+
+    /// Gives topics and users what follows from the cluster's Entity Operator.
+    fn prepare_members(&mut self, kafka: &Source) {
+        let is_member = |source: &&mut Source| source.parent.as_ref() == Some(&kafka.name);
+        for member in self.rest.iter_mut().filter(is_member) {
+            let operator = match member.kind.as_str() {
+                "KafkaTopic" => "topicOperator",
+                "KafkaUser" => "userOperator",
+                _ => continue,
+            };
+
+            // Files have no status.
+            let secret = format!("{}{}", secret_prefix(kafka), member.name);
+            member.inherit("/status/secret", &secret.into());
+
+            let mut annotations = member.metadata.annotations.iter().flatten();
+            let is_paused =
+                annotations.any(|(name, value)| name == "strimzi.io/pause-reconciliation" && value == "true");
+            if is_paused || !kafka.has(&format!("/spec/entityOperator/{operator}")) {
+                member.note(
+                    Weight::Lost,
+                    "/spec",
+                    format!(
+                        "Strimzi may not apply this resource, because it's paused or the Kafka has no {operator}. Here \
+                         it's applied: compare it with the old cluster"
+                    ),
+                );
+            }
         }
     }
 

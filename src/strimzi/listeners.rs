@@ -125,8 +125,8 @@ fn listener(kafka: &mut Source, path: &str, free_ports: &mut impl Iterator<Item 
     })
 }
 
-/// Annotations often make a load balancer private, so they are kept. Those for DNS would take the names of the old
-/// cluster.
+/// Annotations often make a load balancer private, so they are kept. Those for DNS and fixed addresses would take the names
+/// and addresses of the old cluster.
 fn load_balancer(kafka: &mut Source, path: &str) -> Value {
     let mut annotations = serde_json::Map::new();
     // All listeners share these, so they aren't taken.
@@ -141,7 +141,9 @@ fn load_balancer(kafka: &mut Source, path: &str) -> Value {
         annotations.extend(kafka.settings(&format!("{service}/annotations")));
     }
 
-    annotations.retain(|name, value| !name.contains("dns") && !value.to_string().contains("{node"));
+    annotations.retain(|name, value| {
+        !name.contains("dns") && !value.to_string().contains("{node") && !is_fixed_address(name, value)
+    });
     kafka.note(
         Weight::Lost,
         path,
@@ -158,4 +160,14 @@ fn load_balancer(kafka: &mut Source, path: &str) -> Value {
         "sourceRanges": kafka.take(&format!("{path}/loadBalancerSourceRanges")),
         "externalTrafficPolicy": kafka.take(&format!("{path}/externalTrafficPolicy")),
     })
+}
+
+/// The annotations of MetalLB, Cilium, kube-vip, Azure, AWS and Google Cloud name an address or its reservation.
+fn is_fixed_address(name: &str, value: &Value) -> bool {
+    let name = name.to_ascii_lowercase();
+    let names_a_reservation = ["loadbalancerip", "eip-allocations", "pip-name", "-addresses"];
+
+    let mut parts = value.as_str().unwrap_or_default().split(',');
+    names_a_reservation.iter().any(|part| name.contains(part))
+        || parts.all(|part| part.trim().parse::<std::net::IpAddr>().is_ok())
 }

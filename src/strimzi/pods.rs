@@ -5,6 +5,7 @@ use super::output::Weight;
 use super::selectors::{self, Renamed};
 use crate::api::default_version;
 use crate::model::KafkaVersion;
+use crate::model::version::CATALOGUE;
 use serde_json::{Value, json};
 
 const IDENTICAL_POD_FIELDS: [&str; 7] = [
@@ -22,6 +23,23 @@ pub fn version(source: &mut Source, path: &str) -> String {
         return known.to_string();
     }
 
+    let given = source.get(path).as_str().and_then(KafkaVersion::release);
+    let same_minor = CATALOGUE
+        .into_iter()
+        .filter(|known| given.is_some_and(|given| given.minor() == known.minor()));
+    if let Some(newest) = same_minor.max() {
+        let message = format!("becomes {newest}, the newest patch release of that version");
+        source.leave_out(Weight::Information, path, message);
+        return newest.to_string();
+    }
+
+    if !source.has(path) {
+        let message = format!(
+            "isn't set, so it becomes {}: set the version that runs now",
+            default_version()
+        );
+        source.note(Weight::Information, path, message);
+    }
     source.leave_out(
         Weight::Breaks,
         path,

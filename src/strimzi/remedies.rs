@@ -27,9 +27,37 @@ pub struct Remedy {
 /// A row is for everything below its fields. The first that matches counts.
 const REMEDIES: &[Row] = &[
     row(
+        Breaks,
+        "watchedNamespace",
+        "the topics and users of that namespace aren't imported: import them with -f, and make it a team \
+         (docs/team-namespaces.md)",
+    ),
+    row(
         Information,
         "entityOperator",
         "isn't needed: the operator itself manages topics and users",
+    ),
+    row(
+        Lost,
+        "maxConnections maxConnectionCreationRate",
+        "a listener has no connection limits of its own: set max.connections and max.connection.creation.rate of the \
+         whole broker in tuning.config",
+    ),
+    row(
+        Breaks,
+        "alternativeNames",
+        "the certificates don't have these names: list those of Services in bootstrapAliases, or set the listener's \
+         certificate (docs/certificates.md)",
+    ),
+    row(
+        Information,
+        "useServiceDnsDomain",
+        "brokers advertise names that end with .svc, which the search domains of pods complete",
+    ),
+    row(
+        Lost,
+        "ipFamilyPolicy ipFamilies",
+        "Services have the default IP family of the Kubernetes cluster: check that your clients reach it",
     ),
     row(
         Lost,
@@ -101,7 +129,7 @@ const REMEDIES: &[Row] = &[
     row(
         Information,
         "metadataVersion",
-        "a new cluster has the metadata version of its Kafka. Applications aren't affected",
+        "a new cluster has the metadata version of its Kafka, so it can't go back to an earlier minor version",
     ),
     row(
         Information,

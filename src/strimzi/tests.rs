@@ -249,3 +249,54 @@ fn anti_affinity_selects_the_new_nodes_and_no_job() {
     let other = with_selector(json!({"matchLabels": {"strimzi.io/cluster": "bank"}}));
     assert_prints(&other, &["is left out"], &["labelSelector"]);
 }
+
+#[test]
+fn no_load_balancer_gets_a_fixed_address_and_lost_limits_are_named() {
+    let annotations = json!({"metallb.io/loadBalancerIPs": "192.0.2.10", "lb.example/ip": "192.0.2.11", "lb.example/internal": "true"});
+    let configuration = json!({"maxConnections": 500, "bootstrap": {"annotations": annotations}});
+    let listener =
+        json!({"name": "outside", "port": 9094, "type": "loadbalancer", "tls": true, "configuration": configuration});
+
+    let text = printed(patched(&[kafka(&json!({"listeners": [listener]}))]));
+    let wanted = [
+        "lb.example/internal: ",
+        "maxConnections: a listener has no connection limits",
+    ];
+    assert_prints(&text, &wanted, &["192.0.2."]);
+}
+
+#[test]
+fn the_minor_version_stays_if_it_is_supported() {
+    for (given, expected) in [
+        ("4.2.0", "4.2.2"),
+        ("4.3.0", "4.3.2"),
+        ("4.3.1", "4.3.1"),
+        ("4.1.0", "4.4.0"),
+    ] {
+        let text = printed(patched(&[kafka(&json!({"version": given}))]));
+        assert_prints(&text, &[&format!("version: {expected}")], &[]);
+    }
+}
+
+#[test]
+fn the_entity_operator_decides_where_users_and_their_secrets_are() {
+    let operator = json!({"topicOperator": null, "userOperator": {"secretPrefix": "k-", "watchedNamespace": "apps"}});
+    let text = printed(patched(&[(0, json!({"spec": {"entityOperator": operator}}))]));
+    let wanted = [
+        "= k-billing[password]",
+        "= k-orders-productionkafka-mirror[password]",
+        "applications break: Kafka orders: spec.entityOperator.userOperator.watchedNamespace",
+        "KafkaTopic payments: spec: Strimzi may not apply",
+    ];
+    assert_prints(&text, &wanted, &[]);
+}
+
+#[test]
+fn a_sink_gets_a_note_about_offsets() {
+    let note = "copied records have other offsets";
+    let mut all = documents(LEGACY);
+    assert_prints(&printed(all.clone()), &[], &[note]);
+
+    all[6]["spec"]["config"]["topics"] = json!("clicks");
+    assert_prints(&printed(all), &[note], &[]);
+}
