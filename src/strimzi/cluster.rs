@@ -1,90 +1,77 @@
 //! Converts a `Kafka` with its `KafkaNodePool`s.
 
 use super::fields::{Source, as_number, merged};
-use super::output::{CopiedKey, Draft, SecretCopy, Weight};
+use super::options::Options;
+use super::output::{Draft, Weight};
 use super::replication::Replication;
 use super::selectors::Renamed;
-use super::topics_and_users::{ClusterDefaults, QUOTAS, keep_record_times, topic_name};
-use super::{listeners, pods};
+use super::topics_and_users::{ClusterDefaults, QUOTAS, keep_record_times};
+use super::{listeners, pods, security};
 use serde_json::{Value, json};
 
-const CONFIG: &str = "/spec/kafka/config";
+pub const CONFIG: &str = "/spec/kafka/config";
 
 /// `members`: its topics and users.
-pub fn convert(kafka: &mut Source, pools: &mut [Source], name: &str, members: &[&Source]) -> (Draft, ClusterDefaults) {
-    let topics = members
-        .iter()
-        .filter(|member| member.kind == "KafkaTopic")
-        .map(|member| topic_name(member));
-    let topics: Vec<String> = topics.filter(|name| !name.starts_with("__")).collect();
-
+pub fn convert(
+    kafka: &mut Source,
+    pools: &mut [Source],
+    name: &str,
+    members: &[&Source],
+    options: &Options,
+) -> (Draft, ClusterDefaults) {
     keep_record_times(kafka, &format!("{CONFIG}/log.message.timestamp.type"));
+    note_defaults(kafka);
 
     let old = kafka.name.clone();
     let pools = node_pools(kafka, pools, Renamed { old: &old, new: name });
-    let brokers = pools.iter().filter(|pool| {
-        pool.get("roles")
-            .and_then(Value::as_array)
-            .is_some_and(|roles| roles.contains(&json!("Broker")))
-    });
-    let broker_count = brokers
-        .filter_map(|pool| pool.get("replicas")?.as_i64())
-        .fold(0, i64::saturating_add);
-    let replication = Replication::of(kafka, broker_count);
-    let default_partitions = as_number(kafka.get(&format!("{CONFIG}/num.partitions"))).unwrap_or(1);
+    let defaults = ClusterDefaults {
+        replication: Replication::of(kafka, count_brokers(&pools)),
+        partitions: as_number(kafka.get(&format!("{CONFIG}/num.partitions"))).unwrap_or(1),
+        has_authorization: kafka.has("/spec/kafka/authorization"),
+    };
 
-    let creation = format!("{CONFIG}/auto.create.topics.enable");
-    if kafka.text(&creation).as_deref() != Some("false") {
-        kafka.note(
-            Weight::Breaks,
-            &creation,
-            format!(
-                "applications can't create a topic by writing to it any more: write a KafkaTopic for each new one. \
-                 The mirror copies all existing topics, and `topics {name}` then lists them. These have a KafkaTopic: \
-                 [{}]",
-                topics.join(", ")
-            ),
-        );
-    }
-
-    note_defaults(kafka);
-
-    let listeners = listeners::convert(kafka);
-    let has_certificates = listeners
-        .iter()
-        .any(|listener| listener.pointer("/authentication/type") == Some(&json!("Mtls")));
-    let ca = has_certificates.then(|| clients_ca(kafka, name));
-
-    let version = pods::version(kafka, "/spec/kafka/version");
-    let authorization = authorization(kafka, members);
+    let security = security::convert(kafka, name, members, options);
     let quotas = if kafka.take_if_equals("/spec/kafka/quotas/type", "kafka") {
         kafka.take_fields("/spec/kafka/quotas", &QUOTAS)
     } else {
         Value::Null
     };
 
+    let listeners = listeners::convert(kafka, options);
+    let has_internal_listener = listeners
+        .iter()
+        .any(|listener| listener.get("exposure").is_none_or(Value::is_null));
+    let aliases = (options.keeps_client_config && has_internal_listener)
+        .then(|| [format!("{old}-kafka-bootstrap"), format!("{old}-kafka-brokers")]);
+
     let spec = json!({
-        "version": version,
+        "version": pods::version(kafka, "/spec/kafka/version"),
         "nodePools": pools,
-        "highAvailability": merged(replication.high_availability(), rack(kafka)),
-        "maintenance": replication.maintenance(),
+        "highAvailability": merged(defaults.replication.high_availability(), rack(kafka)),
+        "maintenance": defaults.replication.maintenance(),
         "listeners": listeners,
-        "security": {
-            "authorization": authorization,
-            "tls": {"clientsAuthority": {"secretName": ca.as_ref().map(|ca| &ca.name)}},
-        },
+        "bootstrapAliases": aliases,
+        "security": security.spec,
         "defaultUserQuotas": quotas,
         "tuning": {"config": kafka.settings(CONFIG)},
     });
     let draft = Draft {
-        secrets: Vec::from_iter(ca),
+        secrets: security.secrets,
         ..Draft::new("ProductionKafka", name, spec)
     };
-    let defaults = ClusterDefaults {
-        replication,
-        partitions: default_partitions,
-    };
     (draft, defaults)
+}
+
+fn count_brokers(pools: &[Value]) -> i64 {
+    let is_broker = |pool: &&Value| {
+        let roles = pool.get("roles").and_then(Value::as_array);
+        roles.is_some_and(|roles| roles.contains(&json!("Broker")))
+    };
+    let counts = pools
+        .iter()
+        .filter(is_broker)
+        .filter_map(|pool| pool.get("replicas")?.as_i64());
+    counts.fold(0, i64::saturating_add)
 }
 
 fn node_pools(kafka: &mut Source, pools: &mut [Source], cluster: Renamed<'_>) -> Vec<Value> {
@@ -229,72 +216,4 @@ fn note_defaults(kafka: &mut Source) {
 fn rack(kafka: &mut Source) -> Value {
     kafka.take_if_equals("/spec/kafka/rack/type", "topology-label");
     json!({"rack": kafka.take_fields("/spec/kafka/rack", &["topologyKey"])})
-}
-
-fn authorization(kafka: &mut Source, members: &[&Source]) -> Value {
-    let path = "/spec/kafka/authorization";
-    if !kafka.has(path) {
-        kafka.note(
-            Weight::Breaks,
-            path,
-            "the old cluster allows everything, and the new one nothing without an ACL: give each KafkaUser the \
-             roles that its application needs (docs/users.md)",
-        );
-    }
-    kafka.take_if_equals(&format!("{path}/type"), "simple");
-
-    // Here, the name of a certificate's user is its common name alone. That must not make another user a super user.
-    let principal = |old: &Value| {
-        let old = old
-            .as_str()
-            .filter(|name| *name != "ANONYMOUS" && !name.contains(','))?;
-        let name = old.strip_prefix("CN=").unwrap_or(old);
-        let user = members
-            .iter()
-            .find(|member| member.kind == "KafkaUser" && member.name == name);
-        let has_certificate = user.map(|user| {
-            matches!(
-                user.get("/spec/authentication/type").as_str(),
-                Some("tls" | "tls-external")
-            )
-        });
-
-        let is_common_name = name != old;
-        let is_same_user = has_certificate.is_none_or(|has_certificate| has_certificate == is_common_name);
-        is_same_user.then(|| format!("User:{name}"))
-    };
-
-    let mut super_users = Vec::new();
-    for item in kafka.items(&format!("{path}/superUsers")) {
-        super_users.extend(kafka.convert(&item, principal));
-        kafka.leave_out(
-            Weight::Breaks,
-            &item,
-            "is no super user any more, because others could have its name here: give it ACLs, or add \
-             User:COMMON-NAME to security.authorization.superUsers",
-        );
-    }
-    json!({"superUsers": super_users})
-}
-
-fn clients_ca(kafka: &mut Source, name: &str) -> SecretCopy {
-    let old = format!("{}-clients-ca", kafka.name);
-    let name = format!("{name}-imported-clients-ca");
-    kafka.note(
-        Weight::Information,
-        "/spec/clientsCa",
-        format!(
-            "users' certificates stay valid, but nobody renews the CA in Secret {name}: replace it before it expires \
-             (docs/certificates.md)"
-        ),
-    );
-
-    SecretCopy {
-        name,
-        annotations: json!({}),
-        keys: vec![
-            CopiedKey::new("tls.crt", format!("{old}-cert"), "ca.crt"),
-            CopiedKey::new("tls.key", old, "ca.key"),
-        ],
-    }
 }

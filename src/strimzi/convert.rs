@@ -1,6 +1,7 @@
 //! Finds which resources belong together, and converts them.
 
 use super::fields::{CLUSTER_LABEL, Source};
+use super::options::Options;
 use super::output::{Draft, Import, Part, Weight};
 use super::topics_and_users::ClusterDefaults;
 use super::{cluster, connect, mirrors, topics_and_users};
@@ -13,13 +14,22 @@ pub const STRIMZI: &str = "kafka.strimzi.io";
 struct Converter<'a> {
     rest: Vec<Source>,
     import: Import,
-    new_names: &'a BTreeMap<String, String>,
+    options: &'a Options,
     /// By the cluster's name in Strimzi.
     defaults: BTreeMap<String, ClusterDefaults>,
 }
 
 /// Converts the resources of one namespace. `new_names`: names of clusters, by their names in Strimzi.
 pub fn convert(objects: Vec<DynamicObject>, namespace: &str, new_names: &BTreeMap<String, String>) -> Import {
+    let options = Options {
+        new_names: new_names.clone(),
+        ..Options::default()
+    };
+    convert_with(objects, namespace, &options)
+}
+
+/// The same with all options.
+pub fn convert_with(objects: Vec<DynamicObject>, namespace: &str, options: &Options) -> Import {
     let import = Import {
         namespace: namespace.to_owned(),
         ..Import::default()
@@ -31,7 +41,7 @@ pub fn convert(objects: Vec<DynamicObject>, namespace: &str, new_names: &BTreeMa
     let mut converter = Converter {
         rest,
         import,
-        new_names,
+        options,
         defaults: BTreeMap::new(),
     };
 
@@ -86,7 +96,11 @@ impl Converter<'_> {
 
     /// Both operators call the Secrets of a cluster's CAs NAME-cluster-ca and NAME-clients-ca, so the name must change.
     fn new_name(&self, old: &str) -> String {
-        self.new_names.get(old).cloned().unwrap_or_else(|| format!("{old}-pk"))
+        self.options
+            .new_names
+            .get(old)
+            .cloned()
+            .unwrap_or_else(|| format!("{old}-pk"))
     }
 
     fn cluster(&mut self, mut kafka: Source) {
@@ -124,7 +138,7 @@ impl Converter<'_> {
             .iter()
             .filter(|source| source.parent.as_ref() == Some(&kafka.name))
             .collect();
-        let (draft, defaults) = cluster::convert(&mut kafka, &mut pools, &name, &members);
+        let (draft, defaults) = cluster::convert(&mut kafka, &mut pools, &name, &members, self.options);
         self.defaults.insert(kafka.name.clone(), defaults);
         self.import.add(Part::Cluster, &mut kafka, Ok(draft));
         for source in pools.into_iter().chain([kafka]) {
@@ -194,7 +208,7 @@ impl Converter<'_> {
                 let draft = topics_and_users::topic(source, &self.new_name(&parent?), defaults);
                 return Ok(draft.into_iter().map(Ok).collect());
             }
-            "KafkaUser" => topics_and_users::user(source, &self.new_name(&parent?)),
+            "KafkaUser" => topics_and_users::user(source, &self.new_name(&parent?), defaults, self.options),
             "KafkaConnect" => self.workers(source)?,
             "KafkaConnector" => connect::connector(source, &parent?, &self.import.namespace),
             "KafkaMirrorMaker2" => {

@@ -1,6 +1,7 @@
-//! Converts the listeners of a `Kafka`. Here, each has TLS and a login.
+//! Converts the listeners of a `Kafka`. Each gets TLS and a login, unless the user has asked for exceptions.
 
-use super::fields::Source;
+use super::fields::{Source, merged};
+use super::options::Options;
 use super::output::Weight;
 use serde_json::{Value, json};
 use std::ops::RangeInclusive;
@@ -8,7 +9,7 @@ use std::ops::RangeInclusive;
 pub const LISTENERS: &str = "/spec/kafka/listeners";
 const PORTS: RangeInclusive<i64> = 9092..=9399;
 
-pub fn convert(kafka: &mut Source) -> Vec<Value> {
+pub fn convert(kafka: &mut Source, options: &Options) -> Vec<Value> {
     let paths = kafka.items(LISTENERS);
     let taken: Vec<i64> = paths
         .iter()
@@ -16,20 +17,63 @@ pub fn convert(kafka: &mut Source) -> Vec<Value> {
         .collect();
     let mut free_ports = PORTS.filter(|port| !taken.contains(port));
 
-    kafka.note(
-        Weight::Breaks,
-        LISTENERS,
-        "the new cluster has other addresses and another CA: give applications bootstrap.servers and ca.crt of their \
-         new Secret USER-kafka-credentials",
-    );
-    paths
+    if !options.keeps_client_config {
+        kafka.note(
+            Weight::Breaks,
+            LISTENERS,
+            "the new cluster has other addresses and another CA: give applications bootstrap.servers and ca.crt of their \
+             new Secret USER-kafka-credentials, or import with --keep-client-config",
+        );
+    }
+
+    let mut all: Vec<Value> = paths
         .iter()
-        .map(|path| listener(kafka, path, &mut free_ports))
-        .collect()
+        .map(|path| listener(kafka, path, &mut free_ports, options))
+        .collect();
+    all.extend(hardened_listener(&all, free_ports.next()));
+    all
 }
 
-fn listener(kafka: &mut Source, path: &str, free_ports: &mut impl Iterator<Item = i64>) -> Value {
+/// The exception that lets the listener at this path stay as it is, if it needs one and may have one.
+pub fn exception(kafka: &Source, path: &str, options: &Options) -> Option<Value> {
+    let get = |field: &str| kafka.get(&format!("{path}/{field}"));
+    let is_plaintext_scram = get("authentication/type") == "scram-sha-512" && get("tls") != true;
+
+    let is_possible = get("type") == "internal" && (get("authentication").is_null() || is_plaintext_scram);
+    if is_possible {
+        options.exception(&kafka.name)
+    } else {
+        None
+    }
+}
+
+/// The listener to which the applications of exceptions move later. Adding it then would restart the brokers.
+fn hardened_listener(all: &[Value], port: Option<i64>) -> Option<Value> {
+    let has = |listener: &Value, field: &str| listener.get(field).is_some_and(|value| !value.is_null());
+    let weak = all.iter().find(|listener| has(listener, "exception"))?;
+
+    let is_hardened = |listener: &Value| {
+        let has_passwords = listener.pointer("/authentication/type") == Some(&json!("ScramSha512"));
+        has_passwords && !has(listener, "exception") && !has(listener, "exposure")
+    };
+    if all.iter().any(is_hardened) {
+        return None;
+    }
+
+    let is_free = |name: &&str| all.iter().all(|listener| listener.get("name") != Some(&json!(name)));
+    let name = ["scram", "scramtls", "hardened"].into_iter().find(is_free)?;
+    Some(json!({
+        "name": name,
+        "port": port?,
+        "authentication": {"type": "ScramSha512"},
+        "allowedPeers": weak.get("allowedPeers"),
+    }))
+}
+
+fn listener(kafka: &mut Source, path: &str, free_ports: &mut impl Iterator<Item = i64>, options: &Options) -> Value {
     let at = |field: &str| format!("{path}/{field}");
+    let exception = exception(kafka, path, options);
+    let is_internal = kafka.get(&at("type")) == "internal";
 
     let mut name = kafka.text(&at("name")).unwrap_or_default();
     if crate::model::validate::listeners::TAKEN.contains(&name.as_str()) {
@@ -53,13 +97,70 @@ fn listener(kafka: &mut Source, path: &str, free_ports: &mut impl Iterator<Item 
         ),
     );
 
+    let security = match exception {
+        Some(exception) => with_exception(kafka, path, &name, &exception),
+        None => with_tls_and_login(kafka, path, &name),
+    };
+    let exposure = exposure(kafka, path, &name);
+    if !is_internal && options.keeps_client_config {
+        kafka.note(
+            Weight::Breaks,
+            &at("type"),
+            format!("only internal listeners keep their address: give the applications of listener {name} the new one"),
+        );
+    }
+
+    // Strimzi opens a listener without peers to all namespaces.
+    let mut peers = kafka.take(&at("networkPolicyPeers"));
+    if exposure.is_null() && peers.as_array().is_none_or(Vec::is_empty) {
+        let is_weak = security.get("exception").is_some();
+        if options.keeps_client_config && !is_weak {
+            peers = json!([{"namespaceSelector": {}}]);
+        } else {
+            peers = json!(is_weak.then(|| json!([{"podSelector": {}}])));
+            kafka.note(
+                Weight::Breaks,
+                &at("networkPolicyPeers"),
+                format!(
+                    "only pods of this namespace can reach listener {name}: list other namespaces in its allowedPeers"
+                ),
+            );
+        }
+    }
+
+    let common = json!({"name": name, "port": port, "exposure": exposure, "allowedPeers": peers});
+    merged(common, security)
+}
+
+fn with_exception(kafka: &mut Source, path: &str, name: &str, exception: &Value) -> Value {
+    let has_tls = kafka.take(&format!("{path}/tls")) == true;
+    let has_login = kafka.take_if_equals(&format!("{path}/authentication/type"), "scram-sha-512");
+    kafka.note(
+        Weight::Information,
+        path,
+        format!(
+            "listener {name} stays without TLS or login, which needs the chart value allowSecurityExceptions: true \
+             (docs/security-exceptions.md)"
+        ),
+    );
+
+    json!({
+        "tls": (!has_tls).then_some("Disabled"),
+        "authentication": {"type": if has_login { "ScramSha512" } else { "None" }},
+        "exception": exception,
+    })
+}
+
+fn with_tls_and_login(kafka: &mut Source, path: &str, name: &str) -> Value {
+    let at = |field: &str| format!("{path}/{field}");
+
     if kafka.take(&at("tls")) != true {
         kafka.note(
             Weight::Breaks,
             &at("tls"),
             format!(
                 "listener {name} gets TLS, so its applications can't connect as they are: set \
-                 security.protocol=SASL_SSL, and trust ca.crt"
+                 security.protocol=SASL_SSL and trust ca.crt, or keep an internal listener with --exceptions-until"
             ),
         );
     }
@@ -70,7 +171,7 @@ fn listener(kafka: &mut Source, path: &str, free_ports: &mut impl Iterator<Item 
     );
     if login.is_none() {
         let remedy = if kafka.take(&at("authentication")).is_null() {
-            "create a KafkaUser for each"
+            "create a KafkaUser for each, or keep an internal listener with --exceptions-until"
         } else {
             "configure OAuth, Kerberos or Plain instead (docs/authentication.md)"
         };
@@ -80,6 +181,11 @@ fn listener(kafka: &mut Source, path: &str, free_ports: &mut impl Iterator<Item 
             format!("listener {name} gets ScramSha512, so its applications can't connect as they are: {remedy}"),
         );
     }
+    json!({"authentication": {"type": login.unwrap_or("ScramSha512")}})
+}
+
+fn exposure(kafka: &mut Source, path: &str, name: &str) -> Value {
+    let at = |field: &str| format!("{path}/{field}");
 
     let exposure_type = kafka.choice(
         &at("type"),
@@ -108,21 +214,7 @@ fn listener(kafka: &mut Source, path: &str, free_ports: &mut impl Iterator<Item 
         ),
     );
 
-    if exposure.is_null() && kafka.items(&at("networkPolicyPeers")).is_empty() {
-        kafka.note(
-            Weight::Breaks,
-            &at("networkPolicyPeers"),
-            format!("only pods of this namespace can reach listener {name}: list other namespaces in its allowedPeers"),
-        );
-    }
-
-    json!({
-        "name": name,
-        "port": port,
-        "authentication": {"type": login.unwrap_or("ScramSha512")},
-        "exposure": exposure,
-        "allowedPeers": kafka.take(&at("networkPolicyPeers")),
-    })
+    exposure
 }
 
 /// Annotations often make a load balancer private, so they are kept. Those for DNS and fixed addresses would take the names

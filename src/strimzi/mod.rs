@@ -9,11 +9,13 @@ pub mod convert;
 mod fields;
 mod listeners;
 mod mirrors;
+pub mod options;
 pub mod output;
 mod pods;
 mod remedies;
 mod replication;
 mod schema;
+mod security;
 mod selectors;
 #[cfg(test)]
 mod tests;

@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub enum Part {
     /// The mirror's user on the old cluster, as a resource of Strimzi.
     SourceUser,
-    /// Copies of the passwords, of the clients CA and of the mirrors' credentials.
+    /// Copies of the passwords, of the CAs and of the mirrors' credentials.
     Secrets,
     /// The cluster with its topics and users.
     Cluster,

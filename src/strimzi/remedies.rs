@@ -62,8 +62,8 @@ const REMEDIES: &[Row] = &[
     row(
         Lost,
         "cruiseControl",
-        "there is no Cruise Control, so nothing is balanced by CPU or network load. Run `rebalance` after adding \
-         brokers (docs/scaling.md)",
+        "there is no Cruise Control. The operator balances disks and traffic, but not CPU load: run `rebalance`, or set \
+         capacity.rebalance (docs/rebalance.md)",
     ),
     row(
         Lost,

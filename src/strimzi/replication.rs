@@ -1,10 +1,10 @@
 //! Converts the replication settings, so that a broker that is down stops no topic which it didn't stop before.
 
+use super::cluster::CONFIG;
 use super::fields::Source;
 use super::output::Weight;
 use serde_json::{Value, json};
 
-const CONFIG: &str = "/spec/kafka/config";
 const MINIMUM: &str = "min.insync.replicas";
 
 /// Kafka's default for both settings.

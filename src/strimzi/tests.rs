@@ -1,13 +1,14 @@
 //! Conversions of the manifests in e2e/strimzi.
 
-use super::convert::convert;
+use super::convert::convert_with;
+use super::options::Options;
 use super::output::{Origin, Part};
 use crate::cli::yaml;
 use clap::ValueEnum as _;
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
 
 const RUNNING: &str = include_str!("../../e2e/strimzi/running.yaml");
+const OPEN: &str = include_str!("../../e2e/strimzi/open.yaml");
 const LEGACY: &str = include_str!("../../e2e/strimzi/legacy.yaml");
 
 fn documents(text: &str) -> Value {
@@ -15,7 +16,19 @@ fn documents(text: &str) -> Value {
 }
 
 fn printed(documents: Value) -> String {
-    let import = convert(serde_json::from_value(documents).unwrap(), "kafka", &BTreeMap::new());
+    printed_with(documents, &Options::default())
+}
+
+fn unchanged_clients() -> Options {
+    Options {
+        keeps_client_config: true,
+        exceptions_until: Some(jiff::civil::date(2027, 3, 31)),
+        ..Options::default()
+    }
+}
+
+fn printed_with(documents: Value, options: &Options) -> String {
+    let import = convert_with(serde_json::from_value(documents).unwrap(), "kafka", options);
     let mut lines: Vec<String> = import
         .resources
         .values()
@@ -299,4 +312,34 @@ fn a_sink_gets_a_note_about_offsets() {
 
     all[6]["spec"]["config"]["topics"] = json!("clicks");
     assert_prints(&printed(all), &[note], &[]);
+}
+
+#[test]
+fn an_open_cluster_whose_clients_stay_as_they_are() {
+    insta::assert_snapshot!(printed_with(documents(OPEN), &unchanged_clients()));
+}
+
+#[test]
+fn clients_with_a_login_keep_their_ca_and_their_secret() {
+    let text = printed_with(documents(RUNNING), &unchanged_clients());
+    let wanted = [
+        "Secret orders-pk-imported-cluster-ca[tls.key] = orders-cluster-ca[ca.key]",
+        "- orders-kafka-bootstrap",
+        "minimumVersion: TLSv1.2",
+        "secretAlias: billing",
+        "pkcs12: true",
+    ];
+    assert_prints(&text, &wanted, &["anonymous", "type: Admin", "tls: Disabled"]);
+}
+
+#[test]
+fn an_exception_opens_nothing_that_was_closed_and_nothing_outside() {
+    let mut all = documents(OPEN);
+    all[0]["spec"]["kafka"]["authorization"] = json!({"type": "simple"});
+    let text = printed_with(all.clone(), &unchanged_clients());
+    assert_prints(&text, &["type: None", "can do nothing"], &["type: Admin"]);
+
+    all[0]["spec"]["kafka"]["listeners"][0]["type"] = json!("nodeport");
+    let text = printed_with(all, &unchanged_clients());
+    assert_prints(&text, &["gets TLS"], &["type: None", "tls: Disabled"]);
 }

@@ -1,6 +1,7 @@
 //! Converts a `KafkaTopic` or a `KafkaUser`.
 
 use super::fields::Source;
+use super::options::Options;
 use super::output::{CopiedKey, Draft, SecretCopy, Weight};
 use super::replication::Replication;
 use crate::api::{IMPORTED_PASSWORD, PASSWORD_OF};
@@ -18,6 +19,8 @@ pub const QUOTAS: [&str; 4] = [
 pub struct ClusterDefaults {
     pub replication: Replication,
     pub partitions: i64,
+    /// Without `authorization`, every client may do everything.
+    pub has_authorization: bool,
 }
 
 impl Default for ClusterDefaults {
@@ -26,6 +29,7 @@ impl Default for ClusterDefaults {
         Self {
             replication: Replication::assumed(),
             partitions: 1,
+            has_authorization: true,
         }
     }
 }
@@ -107,7 +111,18 @@ pub fn secret_of(user: &Source) -> &str {
     user.get("/status/secret").as_str().unwrap_or(&user.name)
 }
 
-pub fn user(source: &mut Source, cluster: &str) -> Draft {
+/// Roles for all topics, groups and transactions. Unlike a cluster without authorisation, they allow no change of ACLs,
+/// users or brokers.
+pub fn roles_for_everything() -> Value {
+    let all = json!({"name": "*"});
+    json!([
+        {"type": "Producer", "topic": all, "transactionalId": all},
+        {"type": "Consumer", "topic": all, "group": all},
+        {"type": "Admin"},
+    ])
+}
+
+pub fn user(source: &mut Source, cluster: &str, defaults: ClusterDefaults, options: &Options) -> Draft {
     let kind = source.choice(
         "/spec/authentication/type",
         &[
@@ -117,12 +132,14 @@ pub fn user(source: &mut Source, cluster: &str) -> Draft {
         ],
     );
     let password = (kind == Some("ScramSha512")).then(|| password(source));
-    if matches!(kind, Some("ScramSha512" | "Mtls")) {
+    let has_secret = matches!(kind, Some("ScramSha512" | "Mtls"));
+    let alias = (has_secret && options.keeps_client_config).then(|| secret_of(source).to_owned());
+    if has_secret && alias.is_none() {
         source.note(
             Weight::Breaks,
             "/spec/authentication",
-            "the new Secret USER-kafka-credentials has no user.p12, user.password or sasl.jaas.config: let \
-             applications read its client.properties before you delete Strimzi's Secret",
+            "the new Secret is USER-kafka-credentials: let applications read it before you delete Strimzi's, or \
+             import with --keep-client-config",
         );
     }
 
@@ -132,7 +149,15 @@ pub fn user(source: &mut Source, cluster: &str) -> Draft {
         .iter()
         .map(|path| acl(source, path))
         .collect();
-    if acls.is_empty() {
+    let keeps_everything = options.keeps_client_config && !defaults.has_authorization;
+    if keeps_everything {
+        source.note(
+            Weight::Information,
+            "/spec/authorization",
+            "may use all topics and groups, as before: replace its roles by what `access --suggest` prints \
+             (docs/harden-a-cluster.md)",
+        );
+    } else if acls.is_empty() {
         source.note(
             Weight::Breaks,
             "/spec/authorization",
@@ -143,6 +168,9 @@ pub fn user(source: &mut Source, cluster: &str) -> Draft {
     let spec = json!({
         "cluster": cluster,
         "acls": acls,
+        "roles": keeps_everything.then(roles_for_everything),
+        "pkcs12": (alias.is_some() && kind == Some("Mtls")).then_some(true),
+        "secretAlias": alias,
         "quotas": source.take_fields("/spec/quotas", &QUOTAS),
         "authentication": {
             "type": kind.unwrap_or("External"),

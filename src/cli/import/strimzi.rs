@@ -7,7 +7,8 @@ use crate::cli::terminal::plain;
 use crate::cli::{output, resource_file};
 use crate::k8s::request::bounded;
 use crate::runtime::telemetry::with_causes;
-use crate::strimzi::convert::{STRIMZI, convert};
+use crate::strimzi::convert::{STRIMZI, convert_with};
+use crate::strimzi::options::Options;
 use crate::strimzi::output::{Origin, Part, SecretCopy};
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
@@ -35,6 +36,12 @@ pub struct Args {
     /// Name of the new cluster for a Kafka. By default, OLD-pk.
     #[arg(long, value_name = "OLD=NEW", value_parser = rename)]
     rename: Vec<(String, String)>,
+    /// Keep the bootstrap address of internal listeners, the cluster CA, and the names of users' Secrets.
+    #[arg(long)]
+    keep_client_config: bool,
+    /// Keep internal listeners without TLS or login, and topics that are created by writing, as exceptions up to this day.
+    #[arg(long, value_name = "YYYY-MM-DD", value_parser = last_day)]
+    exceptions_until: Option<jiff::civil::Date>,
     #[command(flatten)]
     kube: KubeFlags,
     #[command(flatten)]
@@ -47,6 +54,10 @@ fn rename(text: &str) -> Result<(String, String), &'static str> {
         .filter(|(old, new)| old != new)
         .ok_or("write OLD=NEW with two different names, because both clusters are in one namespace")?;
     Ok((flags::name(old)?, flags::name(new)?))
+}
+
+fn last_day(text: &str) -> Result<jiff::civil::Date, &'static str> {
+    jiff::civil::Date::strptime("%Y-%m-%d", text).map_err(|_| "write a date such as 2027-03-31")
 }
 
 pub async fn run(args: Args) -> CommandResult {
@@ -94,7 +105,12 @@ pub async fn run(args: Args) -> CommandResult {
     let secrets: Vec<DynamicObject> = objects
         .extract_if(.., |object| has_type(object, "v1/Secret/"))
         .collect();
-    let import = convert(objects, namespace, &args.rename.into_iter().collect());
+    let options = Options {
+        new_names: args.rename.into_iter().collect(),
+        keeps_client_config: args.keep_client_config,
+        exceptions_until: args.exceptions_until,
+    };
+    let import = convert_with(objects, namespace, &options);
     let parts = if args.part.is_empty() {
         vec![Part::Cluster, Part::Mirror, Part::Workloads]
     } else {
