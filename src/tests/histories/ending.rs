@@ -4,6 +4,7 @@
 use super::events::ResourceEvent;
 use super::world::{MTLS_USER, SCRAM_USER, World};
 use crate::cli::plan::report::text;
+use crate::model::principals::ANONYMOUS;
 use crate::tests::simulation::{CLUSTER, Simulation};
 use serde_json::{Value, json};
 
@@ -75,6 +76,17 @@ impl World {
         let plan = self.simulation.plan(self.simulation.file()).await;
         if !plan.objects.is_empty() {
             return Err(format!("the operator is idle, but plan prints {}", text(&plan)));
+        }
+
+        let has_anonymous_acls = self
+            .simulation
+            .kafka
+            .state()
+            .acls
+            .iter()
+            .any(|acl| acl.principal == ANONYMOUS);
+        if has_anonymous_acls == self.spec["security"]["authorization"]["anonymous"].is_null() {
+            return Err("the ACLs of clients without a login don't follow the spec".into());
         }
 
         super::connect::check(&self.simulation)?;

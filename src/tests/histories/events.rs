@@ -37,6 +37,8 @@ pub enum Event {
     RolloutRestart(usize),
     /// A third listener with the external addresses of the Kubernetes nodes is added, or removed again.
     ToggleNodePort,
+    /// The same for a listener without TLS and login, together with `autoCreateTopics`.
+    ToggleExceptions,
     Resource(ResourceEvent),
     Connect(super::connect::ConnectEvent),
     Backup(super::backup::BackupEvent),

@@ -4,6 +4,7 @@ use super::events::{Event, ResourceEvent, Restore, Step, Trouble, Wait};
 use super::invariants::Checker;
 use super::records::{self, RecordEvent};
 use super::themes::Start;
+use crate::tests::exceptions;
 use crate::tests::simulation::{CLUSTER, Simulation, clock, metadata_claim};
 use serde_json::{Value, json};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -208,6 +209,7 @@ impl World {
                 }
             }
             Event::ToggleNodePort => self.toggle_node_port(),
+            Event::ToggleExceptions => self.toggle_exceptions(),
             Event::Resource(event) => self.resource(event),
             Event::Connect(event) => super::connect::happen(&self.simulation, event),
             Event::Backup(event) => super::backup::happen(&self.simulation, event),
@@ -276,6 +278,17 @@ impl World {
             listeners.push(json!({
                 "name": "outside", "port": 9099, "authentication": {"type": "ScramSha512"}, "exposure": exposure,
             }));
+        }
+        self.write_spec();
+    }
+
+    fn toggle_exceptions(&mut self) {
+        if self.spec["security"]["autoCreateTopics"].is_null() {
+            let listeners = self.spec["listeners"].as_array_mut().unwrap();
+            listeners.insert(2, exceptions::open_listener());
+            json_patch::merge(&mut self.spec["security"], &exceptions::open_security());
+        } else {
+            exceptions::remove(&mut self.spec);
         }
         self.write_spec();
     }
