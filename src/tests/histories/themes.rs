@@ -292,6 +292,7 @@ fn listeners() -> Events {
         1 => edits("listeners/1/exposure", [json!({"type": "ClusterIP"}), json!({"type": "Internal"})]),
         1 => maintenance(),
         2 => Just(Event::ToggleExceptions),
+        1 => edits("bootstrapAliases", [json!(["old-kafka-bootstrap"]), json!([])]),
         1 => one_of(&[Event::ToggleNodePort, Event::Resource(ResourceEvent::ChooseListener)]),
         1 => trouble((0..3_usize).prop_map(Trouble::DeleteBrokerPod)),
     ]
