@@ -64,6 +64,8 @@ impl Writer<'_> {
         source_offsets: BTreeSet<i64>,
         last_topic: &mut Option<TargetTopic>,
     ) -> Result<Written, BackupError> {
+        // An object that was deleted since the listing would count as lost, although another one may have its records.
+        let listed = listed.filter(|_| !self.accepts_loss);
         let Coverage { pieces, mut missing } = match listed {
             Some(pieces) => Coverage {
                 pieces,
