@@ -1,44 +1,97 @@
-//! Balances the brokers: first full disks, then replicas, bytes and preferred leaders, from the fullest to the
-//! emptiest.
+//! Balances bytes on disk, bytes in and bytes out between brokers, and copies as little as it can.
 //!
-//! Each step reduces the sum of squares of the balanced measure, a later step never undoes an earlier one, and a
-//! broker that gives replicas away doesn't get any in the same plan. So carrying out any part of a plan is progress,
-//! and repeated planning always ends.
+//! The search takes the broker that is furthest from its band, and the step with the largest gain for each copied byte.
+//! So leaders change before replicas move. If no single step helps, two brokers exchange something. In the end, it takes
+//! back the moves that later ones have made unnecessary.
 //!
-//! There are thousands of steps, so none of them may look at all partitions.
+//! A large cluster needs tens of thousands of steps, so each compares only a sample of replicas and brokers.
 
-use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
-
-use super::candidates::{self, CandidateReplica, Candidates, Replicas, Size};
-use super::input::Rules;
-use super::placement::{BrokerLoad, Placement};
-
-/// What is balanced.
-type Measure = fn(&BrokerLoad) -> u64;
-
-/// Brokers that gave or got something, and for each giver the brokers to which nothing can move.
-#[derive(Default)]
-struct Trade {
-    gave: BTreeSet<i32>,
-    took: BTreeSet<i32>,
-    barren: BTreeMap<i32, BTreeSet<i32>>,
-}
-
-pub(crate) fn balance(placement: &mut Placement<'_>, rules: Rules) {
-    limit_capacities(placement);
-    if relieve_full_brokers(placement) || even_replicas(placement, rules) || even_bytes(placement, rules) {
-        return;
-    }
-    even_leaders(placement, rules);
-}
+use super::input::{PlannerInput, Rules};
+use super::load::{ClusterLoad, PartitionUsage};
+use super::placement::Placement;
+use super::transfers::{Ledger, Member, Transfer};
+use std::collections::BTreeSet;
 
 /// Share of its capacity up to which a rebalance fills any broker. By default, that is just below the disk warning.
 const COMFORTABLE_PERCENT: u128 = 80;
 /// In a fuller cluster, brokers are filled up to this far above the mean.
 const ABOVE_MEAN_PERCENT: u128 = 5;
 
-/// Equal bytes would fill small brokers. Moves don't change the mean, so each plan has the same limits.
+/// The score of one broker that is one point outside of its band. A plan that gains less isn't worth a move.
+const MIN_GAIN: f64 = 1e-4;
+/// A step that gains less counts as none.
+const MIN_STEP_GAIN: f64 = 1e-10;
+/// Comparisons after which the search ends with what it has, and after which it stops taking moves back.
+const MAX_COMPARISONS: u64 = 30_000_000;
+const MAX_TRIM_COMPARISONS: u64 = 4_000_000;
+
+/// Replicas of one broker that a step compares: all of a small cluster, and fewer the more steps it may need.
+const SAMPLE_TIMES_PARTITIONS: usize = 600_000;
+const MIN_SAMPLE: usize = 6;
+/// The sample of a step after one with the usual sample has found nothing.
+const WIDE_SAMPLE: usize = 128;
+/// Brokers of the own rack that a step compares, and as many of all racks.
+const PARTNERS: usize = 4;
+
+/// One transfer, or two in opposite directions.
+#[derive(Clone, Copy)]
+struct Step {
+    there: Transfer,
+    back: Option<Transfer>,
+}
+
+impl Step {
+    /// The effect of both transfers together.
+    fn net(&self) -> Transfer {
+        self.back.map_or(self.there, |back| Transfer {
+            load: self.there.load - back.load,
+            cost: self.there.cost + back.cost,
+            ..self.there
+        })
+    }
+}
+
+/// Keeps the step with the highest value.
+#[derive(Default)]
+struct Best {
+    step: Option<Step>,
+    value: f64,
+}
+
+/// Returns the value of a step, or 0 if it is useless.
+type Judge = fn(&Ledger<'_, '_>, &Transfer) -> f64;
+
+struct Search<'p, 'a> {
+    ledger: Ledger<'p, 'a>,
+    /// Where the next samples begin.
+    cursor: usize,
+}
+
+pub(crate) fn balance(placement: &mut Placement<'_>, input: &PlannerInput, rules: Rules) {
+    limit_capacities(placement);
+
+    let slots = placement.slots.iter();
+    let partitions = slots.map(|slot| PartitionUsage::of(slot.partition, &slot.to));
+    let loads = ClusterLoad::of(&input.brokers, &partitions, input.is_traffic_known);
+
+    let mut search = Search {
+        ledger: Ledger::new(placement, &loads, rules),
+        cursor: 0,
+    };
+    let before = search.ledger.score();
+    if before < MIN_GAIN {
+        return;
+    }
+
+    search.descend();
+    search.trim();
+
+    if before - search.ledger.score() < MIN_GAIN {
+        placement.revert();
+    }
+}
+
+/// Moves don't change the mean, so each plan has the same limits.
 fn limit_capacities(placement: &mut Placement<'_>) {
     let capacity: u128 = placement
         .open()
@@ -53,219 +106,221 @@ fn limit_capacities(placement: &mut Placement<'_>) {
     }
 }
 
-/// Moves replicas from brokers above their limit to brokers that stay below theirs.
-fn relieve_full_brokers(placement: &mut Placement<'_>) -> bool {
-    let excess: Measure = |seat| seat.capacity.map_or(0, |limit| seat.bytes.saturating_sub(limit));
-    let mut candidates = None;
+fn gain_per_byte(ledger: &Ledger<'_, '_>, transfer: &Transfer) -> f64 {
+    let gain = ledger.gain(transfer, |member| &member.aim);
+    if gain < MIN_STEP_GAIN {
+        return 0.0;
+    }
+    gain / (transfer.cost.max(0.0) + ledger.fixed_cost)
+}
 
-    trade(placement, excess, 0, |placement, giver, taker| {
-        let candidates = candidates.get_or_insert_with(|| candidates::by_broker(placement));
-        let size = Size {
-            wanted: placement.seats.get(&giver).map_or(0, excess),
-            allowed: 1..u64::MAX,
+/// The bytes that a step saves without making anything worse.
+fn saving(ledger: &Ledger<'_, '_>, transfer: &Transfer) -> f64 {
+    if transfer.cost > -1.0 || ledger.gain(transfer, |member| &member.band) < 0.0 {
+        return 0.0;
+    }
+    -transfer.cost
+}
+
+impl Best {
+    #[inline]
+    fn consider(&mut self, ledger: &Ledger<'_, '_>, step: Step, judge: Judge) {
+        let value = judge(ledger, &step.net());
+        if value > self.value {
+            self.value = value;
+            self.step = Some(step);
+        }
+    }
+}
+
+impl Search<'_, '_> {
+    /// Takes steps until all brokers are within their bands, or no step helps.
+    fn descend(&mut self) {
+        let sample = (SAMPLE_TIMES_PARTITIONS / self.ledger.placement.slots.len().max(1)).max(MIN_SAMPLE);
+        let mut stuck = BTreeSet::new();
+        let mut has_changed = false;
+
+        while self.ledger.score() > 0.0 && self.comparisons() < MAX_COMPARISONS {
+            let Some(member) = self.furthest(&stuck) else {
+                // The steps of other brokers may have opened a way for those that were stuck.
+                if !std::mem::take(&mut has_changed) {
+                    return;
+                }
+                stuck.clear();
+                continue;
+            };
+
+            let partners = self.partners(member);
+            let step = self
+                .best_transfer(member, &partners, sample)
+                .or_else(|| self.best_transfer(member, &self.others(member), sample.max(WIDE_SAMPLE)))
+                .or_else(|| self.best_exchange(member, &partners, gain_per_byte));
+            match step {
+                Some(step) => {
+                    self.take(&step);
+                    has_changed = true;
+                }
+                None => drop(stuck.insert(member)),
+            }
+        }
+    }
+
+    /// Takes moves back, or replaces them by smaller ones.
+    fn trim(&mut self) {
+        let limit = self.comparisons() + MAX_TRIM_COMPARISONS;
+        let mut has_changed = true;
+        while std::mem::take(&mut has_changed) {
+            for member in 0..self.ledger.members.len() {
+                while self.comparisons() < limit
+                    && let Some(step) = self.best_exchange(member, &self.sources(member), saving)
+                {
+                    self.take(&step);
+                    has_changed = true;
+                }
+            }
+        }
+    }
+
+    fn comparisons(&self) -> u64 {
+        self.ledger.placement.examined.get()
+    }
+
+    fn take(&mut self, step: &Step) {
+        self.cursor += 1;
+        for transfer in [&step.there].into_iter().chain(&step.back) {
+            self.ledger.apply(transfer);
+        }
+    }
+
+    fn furthest(&self, stuck: &BTreeSet<usize>) -> Option<usize> {
+        let mut furthest = None;
+        let mut highest = 0.0;
+        for (index, member) in self.ledger.members.iter().enumerate() {
+            let score = member.aim.score(member.load);
+            if score > highest && !stuck.contains(&index) {
+                highest = score;
+                furthest = Some(index);
+            }
+        }
+        furthest
+    }
+
+    fn others(&self, member: usize) -> Vec<usize> {
+        (0..self.ledger.members.len())
+            .filter(|other| *other != member)
+            .collect()
+    }
+
+    /// The members that have least of what this one has too much of, and most of what it lacks.
+    fn partners(&self, index: usize) -> Vec<usize> {
+        let Some(member) = self.ledger.members.get(index) else {
+            return Vec::new();
         };
-        hand_over(placement, candidates, giver, taker, |replicas, may_go| {
-            closest_of_all(replicas, &size, may_go)
-        })
-    })
-}
+        let distance = member.aim.distance(member.load);
 
-fn closest_of_all(replicas: &Replicas, size: &Size, may_go: &dyn Fn(usize) -> bool) -> Option<CandidateReplica> {
-    [false, true]
-        .into_iter()
-        .filter_map(|leads| replicas.closest(leads, size, may_go))
-        .min()
-}
-
-/// Tolerated difference between two brokers.
-fn gap(placement: &Placement<'_>, measure: Measure, rules: Rules) -> u64 {
-    let brokers = placement.open().count().max(1) as u128;
-    let total: u128 = placement.open().map(|(_, seat)| u128::from(measure(seat))).sum();
-    let gap = total * u128::from(rules.tolerance_percent) / (100 * brokers);
-    u64::try_from(gap).unwrap_or(u64::MAX)
-}
-
-/// The giver and the taker with the largest difference above `gap`. Of equal pairs, the one with the lowest ids.
-fn pair(placement: &Placement<'_>, measure: Measure, gap: u64, trade: &Trade) -> Option<(i32, i32)> {
-    let loads = || placement.open().map(|(id, seat)| (measure(seat), id));
-    let mut givers: Vec<(Reverse<u64>, i32)> = loads()
-        .filter(|(_, id)| !trade.took.contains(id))
-        .map(|(most, id)| (Reverse(most), id))
-        .collect();
-    let mut takers: Vec<(u64, i32)> = loads().filter(|(_, id)| !trade.gave.contains(id)).collect();
-    givers.sort_unstable();
-    takers.sort_unstable();
-
-    let mut best: Option<(Reverse<u64>, i32, i32)> = None;
-    // Each giver's first possible taker is its best one, and most givers are ruled out by the emptiest taker.
-    for (Reverse(most), giver) in givers {
-        let pairs = takers
+        let others = self
+            .ledger
+            .members
             .iter()
-            .map(|(least, taker)| (Reverse(most.saturating_sub(*least)), giver, *taker));
-        let barren = trade.barren.get(&giver);
-        let mut better = pairs.take_while(|pair| pair.0.0 > gap && best.is_none_or(|best| *pair < best));
-        best = better
-            .find(|(_, _, taker)| barren.is_none_or(|barren| !barren.contains(taker)))
-            .or(best);
-    }
-    best.map(|(_, giver, taker)| (giver, taker))
-}
+            .enumerate()
+            .filter(|(other, _)| *other != index);
+        let likeness = |other: &Member| distance.dot(other.aim.in_shares(other.load));
+        let mut ranked: Vec<_> = others.map(|(other, of)| (likeness(of), other, of.rack)).collect();
+        ranked.sort_by(|left, right| left.0.total_cmp(&right.0));
 
-/// Lets `step` move something from the fullest to the emptiest broker until nothing can move. Returns whether
-/// anything moved.
-fn trade(
-    placement: &mut Placement<'_>,
-    measure: Measure,
-    gap: u64,
-    mut step: impl FnMut(&mut Placement<'_>, i32, i32) -> bool,
-) -> bool {
-    let mut trade = Trade::default();
-    while let Some((giver, taker)) = pair(placement, measure, gap, &trade) {
-        if step(placement, giver, taker) {
-            trade.gave.insert(giver);
-            trade.took.insert(taker);
-        } else {
-            trade.barren.entry(giver).or_default().insert(taker);
-        }
-    }
-    !trade.gave.is_empty()
-}
-
-fn even_replicas(placement: &mut Placement<'_>, rules: Rules) -> bool {
-    let replicas: Measure = |seat| seat.replicas;
-    let gap = gap(placement, replicas, rules).max(1);
-    let mut candidates = None;
-
-    trade(placement, replicas, gap, |placement, giver, taker| {
-        let candidates = candidates.get_or_insert_with(|| candidates::by_broker(placement));
-        let size = Size {
-            wanted: wanted_bytes(placement, giver, taker),
-            allowed: 0..u64::MAX,
-        };
-        hand_over(placement, candidates, giver, taker, |replicas, may_go| {
-            let closest = |leads| replicas.closest(leads, &size, may_go);
-            closest(false).or_else(|| closest(true))
-        })
-    })
-}
-
-/// The replica size that brings both brokers closest to the mean.
-fn wanted_bytes(placement: &Placement<'_>, giver: i32, taker: i32) -> u64 {
-    let mean = placement.totals().1 / placement.open().count().max(1) as u64;
-    let held = |id| placement.seats.get(&id).map_or(0, |seat: &BrokerLoad| seat.bytes);
-    held(giver).saturating_sub(mean).min(mean.saturating_sub(held(taker)))
-}
-
-/// Moves bytes only while the numbers of replicas stay within the tolerance, whichever part of the plan is carried out.
-fn even_bytes(placement: &mut Placement<'_>, rules: Rules) -> bool {
-    let replicas: Measure = |seat| seat.replicas;
-    let bytes: Measure = |seat| seat.bytes;
-    let tolerated = gap(placement, replicas, rules).max(1);
-    let (fewest, most) = bounds(placement);
-    let gap = gap(placement, bytes, rules);
-    let mut candidates = None;
-
-    trade(placement, bytes, gap, |placement, giver, taker| {
-        let load = |id, measure: Measure| placement.seats.get(&id).map_or(0, measure);
-        let (low, high) = bounds(placement);
-        let taker_replicas = load(taker, replicas) + 1;
-        let giver_replicas = load(giver, replicas).saturating_sub(1);
-        if high.max(most).max(taker_replicas) - low.min(fewest).min(giver_replicas) > tolerated {
-            return false;
-        }
-
-        let candidates = candidates.get_or_insert_with(|| candidates::by_broker(placement));
-        let difference = load(giver, bytes).saturating_sub(load(taker, bytes));
-        let size = Size {
-            wanted: difference / 2,
-            allowed: 1..difference,
-        };
-        hand_over(placement, candidates, giver, taker, |replicas, may_go| {
-            closest_of_all(replicas, &size, may_go)
-        })
-    })
-}
-
-fn bounds(placement: &Placement<'_>) -> (u64, u64) {
-    let counts = || placement.open().map(|(_, seat)| seat.replicas);
-    (counts().min().unwrap_or_default(), counts().max().unwrap_or_default())
-}
-
-/// Moves the replica that `choose` finds from the giver to the taker. Returns `false` if it finds none.
-fn hand_over(
-    placement: &mut Placement<'_>,
-    candidates: &mut Candidates,
-    giver: i32,
-    taker: i32,
-    choose: impl FnOnce(&Replicas, &dyn Fn(usize) -> bool) -> Option<CandidateReplica>,
-) -> bool {
-    let Some(replicas) = candidates.get_mut(&giver) else {
-        return false;
-    };
-    let Some(rack) = placement.rack(taker) else {
-        return false;
-    };
-
-    let slot = |index: usize| placement.slots.get(index);
-    let may_enter = |index| slot(index).is_some_and(|slot| placement.may_enter(&slot.to, giver, rack));
-    if replicas.is_closed(rack, may_enter) {
-        return false;
+        // Most replicas can't leave their rack.
+        let near = ranked.iter().skip(PARTNERS).filter(|(.., rack)| *rack == member.rack);
+        let chosen = ranked.iter().take(PARTNERS).chain(near.take(PARTNERS));
+        chosen.map(|(_, other, _)| *other).collect()
     }
 
-    let may_go = |index| {
-        placement.count();
-        slot(index).is_some_and(|slot| {
-            !slot.to.contains(&taker)
-                && placement.has_room(taker, slot.partition.bytes)
-                && placement.has_source(slot.partition)
-        }) && may_enter(index)
-    };
-    let chosen = choose(replicas, &may_go);
-    let Some((found, slot)) = chosen.and_then(|found| Some((found, slot(found.index)?))) else {
-        return false;
-    };
+    /// The members whose replicas this one gets.
+    fn sources(&self, index: usize) -> Vec<usize> {
+        let Some(member) = self.ledger.members.get(index) else {
+            return Vec::new();
+        };
 
-    // The taker gives nothing away in this plan, so its new replica is no candidate.
-    replicas.remove(found.leads, slot.partition.bytes, found.index);
-    let successor = |id: &i32| if *id == giver { taker } else { *id };
-    let to: Vec<i32> = slot.to.iter().map(successor).collect();
+        let slots = self.sample(index, WIDE_SAMPLE);
+        let slots = slots.filter_map(|slot| self.ledger.placement.slots.get(slot));
+        let added = slots.filter(|slot| !slot.from.contains(&member.id));
+        let removed = added.flat_map(|slot| slot.from.iter().filter(|id| !slot.to.contains(id)));
 
-    if placement.rack(giver) != Some(rack) {
-        for id in &to {
-            candidates.entry(*id).and_modify(Replicas::reopen);
-        }
+        let sources: BTreeSet<usize> = removed.filter_map(|id| self.ledger.position(*id)).collect();
+        sources.into_iter().take(2 * PARTNERS).collect()
     }
-    placement.assign(found.index, &to);
-    true
-}
 
-/// Swaps the preferred leader with another in-sync replica, so no data moves.
-fn even_leaders(placement: &mut Placement<'_>, rules: Rules) -> bool {
-    let leaders: Measure = |seat| seat.leaders;
-    let gap = gap(placement, leaders, rules).max(1);
-    let mut successors = None;
-
-    trade(placement, leaders, gap, |placement, giver, taker| {
-        let successors = successors.get_or_insert_with(|| candidates::successors(placement));
-        // A partition that another broker leads by now stays there: that broker gives nothing away in this plan.
-        let leads = |index: &usize| {
-            let slot = placement.slots.get(*index);
-            slot.is_some_and(|slot| slot.to.first() == Some(&giver))
-        };
-        let partitions = successors.get_mut(&(giver, taker));
-        let Some(index) = partitions.and_then(|partitions| partitions.by_ref().find(leads)) else {
-            return false;
-        };
-
-        let mut to = placement
-            .slots
-            .get(index)
-            .map(|slot| slot.to.clone())
+    /// Up to `size` of a member's partitions, and others after each step.
+    fn sample(&self, member: usize, size: usize) -> impl Iterator<Item = usize> {
+        let slots = self.ledger.members.get(member).map_or(&[][..], |member| &member.slots);
+        let start = self
+            .cursor
+            .wrapping_mul(size)
+            .checked_rem(slots.len())
             .unwrap_or_default();
-        if let Some(position) = to.iter().position(|id| *id == taker) {
-            to.swap(0, position);
+        let (first, rest) = slots.split_at(start);
+        rest.iter().chain(first).copied().take(size)
+    }
+
+    fn best_transfer(&self, index: usize, partners: &[usize], sample: usize) -> Option<Step> {
+        let ledger = &self.ledger;
+        let mut best = Best::default();
+        let mut consider = |transfer: Option<Transfer>| {
+            if let Some(there) = transfer {
+                best.consider(ledger, Step { there, back: None }, gain_per_byte);
+            }
+        };
+
+        for slot in self.sample(index, sample) {
+            let offer = ledger.offer(slot, index)?;
+            let replicas = &ledger.placement.slots.get(slot)?.to;
+            let mut holders = replicas.iter().map(|id| ledger.position(*id));
+
+            // Leaders can only change between the brokers of a partition, whoever the partners are.
+            match holders.next().flatten() {
+                Some(leader) if leader == index => {
+                    holders
+                        .flatten()
+                        .for_each(|follower| consider(ledger.transfer(&offer, follower)));
+                }
+                Some(leader) => consider(ledger.transfer(&ledger.offer(slot, leader)?, index)),
+                None => {}
+            }
+            for partner in partners {
+                consider(ledger.transfer(&offer, *partner));
+            }
         }
-        placement.assign(index, &to);
-        true
-    })
+
+        let member = ledger.members.get(index)?;
+        let distance = member.aim.distance(member.load);
+        if distance.disk.min(distance.bytes_in).min(distance.bytes_out) < 0.0 {
+            for partner in partners {
+                for slot in self.sample(*partner, sample) {
+                    consider(ledger.transfer(&ledger.offer(slot, *partner)?, index));
+                }
+            }
+        }
+
+        best.step
+    }
+
+    fn best_exchange(&self, index: usize, partners: &[usize], judge: Judge) -> Option<Step> {
+        let mut best = Best::default();
+        for partner in partners {
+            let backs = self.transfers(*partner, index);
+            for there in self.transfers(index, *partner) {
+                let backs = backs.iter().copied().filter(|back| back.slot != there.slot);
+                for back in backs.map(Some).chain([None]) {
+                    best.consider(&self.ledger, Step { there, back }, judge);
+                }
+            }
+        }
+        best.step
+    }
+
+    fn transfers(&self, giver: usize, taker: usize) -> Vec<Transfer> {
+        let offers = self
+            .sample(giver, WIDE_SAMPLE)
+            .filter_map(|slot| self.ledger.offer(slot, giver));
+        offers.filter_map(|offer| self.ledger.transfer(&offer, taker)).collect()
+    }
 }

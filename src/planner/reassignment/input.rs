@@ -4,7 +4,7 @@ use crate::kafka::TopicPartition;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct PartitionId {
     pub topic: String,
     pub partition: i32,
@@ -50,7 +50,7 @@ pub struct Broker {
 }
 
 /// A partition as Kafka reports it.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Partition {
     pub id: PartitionId,
     /// The preferred leader is first. During a reassignment, replicas that will be removed are included.
@@ -58,6 +58,14 @@ pub struct Partition {
     pub isr: Vec<i32>,
     /// Size of one replica.
     pub bytes: u64,
+    pub traffic: Traffic,
+}
+
+/// Bytes per second that clients write to a partition and read from it. What isn't measured is 0.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Traffic {
+    pub produced: u64,
+    pub consumed: u64,
 }
 
 impl Partition {
@@ -82,6 +90,8 @@ pub struct PlannerInput {
     pub ongoing: BTreeMap<PartitionId, OngoingReassignment>,
     /// The directories that accept replicas. A broker without an entry has no known limit.
     pub log_dirs: BTreeMap<i32, Vec<LogDirSpace>>,
+    /// The traffic was measured for long enough to balance by it.
+    pub is_traffic_known: bool,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -107,8 +117,8 @@ pub struct ReplicaCopy<'a> {
 pub enum Goal {
     /// No replicas on these brokers, even if Kafka doesn't know them any more.
     Drain(BTreeSet<i32>),
-    /// Even numbers of replicas, then even bytes, then even numbers of preferred leaders, each once the previous one
-    /// is reached. Only serving brokers are involved.
+    /// Each broker has about its fair share of the bytes on disk and of the traffic. Only serving brokers are
+    /// involved.
     Spread,
     /// This many replicas of each partition, by topic.
     ReplicationFactors(BTreeMap<String, usize>),
@@ -117,7 +127,7 @@ pub enum Goal {
 /// Limits for reaching a goal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Rules {
-    /// How far brokers may differ, in percent of the mean. A difference of one replica or one leader is always allowed.
+    /// How far a broker's load may exceed its fair share, in percent.
     pub tolerance_percent: u32,
     /// Whether draining may leave a partition in fewer racks than before.
     pub allow_fewer_racks: bool,

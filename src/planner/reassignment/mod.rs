@@ -9,24 +9,26 @@ pub(crate) mod admission;
 mod balance;
 mod batches;
 pub(crate) mod cancellation;
-mod candidates;
 pub mod config_changes;
 mod drain;
 pub(crate) mod goal;
 mod input;
+pub(crate) mod load;
 mod placement;
 mod plan;
 mod progress;
 mod replication_factor;
+mod score;
 pub(crate) mod stalls;
 pub(crate) mod status;
 #[cfg(test)]
 mod tests;
 mod throttle;
+mod transfers;
 
 pub use batches::{Limits, next_batch};
 pub use input::{
-    Broker, BrokerState, Goal, LogDirSpace, OngoingReassignment, Partition, PartitionId, PlannerInput, Rules,
+    Broker, BrokerState, Goal, LogDirSpace, OngoingReassignment, Partition, PartitionId, PlannerInput, Rules, Traffic,
 };
 pub use placement::Infeasible;
 pub use plan::{Move, Plan, Work, plan};

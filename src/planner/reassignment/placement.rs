@@ -25,6 +25,12 @@ pub(crate) struct BrokerLoad {
 }
 
 impl BrokerLoad {
+    /// The size of the largest replica that fits.
+    pub fn room(&self) -> u64 {
+        let free = self.capacity.map_or(u64::MAX, |limit| limit.saturating_sub(self.bytes));
+        free.min(self.largest_replica.unwrap_or(u64::MAX))
+    }
+
     fn has_room(&self, bytes: u64) -> bool {
         self.capacity
             .is_none_or(|limit| self.bytes.saturating_add(bytes) <= limit)
@@ -150,6 +156,15 @@ impl<'a> Placement<'a> {
         self.book(to, bytes);
     }
 
+    /// Takes back all planned changes.
+    pub fn revert(&mut self) {
+        for index in 0..self.slots.len() {
+            if let Some(slot) = self.slots.get(index).filter(|slot| slot.to != slot.from) {
+                self.assign(index, &slot.from.clone());
+            }
+        }
+    }
+
     pub fn open(&self) -> impl Iterator<Item = (i32, &BrokerLoad)> {
         self.seats
             .iter()
@@ -181,18 +196,6 @@ impl<'a> Placement<'a> {
         self.seats.get(&id).map(|seat| seat.rack)
     }
 
-    /// Whether a replica can move from `giver` to another rack without sharing that one with more of the partition's
-    /// other replicas than its present one.
-    pub fn may_enter(&self, replicas: &[i32], giver: i32, rack: usize) -> bool {
-        self.count();
-        let present = self.rack(giver);
-        let sharing = |rack| {
-            let others = replicas.iter().filter(|id| **id != giver);
-            others.filter(|id| self.rack(**id) == rack).count()
-        };
-        present == Some(rack) || sharing(Some(rack)) <= sharing(present)
-    }
-
     /// Number of pairs of replicas in the same rack; 0 is best. `None` if the rack of a replica isn't known.
     pub fn collisions(&self, replicas: &[i32]) -> Option<usize> {
         let known = replicas.iter().all(|id| self.seats.contains_key(id));
@@ -202,10 +205,6 @@ impl<'a> Placement<'a> {
     /// Number of different racks of the open brokers.
     pub fn open_racks(&self) -> usize {
         self.open().map(|(_, seat)| seat.rack).collect::<BTreeSet<_>>().len()
-    }
-
-    pub fn has_room(&self, id: i32, bytes: u64) -> bool {
-        self.seats.get(&id).is_some_and(|seat| seat.has_room(bytes))
     }
 
     /// The best open broker for one more replica beside `others`: the one with the fewest of them in its rack, then

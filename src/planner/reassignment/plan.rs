@@ -77,8 +77,7 @@ impl Plan {
 /// The plan copies as few replicas as possible:
 /// - to drain brokers, exactly the replicas on them;
 /// - for a replication factor, exactly the missing replicas;
-/// - to spread `c` replicas on each of the serving brokers, at most `Σ max(0, c − ⌈mean⌉) + Σ max(0, ⌊mean⌋ − c)`,
-///   unless racks, capacities or existing replicas prevent it.
+/// - to spread the load, close to the fewest bytes that bring each broker within `tolerance_percent` of its share.
 pub fn plan(input: &PlannerInput, goal: &Goal, rules: Rules) -> Result<Plan, Vec<Infeasible>> {
     let no_brokers = BTreeSet::new();
     let closed = if let Goal::Drain(ids) = goal { ids } else { &no_brokers };
@@ -87,7 +86,7 @@ pub fn plan(input: &PlannerInput, goal: &Goal, rules: Rules) -> Result<Plan, Vec
     let findings = match goal {
         Goal::Drain(ids) => drain::drain(&mut placement, ids, rules),
         Goal::Spread => {
-            balance::balance(&mut placement, rules);
+            balance::balance(&mut placement, input, rules);
             BTreeSet::new()
         }
         Goal::ReplicationFactors(topics) => {

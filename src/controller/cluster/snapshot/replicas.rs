@@ -7,7 +7,7 @@ use crate::kafka::{ClusterView, KafkaAdmin, LogDir, PartitionsView, Reassignment
 use crate::planner::cluster::snapshot::live::ReplicaSnapshot;
 use crate::planner::reassignment::config_changes::{self, CORDONED};
 use crate::planner::reassignment::{
-    Broker, BrokerState, LogDirSpace, OngoingReassignment, Partition, PlannerInput, Throttle, ThrottleTarget,
+    Broker, BrokerState, LogDirSpace, OngoingReassignment, Partition, PlannerInput, Throttle, ThrottleTarget, Traffic,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -187,7 +187,7 @@ fn input(
         brokers: brokers.collect(),
         partitions: sized(partitions, &sizes(dirs)),
         ongoing: moving.collect(),
-        log_dirs: BTreeMap::new(),
+        ..PlannerInput::default()
     }
 }
 
@@ -199,6 +199,7 @@ fn sized(partitions: &PartitionsView, sizes: &BTreeMap<TopicPartition, u64>) -> 
             id: id.into(),
             replicas: state.replicas.clone(),
             isr: state.isr.clone(),
+            traffic: Traffic::default(),
         }
     });
     with_sizes.collect()

@@ -35,6 +35,7 @@ fn partition(topic: &str, number: i32, replicas: &[i32], bytes: u64) -> Partitio
         replicas: replicas.to_vec(),
         isr: replicas.to_vec(),
         bytes,
+        traffic: Traffic::default(),
     }
 }
 
