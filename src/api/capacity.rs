@@ -1,4 +1,4 @@
-//! The workload a cluster is meant for, and what one broker can do. The operator compares and reports; it never resizes by itself.
+//! The workload a cluster is meant for, and what one broker can do. It also says what the operator may do about the load.
 
 use super::{DurationText, Quantity};
 use schemars::JsonSchema;

@@ -45,6 +45,9 @@ pub struct VolumeStatus {
     /// How full it is, in percent.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub used_percent: Option<i32>,
+    /// Its present size, as Kubernetes reports it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub size: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, strum::Display)]

@@ -79,10 +79,18 @@ pub struct Storage {
 pub struct Volume {
     /// Size of the volume. You can raise it if the StorageClass allows expansion.
     pub size: Quantity,
+    /// The operator enlarges the volume up to this size when it fills up. `size` is then the minimum. Default: the volume
+    /// doesn't grow by itself.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub max_size: Option<Quantity>,
     /// StorageClass. Default: the default class of the Kubernetes cluster.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub storage_class_name: Option<String>,
+    /// VolumeAttributesClass, which sets for example the IOPS. A change needs no restart. Needs Kubernetes 1.34.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 253))]
+    pub volume_attributes_class_name: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

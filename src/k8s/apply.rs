@@ -9,7 +9,7 @@ pub use super::hashed_object::HashedObject;
 use super::owned_objects::child_meta;
 use super::ownership::refuse_foreign;
 use super::request::{api, call, get, guard, is_code};
-use super::volume_sizes::keep_size;
+use super::volume_sizes::{keep_attributes_class, keep_size};
 use super::{compare, exact_fields};
 use crate::error::ReconcileError;
 use crate::render::labels::MANAGER;
@@ -209,6 +209,7 @@ pub fn compared(
         refuse_foreign(key, live, &child.body)?;
         if key.kind == ObjectKind::PersistentVolumeClaim {
             keep_size(live, &mut child.body);
+            keep_attributes_class(live, &mut child.body);
         }
     }
 

@@ -1,4 +1,4 @@
-//! Keeps the size that an existing PVC requests: it may only grow, unless the volume never got the larger size.
+//! Keeps what an existing PVC can't give up: its size, unless the volume never got it, and its VolumeAttributesClass.
 
 use crate::api::Quantity;
 use crate::model::quantities;
@@ -28,10 +28,41 @@ pub fn keep_size(live: &DynamicObject, wanted: &mut Value) {
     }
 }
 
+/// Kubernetes rejects the removal of a class that the volume has, and with it every other change of the PVC.
+pub fn keep_attributes_class(live: &DynamicObject, wanted: &mut Value) {
+    const FIELD: &str = "volumeAttributesClassName";
+
+    let is_applied = live.data.pointer("/status/currentVolumeAttributesClassName").is_some();
+    if is_applied
+        && let Some(class) = live.data.pointer(&format!("/spec/{FIELD}"))
+        && let Some(spec) = wanted.get_mut("spec").and_then(Value::as_object_mut)
+    {
+        spec.entry(FIELD).or_insert_with(|| class.clone());
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
     use serde_json::json;
+
+    #[test]
+    fn an_attributes_class_can_be_changed_but_only_removed_before_the_volume_has_one() {
+        for (current, wanted, expected) in [
+            (Some("gold"), None, Some("gold")),
+            (Some("gold"), Some("silver"), Some("silver")),
+            (None, None, None),
+        ] {
+            let fields = |name: &str, class: Option<&str>| class.map_or(json!({}), |class| json!({name: class}));
+            let spec = |class| fields("volumeAttributesClassName", class);
+            let status = fields("currentVolumeAttributesClassName", current);
+            let live = json!({"metadata": {}, "spec": spec(Some("gold")), "status": status});
+
+            let mut body = json!({"spec": spec(wanted)});
+            keep_attributes_class(&serde_json::from_value(live).unwrap(), &mut body);
+            assert_eq!(body["spec"], spec(expected));
+        }
+    }
 
     #[test]
     fn a_requested_size_is_only_reduced_if_the_volume_never_got_it() {

@@ -145,7 +145,7 @@ pub struct MountedVolume {
     /// Name of the PVC.
     pub claim: String,
     pub storage_class: Option<String>,
-    /// Size in the spec; `None` if the spec wants a different volume in this place, or none.
+    /// Size that it should have; `None` if the spec wants a different volume in this place, or none.
     pub size: Option<String>,
 }
 
@@ -203,14 +203,13 @@ impl Cluster {
     fn build_node<'a>(&self, state: &'a ClusterState, pool: &'a Pool, id: i32, leaving: bool) -> Node<'a> {
         let names = self.names.node(&pool.name, id);
         let mounted_volume = |(index, disk): (usize, &NodeVolume)| {
-            let in_spec = pool
-                .volumes
-                .get(index)
-                .filter(|in_spec| in_spec.storage_class == disk.class);
+            let in_spec = pool.volumes.get(index);
+            let is_in_spec = in_spec.is_some_and(|in_spec| in_spec.storage_class == disk.class);
+            let size = state.observed.volume_size(pool, index);
             MountedVolume {
                 claim: names.claim(index, disk.generation),
                 storage_class: disk.class.clone(),
-                size: in_spec.map(|in_spec| in_spec.size.clone()),
+                size: size.filter(|_| is_in_spec).map(str::to_owned),
             }
         };
         let known = state.disks.get(&id);

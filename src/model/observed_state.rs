@@ -3,8 +3,10 @@
 //!
 //! It has a key of its own in the ConfigMap, so that an earlier version of the operator can still read the rest.
 
-use super::NodeVolume;
 use super::listener_changes::ListenerRecords;
+use super::quantities::parse_bytes;
+use super::{NodeVolume, Pool};
+use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -32,6 +34,41 @@ pub struct ObservedState {
     /// Brokers that a user has allowed to start although other replicas may lose records.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub loss_accepted: BTreeSet<i32>,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub grown_volumes: GrownVolumes,
+}
+
+impl ObservedState {
+    pub fn grown_volume(&self, pool: &Pool, index: usize) -> Option<&GrownVolume> {
+        self.grown_volumes.get(&pool.name)?.get(&index)
+    }
+
+    /// The size that this volume of each node of the pool should have: that of the spec, unless it has grown beyond it.
+    pub fn volume_size<'a>(&'a self, pool: &'a Pool, index: usize) -> Option<&'a str> {
+        let in_spec = pool.volumes.get(index)?.size.as_str();
+        let grown = self.grown_volume(pool, index).map(|grown| grown.size.as_str());
+        Some(
+            grown
+                .filter(|grown| parse_bytes(grown) > parse_bytes(in_spec))
+                .unwrap_or(in_spec),
+        )
+    }
+
+    /// Bytes of all volumes of one node of the pool.
+    pub fn size_of_volumes(&self, pool: &Pool) -> u64 {
+        let sizes = (0..pool.volumes.len()).filter_map(|index| parse_bytes(self.volume_size(pool, index)?));
+        sizes.fold(0, u64::saturating_add)
+    }
+}
+
+/// By name of the pool and position of the volume.
+pub type GrownVolumes = BTreeMap<String, BTreeMap<usize, GrownVolume>>;
+
+/// The last size that the operator has chosen for a volume with `maxSize`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GrownVolume {
+    pub size: String,
+    pub at: Timestamp,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -66,10 +66,12 @@ impl Pool {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct VolumeClaim {
     pub size: String,
+    pub max_size: Option<String>,
     pub storage_class: Option<String>,
+    pub attributes_class: Option<String>,
 }
 
 /// Whether a JVM option selects a garbage collector. A JVM accepts only one.

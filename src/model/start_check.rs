@@ -10,6 +10,8 @@ pub const FILE: &str = "start-check.json";
 
 /// The container ends once with this code (`EX_TEMPFAIL`), so that the pod's status says why Kafka doesn't start.
 pub const BLOCKED_EXIT_CODE: u8 = 75;
+/// The words by which the operator recognises the message of a broker whose first volume is full.
+pub const VOLUME_FULL: &str = "is full; enlarge the volume";
 
 /// Annotation of a pod that lets its broker start although other replicas may lose records.
 pub const ACCEPT_DATA_LOSS: &str = "productionkafka.dev/accept-data-loss";

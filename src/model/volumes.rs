@@ -116,6 +116,7 @@ mod tests {
         let volume = |class: Option<&str>| VolumeClaim {
             size: "1Gi".into(),
             storage_class: class.map(str::to_owned),
+            ..VolumeClaim::default()
         };
         classes.iter().copied().map(volume).collect()
     }

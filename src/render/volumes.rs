@@ -277,6 +277,7 @@ fn claim(input: &Input<'_>, node: &Node<'_>, index: usize, disk: &MountedVolume)
         spec: Some(PersistentVolumeClaimSpec {
             access_modes: Some(vec!["ReadWriteOnce".into()]),
             storage_class_name: disk.storage_class.clone(),
+            volume_attributes_class_name: node.pool.volumes.get(index)?.attributes_class.clone(),
             volume_mode: Some("Filesystem".into()),
             resources: Some(VolumeResourceRequirements {
                 requests: Some(BTreeMap::from([("storage".into(), Quantity(size))])),

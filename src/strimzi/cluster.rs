@@ -189,7 +189,11 @@ fn volume(source: &mut Source, path: &str) -> Value {
     }
 
     source.take_if_equals(&at("type"), "persistent-claim");
-    json!({"size": source.take(&at("size")), "storageClassName": source.take(&at("class"))})
+    json!({
+        "size": source.take(&at("size")),
+        "storageClassName": source.take(&at("class")),
+        "volumeAttributesClassName": source.take(&at("volumeAttributesClass")),
+    })
 }
 
 /// Notes where Strimzi did something else although no field says so.

@@ -8,7 +8,7 @@ use super::log_directories::METADATA_PARTITION;
 use super::properties::NodeConfig;
 use super::replica_check::{self, Comparison, ReplicaCheck};
 use super::{NodeInitError, format, own_vote, trim};
-use crate::model::start_check::{self, StartCheck};
+use crate::model::start_check::{self, StartCheck, VOLUME_FULL};
 use crate::planner::broker_start::{REPORT_PREFIX, StartObstacle};
 use std::fs;
 use std::io::ErrorKind;
@@ -85,7 +85,7 @@ async fn find_block(check: &ReplicaCheck<'_>) -> Result<Option<Block>, NodeInitE
         return Ok(Some(Block {
             reason: BlockReason::VolumeFull,
             message: format!(
-                "{} is full; enlarge the volume, or see docs/runbooks/disk-full.md",
+                "{} {VOLUME_FULL}, or see docs/runbooks/disk-full.md",
                 directory.display()
             ),
             details: String::new(),

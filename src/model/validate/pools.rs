@@ -141,9 +141,14 @@ fn volumes(pool: &NodePool, path: &str, facts: &ValidationFacts, findings: &mut 
         if asks_for_volumes(pool, index, volume, facts) {
             storage_class(volume.storage_class_name.as_deref(), &at, facts, findings);
         }
+        volumes::max_size(pool, volume, &at, facts, findings);
+        volumes::attributes_class(volume, &at, facts, findings);
+
         claims.push(VolumeClaim {
             size: volume.size.0.clone(),
+            max_size: volume.max_size.as_ref().map(|size| size.0.clone()),
             storage_class: volume.storage_class_name.clone(),
+            attributes_class: volume.volume_attributes_class_name.clone(),
         });
     }
     claims

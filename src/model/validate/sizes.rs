@@ -45,6 +45,9 @@ pub fn pool(pool: &NodePool, findings: &mut Findings) {
         if let Some(problem) = STORAGE.problem(&volume.size) {
             findings.add(format!("{path}.storage.volumes[{index}].size"), problem);
         }
+        if let Some(problem) = volume.max_size.as_ref().and_then(|size| STORAGE.problem(size)) {
+            findings.add(format!("{path}.storage.volumes[{index}].maxSize"), problem);
+        }
     }
 }
 

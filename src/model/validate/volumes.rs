@@ -4,7 +4,7 @@
 
 use super::facts::{Claim, ValidationFacts};
 use super::findings::Findings;
-use crate::api::{NodePool, Quantity, Reclaim};
+use crate::api::{NodePool, Quantity, Reclaim, Role, Volume};
 use crate::model::{ClusterNames, ClusterState, NodeVolume, Pool, VolumeClaim, quantities};
 use std::collections::BTreeSet;
 
@@ -28,7 +28,11 @@ pub fn check(
 
             let problem = match pool.volumes.get(index) {
                 Some(wanted) if wanted.storage_class == disk.class => {
-                    claim.and_then(|claim| resized(claim, wanted, node.id, facts))
+                    let wanted = VolumeClaim {
+                        size: state.observed.volume_size(pool, index).unwrap_or_default().to_owned(),
+                        ..wanted.clone()
+                    };
+                    claim.and_then(|claim| resized(claim, &wanted, node.id, facts))
                 }
                 Some(wanted) => other_class(pool, disk, wanted, claim, node.id),
                 None => removed_volume(pool, node.id),
@@ -54,6 +58,49 @@ pub fn reclaim(pool: &NodePool, path: &str, facts: &ValidationFacts, findings: &
         );
     }
     pool.storage.reclaim
+}
+
+pub fn max_size(pool: &NodePool, volume: &Volume, path: &str, facts: &ValidationFacts, findings: &mut Findings) {
+    let Some(max_size) = &volume.max_size else { return };
+
+    let mut classes = facts.storage_classes.iter().flatten();
+    let class = match &volume.storage_class_name {
+        Some(name) => classes.find(|class| class.name == *name),
+        None => classes.find(|class| class.default),
+    };
+
+    let problem = if !pool.roles.contains(&Role::Broker) {
+        "controllers don't report how full their volumes are, so these can't grow by themselves: remove it".to_owned()
+    } else if quantities::bytes(max_size).is_none() {
+        format!("{:?} isn't a size: write for example 1Ti", max_size.0)
+    } else if quantities::bytes(max_size) < quantities::bytes(&volume.size) {
+        format!(
+            "{} is below the size, {}: raise it or remove it",
+            max_size.0, volume.size.0
+        )
+    } else if let Some(class) = class.filter(|class| !class.expands) {
+        format!(
+            "StorageClass {} doesn't have allowVolumeExpansion: set it there, or remove maxSize",
+            class.name
+        )
+    } else {
+        return;
+    };
+    findings.add(format!("{path}.maxSize"), problem);
+}
+
+/// Before this minor version, Kubernetes drops the field from a PVC by default.
+const ATTRIBUTES_CLASSES_SINCE: u32 = 34;
+
+pub fn attributes_class(volume: &Volume, path: &str, facts: &ValidationFacts, findings: &mut Findings) {
+    if volume.volume_attributes_class_name.is_some()
+        && let Some(minor) = facts.kubernetes.filter(|minor| *minor < ATTRIBUTES_CLASSES_SINCE)
+    {
+        findings.add(
+            format!("{path}.volumeAttributesClassName"),
+            format!("needs Kubernetes 1.{ATTRIBUTES_CLASSES_SINCE}, and this is 1.{minor}: remove it"),
+        );
+    }
 }
 
 type Problem = Option<(&'static str, String)>;
@@ -94,7 +141,8 @@ fn resized(claim: &Claim, wanted: &VolumeClaim, node: i32, facts: &ValidationFac
         .as_ref()
         .filter(|capacity| bytes(capacity).is_some_and(|actual| actual < current));
     let has = has.unwrap_or(&claim.size);
-    if asked < bytes(has)? {
+    // With `maxSize`, `size` is only the minimum.
+    if asked < bytes(has)? && wanted.max_size.is_none() {
         let message = format!("a volume can't shrink: node {node} has {has}; write at least that");
         return Some((".size", message));
     }

@@ -132,6 +132,7 @@ mod tests {
                 path: "/a".into(),
                 total: Bytes(100 * GIB),
                 used: Bytes(gib * GIB),
+                ..Volume::default()
             }],
             ..Usage::default()
         }

@@ -9,13 +9,16 @@ use std::collections::BTreeMap;
 const MAX_LISTED_TOPICS: usize = 10;
 
 /// The volume of one log directory.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Volume {
     pub node: i32,
     /// Path of the log directory.
     pub path: String,
     pub total: Bytes,
     pub used: Bytes,
+    /// What it gains in six hours and in a day, at the write rates of the last hour and within retention.
+    pub growth_in_six_hours: Bytes,
+    pub growth_in_a_day: Bytes,
 }
 
 impl Volume {
@@ -23,6 +26,10 @@ impl Volume {
     pub fn percent(&self) -> i32 {
         let percent = u128::from(self.used.0) * 100 / u128::from(self.total.0.max(1));
         i32::try_from(percent).unwrap_or(100)
+    }
+
+    pub const fn free(&self) -> Bytes {
+        Bytes(self.total.0.saturating_sub(self.used.0))
     }
 }
 
@@ -79,6 +86,12 @@ impl Usage {
         usage
     }
 
+    pub fn volume(&self, node: i32, path: &str) -> Option<&Volume> {
+        self.volumes
+            .iter()
+            .find(|volume| volume.node == node && volume.path == path)
+    }
+
     pub fn fullest(&self) -> Option<&Volume> {
         self.volumes.iter().max_by_key(|volume| volume.percent())
     }
@@ -94,5 +107,6 @@ fn volume(node: i32, dir: &LogDir) -> Option<Volume> {
         path: dir.path.clone(),
         total: Bytes(total),
         used: Bytes(total.saturating_sub(usable)),
+        ..Volume::default()
     })
 }

@@ -10,6 +10,8 @@ use crate::api::{ProductionKafka, ProductionKafkaStatus};
 use crate::kafka::Target;
 use crate::kafka::views::{FeaturesView, PartitionsView, QuorumView};
 use crate::model::{Cluster, ClusterState, Node};
+use crate::planner::capacity::Volume;
+use crate::render;
 use jiff::Timestamp;
 use kube::ResourceExt;
 use std::collections::BTreeMap;
@@ -123,6 +125,15 @@ impl ClusterInput {
 
     pub fn partitions(&self) -> Option<&PartitionsView> {
         self.kafka()?.partitions.as_ref()
+    }
+
+    /// The last reading of a broker's volume.
+    pub fn volume_usage(&self, node: i32, index: usize) -> Option<&Volume> {
+        self.snapshot
+            .volumes
+            .usage
+            .as_ref()?
+            .volume(node, &render::log_dir(index))
     }
 
     /// Where requests about this node itself go.

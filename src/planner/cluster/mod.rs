@@ -36,6 +36,7 @@ pub mod state;
 pub mod state_change;
 pub mod status;
 pub mod unsafe_recovery;
+pub mod volume_growth;
 pub mod volume_reclaim;
 pub mod volumes;
 pub mod voters;

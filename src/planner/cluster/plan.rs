@@ -7,7 +7,7 @@ use super::snapshot::objects::WatchedObjects;
 use super::state_change::StateChange;
 use super::{
     adoption, broker_config, certificate_reload, decommission, feature_levels, hibernation, log_levels, observed_state,
-    quorum_bootstrap, reassignment, restarts, unsafe_recovery, volume_reclaim, volumes, voters,
+    quorum_bootstrap, reassignment, restarts, unsafe_recovery, volume_growth, volume_reclaim, volumes, voters,
 };
 use crate::api::{ConditionType, ProductionKafka, ProductionKafkaStatus, RESERVE_PRINCIPALS, conditions};
 use crate::model::{Cluster, ClusterState};
@@ -64,6 +64,7 @@ pub fn plan(input: &ClusterInput) -> Plan {
     }
 
     volumes::plan(input, &mut plan);
+    volume_growth::plan(input, &mut plan);
     certificate_reload::plan(input, &mut plan);
     log_levels::plan(input, &mut plan);
     broker_config::plan(input, &mut plan);

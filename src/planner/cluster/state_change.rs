@@ -2,7 +2,7 @@
 
 use crate::model::cluster_state::RecoveryDecision;
 use crate::model::listener_changes::ListenerRecords;
-use crate::model::observed_state::Halt;
+use crate::model::observed_state::{GrownVolumes, Halt};
 use crate::model::principals::Principals;
 use crate::model::{Cluster, ClusterState, NodeVolumes};
 use jiff::Timestamp;
@@ -41,6 +41,8 @@ pub enum StateChange {
     VolumesReplaced(i32, NodeVolumes),
     /// The node's volumes already have the StorageClass that the resource names now.
     StorageClassNamed(i32, NodeVolumes),
+    /// Saved before the PVCs are enlarged, so that new ones get the same size.
+    VolumesGrown(GrownVolumes),
     /// One step towards names that no client can log in under. Each step restarts every node.
     PrincipalsReserved(Principals),
 }
@@ -87,6 +89,7 @@ impl StateChange {
             Self::VolumesReplaced(id, volumes) | Self::StorageClassNamed(id, volumes) => {
                 state.disks.insert(id, volumes);
             }
+            Self::VolumesGrown(grown) => state.observed.grown_volumes = grown,
             Self::PrincipalsReserved(principals) => state.principals = principals,
         }
     }

@@ -12,7 +12,7 @@ use super::input::ClusterInput;
 use super::restart_input;
 use super::snapshot::live::Read;
 use super::state_change::StateChange;
-use crate::model::{Node, NodeVolumes, quantities};
+use crate::model::{Node, NodeVolumes};
 use crate::planner::capacity::units::Bytes;
 use crate::planner::rolling_update::Partition;
 
@@ -158,12 +158,7 @@ fn ensure_room(input: &ClusterInput, node: &Node<'_>, plan: &mut Plan) -> Result
         .filter(|partition| partition.replicas.contains(&node.id));
     let needed = own.map(|partition| partition.bytes).fold(0, u64::saturating_add);
 
-    let sizes = node
-        .pool
-        .volumes
-        .iter()
-        .filter_map(|volume| quantities::parse_bytes(&volume.size));
-    let size = sizes.fold(0, u64::saturating_add);
+    let size = input.state.observed.size_of_volumes(node.pool);
     let percent = input.cluster.max_fill_percent();
 
     if needed > size / 100 * percent {

@@ -63,7 +63,7 @@ const RESTARTS: [Edit; 26] = [
     ("one more disk", |world| {
         world.cluster.pools[1].volumes.push(VolumeClaim {
             size: "1Gi".into(),
-            storage_class: None,
+            ..VolumeClaim::default()
         });
         let volumes = &world.cluster.pools[1].volumes;
         world.state.disks.get_mut(&100).unwrap().extend(volumes);

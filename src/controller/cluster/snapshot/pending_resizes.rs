@@ -1,10 +1,15 @@
-//! Finds volumes whose file system can only grow while no pod uses them. Kubernetes sets a condition on the PVC and
-//! waits for the next pod of the node. With other storage drivers the condition is only there for a moment.
+//! Reads how far volumes have grown.
+//!
+//! Some file systems can only grow while no pod uses them. Kubernetes then sets a condition on the PVC and waits for the
+//! next pod of the node. With other storage drivers the condition is only there for a moment.
 
+use super::volume_claims::{capacity, request};
 use crate::controller::context::Context;
 use crate::k8s::request::bounded;
-use crate::model::ClusterNames;
 use crate::model::names::cluster_key;
+use crate::model::text::first_chars;
+use crate::model::{ClusterNames, quantities};
+use crate::planner::cluster::snapshot::ClaimSize;
 use crate::render::{ObjectKind, labels};
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
@@ -14,14 +19,18 @@ use std::collections::BTreeMap;
 
 /// Condition of a PVC whose volume has grown and whose file system hasn't yet.
 const RESIZE_PENDING: &str = "FileSystemResizePending";
+/// Conditions with the error of a storage driver.
+const RESIZE_ERRORS: [&str; 2] = ["ControllerResizeError", "NodeResizeError"];
+const MAX_ERROR_CHARS: usize = 400;
 
-/// PVCs whose file system grows when the node's next pod starts.
+/// The sizes of a cluster's PVCs.
 #[derive(Clone, Debug, Default)]
 pub struct Resizes {
     /// resourceVersion of each of the cluster's PVCs when they were last read, by name.
     read: BTreeMap<String, String>,
     /// Since when the file system waits to grow, by name of the PVC.
     pub waiting: BTreeMap<String, Timestamp>,
+    pub sizes: BTreeMap<String, ClaimSize>,
 }
 
 impl Resizes {
@@ -43,6 +52,8 @@ impl Resizes {
         if let Ok(listed) = bounded("list", "PersistentVolumeClaim", namespace, cluster, listed).await {
             let waits = |claim: &PersistentVolumeClaim| Some((claim.name_any(), pending_since(claim)?));
             self.waiting = listed.items.iter().filter_map(waits).collect();
+            let sized = |claim: &PersistentVolumeClaim| Some((claim.name_any(), size(claim)?));
+            self.sizes = listed.items.iter().filter_map(sized).collect();
             self.read = versions;
         }
     }
@@ -52,4 +63,15 @@ fn pending_since(claim: &PersistentVolumeClaim) -> Option<Timestamp> {
     let conditions = claim.status.as_ref()?.conditions.as_ref()?;
     let pending = conditions.iter().find(|condition| condition.type_ == RESIZE_PENDING)?;
     (pending.status == "True").then_some(pending.last_transition_time.as_ref()?.0)
+}
+
+fn size(claim: &PersistentVolumeClaim) -> Option<ClaimSize> {
+    let mut conditions = claim.status.as_ref()?.conditions.iter().flatten();
+    let failed = conditions.find(|condition| condition.status == "True" && RESIZE_ERRORS.contains(&&*condition.type_));
+
+    Some(ClaimSize {
+        requested: quantities::parse_bytes(&request(claim)?)?,
+        capacity: capacity(claim)?,
+        error: failed.map(|failed| first_chars(failed.message.as_ref().unwrap_or(&failed.type_), MAX_ERROR_CHARS)),
+    })
 }

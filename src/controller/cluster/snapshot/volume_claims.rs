@@ -39,7 +39,7 @@ pub(crate) async fn claims_of(context: &Context, key: &ClusterKey) -> Result<Vec
 }
 
 /// The size that the PVC itself requests. A restored PVC may lack the annotation with the size in the spec.
-fn request(claim: &PersistentVolumeClaim) -> Option<String> {
+pub(crate) fn request(claim: &PersistentVolumeClaim) -> Option<String> {
     let requests = claim.spec.as_ref()?.resources.as_ref()?.requests.as_ref()?;
     requests.get("storage").map(|size| size.0.clone())
 }

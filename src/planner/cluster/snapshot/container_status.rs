@@ -2,7 +2,7 @@
 //!
 //! This module must not decide whether a failing pod stops a rolling update: the planner does.
 
-use crate::model::start_check::BLOCKED_EXIT_CODE;
+use crate::model::start_check::{BLOCKED_EXIT_CODE, VOLUME_FULL};
 use crate::model::text::first_chars;
 use k8s_openapi::api::core::v1::{ContainerState, ContainerStateTerminated, ContainerStatus, PodStatus};
 
@@ -46,6 +46,17 @@ pub fn unstartable(status: &PodStatus) -> bool {
 /// Why the check before the start of Kafka waits. The container ends once with the reason, and then checks again and
 /// again.
 pub fn start_blocked(status: &PodStatus) -> Option<String> {
+    Some(first_chars(blocked_container(status)?.message.as_deref()?, 500))
+}
+
+/// When that check has found that the first volume is full.
+pub fn volume_full_at(status: &PodStatus) -> Option<jiff::Timestamp> {
+    let ended = blocked_container(status)?;
+    let is_full = ended.message.as_ref()?.contains(VOLUME_FULL);
+    Some(ended.finished_at.as_ref().filter(|_| is_full)?.0)
+}
+
+fn blocked_container(status: &PodStatus) -> Option<&ContainerStateTerminated> {
     let mut containers = status.container_statuses.iter().flatten();
     let kafka = containers.find(|container| container.name == "kafka")?;
     let ended = kafka
@@ -54,10 +65,7 @@ pub fn start_blocked(status: &PodStatus) -> Option<String> {
         .chain(&kafka.last_state)
         .find_map(|state| state.terminated.as_ref())?;
 
-    if kafka.started == Some(true) || ended.exit_code != i32::from(BLOCKED_EXIT_CODE) {
-        return None;
-    }
-    Some(first_chars(ended.message.as_deref()?, 500))
+    (kafka.started != Some(true) && ended.exit_code == i32::from(BLOCKED_EXIT_CODE)).then_some(ended)
 }
 
 pub fn failed_init_container(status: &PodStatus) -> Option<String> {

@@ -109,10 +109,21 @@ pub struct VolumeSnapshot {
     pub lost: BTreeSet<String>,
     /// Since when the file system waits to grow.
     pub resizes: BTreeMap<String, Timestamp>,
+    pub sizes: BTreeMap<String, ClaimSize>,
     pub usage: Option<Arc<Usage>>,
     pub days_until_full: Option<i32>,
     /// `None` if the StorageClasses can't be read.
     pub encryption: Option<Vec<VolumeEncryption>>,
+}
+
+/// The size of a PVC that has a volume.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ClaimSize {
+    pub requested: u64,
+    /// What the volume has, as a quantity.
+    pub capacity: String,
+    /// Why the storage provider doesn't enlarge it.
+    pub error: Option<String>,
 }
 
 /// Why one pod isn't ready.

@@ -69,6 +69,8 @@ pub struct KafkaPod {
     pub failed_init_container: Option<String>,
     /// Why the pod's own check doesn't let Kafka start.
     pub start_blocked: Option<String>,
+    /// When that check has found the first volume full.
+    pub volume_full_at: Option<jiff::Timestamp>,
     pub accepts_data_loss: bool,
 }
 
@@ -121,6 +123,7 @@ impl KafkaPod {
             unstartable: status.is_some_and(container_status::unstartable),
             failed_init_container: status.and_then(container_status::failed_init_container),
             start_blocked: status.and_then(container_status::start_blocked),
+            volume_full_at: status.and_then(container_status::volume_full_at),
             accepts_data_loss: annotation(ACCEPT_DATA_LOSS).is_some_and(|value| value == "true"),
         }
     }

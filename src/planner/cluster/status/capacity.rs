@@ -8,6 +8,7 @@ use crate::api::{CapacityStatus, NodeStatus, TopicShare};
 use crate::planner::capacity::{Supply, Usage, estimate};
 use crate::planner::cluster::cause::{Cause, Notice};
 use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::volume_growth;
 use crate::planner::rolling_update::node_list;
 use std::collections::BTreeSet;
 
@@ -90,11 +91,14 @@ fn shortages(input: &ClusterInput) -> Vec<String> {
 }
 
 /// Determines `CapacitySufficient`. Observed problems take precedence over calculated ones.
-pub fn sufficient(input: &ClusterInput) -> Verdict {
+pub fn sufficient(input: &ClusterInput, notices: &[Notice]) -> Verdict {
     let fullest = input.snapshot.volumes.usage.as_deref().and_then(Usage::fullest);
     let limit = input.cluster.thresholds.disk_critical_percent;
-    if let Some(full) = full_volumes(input) {
+    if let Some(full) = full_volumes(input, notices) {
         return Verdict::no(full.cause.reason(), full.message);
+    }
+    if let Some(obstacle) = volume_growth::obstacle(input, notices) {
+        return Verdict::no("VolumeCannotGrow", bounded(&obstacle));
     }
 
     if let Some(days) = input
@@ -124,17 +128,21 @@ pub fn sufficient(input: &ClusterInput) -> Verdict {
 }
 
 /// The volumes that are so full that somebody has to act.
-pub fn full_volumes(input: &ClusterInput) -> Option<Notice> {
+pub fn full_volumes(input: &ClusterInput, notices: &[Notice]) -> Option<Notice> {
     let limit = input.cluster.thresholds.disk_critical_percent;
     let volumes = input.snapshot.volumes.usage.iter().flat_map(|usage| &usage.volumes);
     let full = volumes.filter(|volume| volume.percent() >= limit);
     let full: BTreeSet<i32> = full.map(|volume| volume.node).collect();
 
+    if full.is_empty() {
+        return None;
+    }
+
     let brokers = node_list(full.iter().take(10));
-    let message = format!(
-        "volumes of broker {brokers} are {limit} % full or fuller: raise their size, shorten retention or add brokers"
-    );
-    (!full.is_empty()).then(|| Cause::VolumeFull.with(message))
+    let remedy = volume_growth::remedy(input, notices);
+    Some(Cause::VolumeFull.with(format!(
+        "volumes of broker {brokers} are {limit} % full or fuller: {remedy}"
+    )))
 }
 
 #[cfg(test)]
@@ -156,6 +164,7 @@ mod tests {
             volumes: vec![VolumeStatus {
                 name: "data-0".into(),
                 used_percent: Some(percent),
+                size: None,
             }],
             ..NodeStatus::default()
         };
@@ -179,6 +188,7 @@ mod tests {
                 path: "/a".into(),
                 total: Bytes(100),
                 used: Bytes(99),
+                ..Volume::default()
             }],
             ..Usage::default()
         };

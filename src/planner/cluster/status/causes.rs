@@ -1,7 +1,7 @@
 //! Finds all causes that apply to a cluster. Their order doesn't matter here.
 
 use super::verdict::Verdict;
-use super::{capacity, conditions, data_loss, nodes, quorum, upgradeable};
+use super::{conditions, data_loss, nodes, quorum, upgradeable};
 use crate::api::{
     ConditionStatus, NodePhase, NodeStatus, ProductionKafkaStatus, RebalancePhase, RebalanceStatus, RolloutPhase,
 };
@@ -103,7 +103,6 @@ pub(super) fn of_health(input: &ClusterInput, status: &ProductionKafkaStatus) ->
         of_nodes(input, status),
         of_partitions(input, status),
         of_stale_broker(input),
-        capacity::full_volumes(input),
     ];
     all.into_iter().flatten().chain(others).collect()
 }

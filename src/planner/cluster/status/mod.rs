@@ -47,7 +47,7 @@ pub fn status(input: &ClusterInput, mut notices: Vec<Notice>) -> ProductionKafka
             conditions::fully_replicated(status.replication.as_ref()),
         ),
         (ConditionType::CertificatesValid, conditions::certificates_valid(input)),
-        (ConditionType::CapacitySufficient, capacity::sufficient(input)),
+        (ConditionType::CapacitySufficient, capacity::sufficient(input, &notices)),
         (
             ConditionType::EncryptedAtRest,
             conditions::encrypted_at_rest(encryption),
@@ -62,6 +62,7 @@ pub fn status(input: &ClusterInput, mut notices: Vec<Notice>) -> ProductionKafka
     if input.snapshot.hibernation.is_resting() {
         status = hibernation::status(input, status, &mut notices);
     } else {
+        notices.extend(capacity::full_volumes(input, &notices));
         notices.extend(causes::of_health(input, &status));
         causes::name_repair_before_halt(input, &status, &mut notices);
     }

@@ -2,6 +2,7 @@
 
 use crate::api::{NodePhase, NodeStatus, ProductionKafkaStatus, VolumeStatus};
 use crate::model::{MountedVolume, Node, names};
+use crate::planner::capacity::Volume;
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::restart_input;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
@@ -42,6 +43,17 @@ pub fn listed(mut nodes: Vec<NodeStatus>) -> Vec<NodeStatus> {
 fn node_status(input: &ClusterInput, node: &Node<'_>) -> NodeStatus {
     let pod = input.pod(node);
     let (phase, message) = phase(input, node, pod);
+    let volume = |(index, disk): (usize, &MountedVolume)| VolumeStatus {
+        name: names::volume(index),
+        used_percent: input.volume_usage(node.id, index).map(Volume::percent),
+        size: input
+            .snapshot
+            .volumes
+            .sizes
+            .get(&disk.claim)
+            .map(|size| size.capacity.clone()),
+    };
+
     NodeStatus {
         id: node.id,
         pool: node.pool.name.clone(),
@@ -53,20 +65,8 @@ fn node_status(input: &ClusterInput, node: &Node<'_>) -> NodeStatus {
         message,
         revision: pod.and_then(|pod| pod.revision.clone()),
         pending_reasons: pod.map(|pod| pending(input, node, pod)).unwrap_or_default(),
-        volumes: (0..node.disks.len())
-            .map(|index| VolumeStatus {
-                name: names::volume(index),
-                used_percent: used(input, node.id, index),
-            })
-            .collect(),
+        volumes: node.disks.iter().enumerate().map(volume).collect(),
     }
-}
-
-fn used(input: &ClusterInput, node: i32, index: usize) -> Option<i32> {
-    let path = render::log_dir(index);
-    let mut volumes = input.snapshot.volumes.usage.as_deref()?.volumes.iter();
-    let volume = volumes.find(|volume| volume.node == node && volume.path == path)?;
-    Some(volume.percent())
 }
 
 fn phase(input: &ClusterInput, node: &Node<'_>, pod: Option<&KafkaPod>) -> (NodePhase, Option<String>) {

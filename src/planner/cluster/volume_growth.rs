@@ -1,0 +1,261 @@
+//! Enlarges volumes that fill up, as far as their `maxSize` allows. The same volume of all nodes of a pool grows together.
+//!
+//! The new size is saved in the cluster state, from which the PVCs are rendered. The spec is never written, so GitOps
+//! sees no drift.
+
+use super::action::{Event, Plan};
+use super::cause::Notice;
+use super::input::ClusterInput;
+use super::snapshot::ClaimSize;
+use super::state_change::StateChange;
+use crate::model::observed_state::{GrownVolume, GrownVolumes};
+use crate::model::quantities::{MIB, parse_bytes};
+use crate::model::{Node, Pool};
+use crate::planner::capacity::Volume;
+
+const GIB: u64 = 1 << 30;
+/// From this size on, a step ends at a whole GiB, as most providers do.
+const LARGE: u64 = 4 * GIB;
+/// A file system has at least this part of its volume, in percent. Before a step, it had at most 80 % of the new size.
+const FILE_SYSTEM_PERCENT: u64 = 85;
+
+/// One volume of all nodes of a pool.
+struct PoolVolume<'a> {
+    input: &'a ClusterInput,
+    pool: &'a Pool,
+    index: usize,
+    claims: Vec<NodeClaim<'a>>,
+}
+
+struct NodeClaim<'a> {
+    node: i32,
+    name: String,
+    size: &'a ClaimSize,
+    capacity: u64,
+}
+
+/// A volume that needs more room.
+struct Shortage {
+    node: i32,
+    capacity: u64,
+    daily_growth: u64,
+}
+
+pub fn plan(input: &ClusterInput, plan: &mut Plan) {
+    let mut grown = GrownVolumes::new();
+    for volume in pool_volumes(input) {
+        let next = volume.next_size().map(|size| GrownVolume { size, at: input.now });
+        if let Some(next) = &next {
+            plan.events.push(Event {
+                is_warning: false,
+                reason: "VolumeResized",
+                note: format!("the PVCs of {} now request {}", volume.path(), next.size),
+            });
+        }
+
+        if let Some(size) = next.or_else(|| volume.grown().cloned()) {
+            grown
+                .entry(volume.pool.name.clone())
+                .or_default()
+                .insert(volume.index, size);
+        }
+    }
+
+    if grown != input.state.observed.grown_volumes {
+        plan.save(StateChange::VolumesGrown(grown));
+    }
+}
+
+/// Why a volume doesn't get the room that it needs. `notices` has Kubernetes' answers to the operator's requests.
+pub fn obstacle(input: &ClusterInput, notices: &[Notice]) -> Option<String> {
+    pool_volumes(input).iter().find_map(|volume| volume.obstacle(notices))
+}
+
+/// What to do about full volumes.
+pub fn remedy(input: &ClusterInput, notices: &[Notice]) -> String {
+    obstacle(input, notices).unwrap_or_else(|| "raise their size, shorten retention or add brokers".to_owned())
+}
+
+/// The volumes that can grow or have grown.
+fn pool_volumes(input: &ClusterInput) -> Vec<PoolVolume<'_>> {
+    let mut all = Vec::new();
+    for pool in &input.cluster.pools {
+        for (index, volume) in pool.volumes.iter().enumerate() {
+            if volume.max_size.is_none() && input.state.observed.grown_volume(pool, index).is_none() {
+                continue;
+            }
+
+            let nodes = input.nodes().into_iter().filter(|node| node.pool.name == pool.name);
+            let claims = nodes.filter_map(|node| claim(input, &node, index)).collect();
+            all.push(PoolVolume {
+                input,
+                pool,
+                index,
+                claims,
+            });
+        }
+    }
+    all
+}
+
+/// `None` if the PVC has no volume yet, or is going to be replaced.
+fn claim<'a>(input: &'a ClusterInput, node: &Node<'_>, index: usize) -> Option<NodeClaim<'a>> {
+    let disk = node.disks.get(index).filter(|disk| disk.size.is_some())?;
+    let size = input.snapshot.volumes.sizes.get(&disk.claim)?;
+    Some(NodeClaim {
+        node: node.id,
+        name: disk.claim.clone(),
+        capacity: parse_bytes(&size.capacity)?,
+        size,
+    })
+}
+
+impl PoolVolume<'_> {
+    fn path(&self) -> String {
+        format!("spec.nodePools[{}].storage.volumes[{}]", self.pool.name, self.index)
+    }
+
+    fn grown(&self) -> Option<&GrownVolume> {
+        self.input.state.observed.grown_volume(self.pool, self.index)
+    }
+
+    fn size(&self) -> &str {
+        let size = self.input.state.observed.volume_size(self.pool, self.index);
+        size.unwrap_or_default()
+    }
+
+    fn bytes(&self) -> u64 {
+        parse_bytes(self.size()).unwrap_or_default()
+    }
+
+    fn max_size(&self) -> Option<&str> {
+        self.pool.volumes.get(self.index)?.max_size.as_deref()
+    }
+
+    fn next_size(&self) -> Option<String> {
+        if let Some(size) = self.withdrawn_size() {
+            return Some(size);
+        }
+
+        let max_size = self.max_size()?;
+        let shortage = self.shortage()?;
+        if self.refused().is_some() || shortage.capacity >= parse_bytes(max_size)? {
+            return None;
+        }
+
+        let next = step(shortage.capacity, shortage.daily_growth);
+        Some(if next < parse_bytes(max_size)? {
+            quantity(next)
+        } else {
+            max_size.to_owned()
+        })
+    }
+
+    /// A lower `maxSize` shrinks nothing, but it takes back a step that no volume has made.
+    fn withdrawn_size(&self) -> Option<String> {
+        let grown = parse_bytes(&self.grown()?.size)?;
+        let largest = self.claims.iter().max_by_key(|claim| claim.capacity)?;
+
+        let is_allowed = self.max_size().and_then(parse_bytes) >= Some(grown);
+        (!is_allowed && grown == self.bytes() && largest.capacity < grown).then(|| largest.size.capacity.clone())
+    }
+
+    /// A PVC whose last step the provider or Kubernetes has refused. No larger request follows.
+    fn refused(&self) -> Option<&NodeClaim<'_>> {
+        let is_refused = |claim: &&NodeClaim<'_>| claim.size.error.is_some() || claim.size.requested < self.bytes();
+        self.claims.iter().find(is_refused)
+    }
+
+    /// Of the volumes that have made the last step and need another one, the one that fills fastest.
+    fn shortage(&self) -> Option<Shortage> {
+        let complete = self.claims.iter().filter(|claim| claim.capacity >= self.bytes());
+        let shortages = complete.filter_map(|claim| {
+            let usage = self.input.volume_usage(claim.node, self.index);
+            let usage = usage.filter(|usage| usage.total.0 >= claim.capacity / 100 * FILE_SYSTEM_PERCENT);
+
+            let is_short = usage.is_some_and(|usage| self.is_short(usage)) || self.blocks_start(claim.node);
+            is_short.then(|| Shortage {
+                node: claim.node,
+                capacity: claim.capacity,
+                daily_growth: usage.map_or(0, |usage| usage.growth_in_a_day.0),
+            })
+        });
+        shortages.max_by_key(|shortage| shortage.daily_growth)
+    }
+
+    /// A step can't be undone, so a burst of writes to a nearly empty volume doesn't cause one.
+    fn is_short(&self, usage: &Volume) -> bool {
+        let warning = self.input.cluster.thresholds.disk_warning_percent;
+        let is_full_soon = usage.growth_in_six_hours >= usage.free();
+        usage.percent() >= warning || is_full_soon && usage.percent() >= warning / 2
+    }
+
+    /// The pod keeps its message until Kafka has started, so it counts for one step only.
+    fn blocks_start(&self, node: i32) -> bool {
+        let mut pods = self.input.snapshot.pods.iter();
+        let full_at = pods
+            .find(|pod| pod.node_id == Some(node))
+            .and_then(|pod| pod.volume_full_at);
+        self.index == 0 && full_at > self.grown().map(|grown| grown.at)
+    }
+
+    fn obstacle(&self, notices: &[Notice]) -> Option<String> {
+        let max_size = self.max_size()?;
+
+        for claim in &self.claims {
+            let rejection = notices.iter().find(|notice| notice.message.contains(&claim.name));
+            let rejection = rejection.filter(|_| claim.size.requested < self.bytes());
+            if let Some(cause) = claim.size.error.as_ref().or(rejection.map(|notice| &notice.message)) {
+                return Some(format!(
+                    "PVC {} can't grow to {}; fix the cause, or lower {}.maxSize to take the request back: {cause}",
+                    claim.name,
+                    self.size(),
+                    self.path()
+                ));
+            }
+        }
+
+        let shortage = self.shortage()?;
+        (shortage.capacity >= parse_bytes(max_size)?).then(|| {
+            format!(
+                "the volume of broker {} has reached {}.maxSize, {max_size}: raise it, shorten retention or add brokers",
+                shortage.node,
+                self.path()
+            )
+        })
+    }
+}
+
+/// A step makes room for a day, because some providers allow only four changes in that time.
+fn step(size: u64, daily_growth: u64) -> u64 {
+    let unit = if size >= LARGE { GIB } else { MIB };
+    let more = daily_growth.clamp(size / 4, size);
+    size.saturating_add(more).div_ceil(unit).saturating_mul(unit)
+}
+
+fn quantity(bytes: u64) -> String {
+    let units = [("Ti", 1 << 40), ("Gi", GIB), ("Mi", MIB)];
+    match units.into_iter().find(|(_, unit)| bytes.is_multiple_of(*unit)) {
+        Some((name, unit)) => format!("{}{name}", bytes / unit),
+        None => bytes.to_string(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_step_is_a_day_of_growth_between_a_quarter_and_the_whole_size() {
+        for (size, daily_growth, expected) in [
+            ("100Gi", "0", "125Gi"),
+            ("100Gi", "60Gi", "160Gi"),
+            ("512Gi", "9Ti", "1Ti"),
+            ("10G", "0", "12Gi"),
+            ("1Gi", "0", "1280Mi"),
+        ] {
+            let next = step(parse_bytes(size).unwrap(), parse_bytes(daily_growth).unwrap());
+            assert_eq!(quantity(next), expected);
+        }
+    }
+}
