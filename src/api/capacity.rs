@@ -32,6 +32,10 @@ pub struct Workload {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0, max = 10000))]
     pub consumer_groups: Option<i32>,
+    /// How many consumers of one group must read at the same time. Each needs a partition.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1, max = 1_000_000))]
+    pub consumers: Option<i32>,
     /// Partitions of all topics, without replicas. Default: as many as the throughput needs.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 10_000_000))]

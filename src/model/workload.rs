@@ -11,6 +11,8 @@ pub struct Workload {
     pub retention: Duration,
     /// How many times each record is read.
     pub consumer_groups: u64,
+    /// Consumers of one group that read at the same time.
+    pub consumers: Option<u64>,
     /// Partitions of all topics, not counting further replicas. `None`: as many as the throughput needs.
     pub partitions: Option<u64>,
     /// Bytes per second that producers can write to one partition.

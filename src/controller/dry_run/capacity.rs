@@ -65,6 +65,7 @@ mod tests {
             message_bytes: 1_000,
             retention: Duration::from_hours(1),
             consumer_groups: 1,
+            consumers: None,
             partitions: None,
             producer_partition: None,
             consumer_partition: None,

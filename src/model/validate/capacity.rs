@@ -62,6 +62,7 @@ fn workload_of(stated: &Stated, findings: &mut Findings) -> Option<Workload> {
         consumer_groups: stated
             .consumer_groups
             .map_or(1, |groups| u64::from(groups.max(0).unsigned_abs())),
+        consumers: stated.consumers.and_then(|count| u64::try_from(count).ok()),
         partitions: stated.partitions.and_then(|count| u64::try_from(count).ok()),
         producer_partition,
         consumer_partition,

@@ -6,7 +6,7 @@
 //!   stores, and sends to followers and consumers.
 //! - Brokers: enough at 80 % of the capacity of each, with one of them lost (Apache Kafka, "Hardware and OS").
 //! - Partitions: the rate ÷ what producers can write to one partition, or ÷ what consumers can read from one,
-//!   whichever is larger (J. Rao, "How to choose the number of topics/partitions").
+//!   or the number of consumers, whichever is larger (J. Rao, "How to choose the number of topics/partitions").
 //! - Memory: heap + 30 s of writes (Apache Kafka, "Hardware and OS").
 //! - Memory maps: 2 for each segment, for its offset and time index (same source; `vm.max_map_count`).
 
@@ -148,6 +148,7 @@ impl<'a> Totals<'a> {
         let terms = [
             describe(self.workload.producer_partition, "written to one"),
             describe(self.workload.consumer_partition, "read from one"),
+            self.workload.consumers.map(|count| format!("{count} consumers")),
         ];
         let terms: Vec<String> = terms.into_iter().flatten().collect();
 
@@ -321,7 +322,7 @@ fn wanted_partitions(workload: &Workload, ingress: Rate) -> u64 {
         .into_iter()
         .flatten()
         .map(|rate| ingress.0.div_ceil(rate.max(1)));
-    counts.max().unwrap_or(1).max(1)
+    counts.chain(workload.consumers).max().unwrap_or(1).max(1)
 }
 
 #[cfg(test)]

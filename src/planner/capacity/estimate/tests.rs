@@ -15,6 +15,7 @@ fn checklist() -> Workload {
         message_bytes: KIB,
         retention: Duration::from_secs(604_800),
         consumer_groups: 1,
+        consumers: None,
         partitions: None,
         producer_partition: None,
         consumer_partition: None,
@@ -154,4 +155,17 @@ fn nothing_divides_by_zero_or_overflows() {
                 .all(|line| !line.arithmetic.is_empty() && !line.text(line.needed).is_empty())
         );
     }
+}
+
+#[test]
+fn each_wanted_consumer_gets_a_partition() {
+    let partitions = |consumers| {
+        let workload = Workload {
+            consumers: Some(consumers),
+            consumer_partition: Some(100 * KIB),
+            ..checklist()
+        };
+        needed(&workload, &three())("partitions")
+    };
+    assert_eq!([4, 24].map(partitions), [10, 24]);
 }
