@@ -136,7 +136,7 @@ tests:
     - exp_labels: {severity: warning, namespace: n, name: bad}
       exp_annotations:
         summary: a volume of n/bad will be full in 6 days
-        description: As it has filled in the last day.
+        description: At the write rates of the last day, within retention and maxSize.
         runbook_url: RUNBOOKS/disk-full.md
   - eval_time: 16m
     alertname: KafkaCapacityInsufficient

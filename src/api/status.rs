@@ -261,8 +261,8 @@ pub struct CapacityStatus {
     /// How full the fullest volume of all brokers is, in percent.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub fullest_percent: Option<i32>,
-    /// Days until the first volume is full, at the pace of the last day. Absent if unknown or more than 90. More than 14 days
-    /// are rounded to weeks.
+    /// Days until the first volume is full, given the write rates, retention and `maxSize`. Absent if unknown or more than
+    /// 180. More than 70 days are rounded to weeks.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub days_until_full: Option<i32>,
     /// What `spec.capacity.workload` needs and the cluster doesn't have. `productionkafka capacity` shows the calculation.

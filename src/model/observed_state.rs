@@ -36,6 +36,8 @@ pub struct ObservedState {
     pub loss_accepted: BTreeSet<i32>,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub grown_volumes: GrownVolumes,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub daily_samples: DailySamples,
 }
 
 impl ObservedState {
@@ -60,6 +62,9 @@ impl ObservedState {
         sizes.fold(0, u64::saturating_add)
     }
 }
+
+/// The size in bytes at which all topics would level off, by day since 1970.
+pub type DailySamples = BTreeMap<i64, u64>;
 
 /// By name of the pool and position of the volume.
 pub type GrownVolumes = BTreeMap<String, BTreeMap<usize, GrownVolume>>;

@@ -97,7 +97,7 @@ groups:
     labels: {severity: warning}
     annotations:
       summary: "a volume of {{ $labels.namespace }}/{{ $labels.name }} will be full in {{ $value }} days"
-      description: "As it has filled in the last day."
+      description: "At the write rates of the last day, within retention and maxSize."
       runbook_url: RUNBOOKS/disk-full.md
   - alert: KafkaCapacityInsufficient
     expr: productionkafka_cluster_capacity_sufficient == 0

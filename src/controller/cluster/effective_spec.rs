@@ -176,7 +176,13 @@ impl SpecReview<'_> {
             accepted: cache.accepted.as_ref(),
             kafka: self.kafka,
         };
-        let facts = validation_facts::gather(self.context, resource, remembered, state_cache).await?;
+        let facts = Box::pin(validation_facts::gather(
+            self.context,
+            resource,
+            remembered,
+            state_cache,
+        ))
+        .await?;
         cache.placed = Some(self.context.now());
         Ok(facts)
     }

@@ -116,14 +116,17 @@ pub async fn pods(context: &Context, input: &mut ClusterInput, last: &mut Observ
     input.now = context.now();
 }
 
-/// Adds disk usage, losses, consumer lag and the load of brokers, which are only reported. Returns the high watermarks
+/// Adds disk usage, losses, consumer lag and the load of brokers. Returns the high watermarks
 /// if they were read just now.
 pub async fn usage(context: &Context, input: &mut ClusterInput, last: &mut Observations) -> Option<LogEnds> {
     let admin = last.admin();
     let capacity = input.status().and_then(|status| status.capacity.as_ref());
     last.disk_usage
         .resume(capacity.and_then(|capacity| capacity.days_until_full));
-    last.disk_usage.observe(context, admin.as_deref(), input.kafka()).await;
+    last.broker_load.follow_pods(input);
+    last.disk_usage
+        .observe(context, admin.as_deref(), input, &last.broker_load)
+        .await;
 
     if input.partitions().is_none() {
         last.consumer_lag = ConsumerLag::default();
@@ -138,10 +141,10 @@ pub async fn usage(context: &Context, input: &mut ClusterInput, last: &mut Obser
     let ends = last.high_watermarks.observe(admin.as_deref(), input).await;
     input.snapshot.data_loss.clone_from(&last.high_watermarks.loss);
 
-    last.broker_load.follow_pods(input);
     input.snapshot.broker_load.clone_from(&last.broker_load.brokers);
     last.certificates_until = input.snapshot.certificates.first_expiry;
     input.snapshot.volumes.usage = last.disk_usage.usage().cloned();
+    input.snapshot.rates = Arc::clone(&last.disk_usage.rates);
     input.snapshot.volumes.days_until_full = last.disk_usage.days;
     ends
 }

@@ -147,7 +147,8 @@ async fn reconcile_objects(
     let mut problems = Problems::default();
     let state = next_state(context, &cluster, &zones, cache, &mut problems).await?;
     let watched = watched(context, key);
-    let mut input = observe::begin(context, with_last_status(resource, cache), cluster, state, &watched).await?;
+    let resource_with_status = with_last_status(resource, cache);
+    let mut input = Box::pin(observe::begin(context, resource_with_status, cluster, state, &watched)).await?;
     let view = input.view(&watched);
 
     let addresses = listeners::ensure(context, view, &mut cache.listeners).await;

@@ -103,8 +103,9 @@ pub async fn draft_with_request(
     let mut teams = resource.spec.teams.clone();
     teams.extend(before.iter().flat_map(|before| before.spec.teams.clone()));
     live::fill(context, &key, &teams).await?;
-    let facts =
-        validation_facts::gather(context, &resource, CachedFacts::default(), &mut StateCache::default()).await?;
+    let mut state_cache = StateCache::default();
+    let gathering = validation_facts::gather(context, &resource, CachedFacts::default(), &mut state_cache);
+    let facts = Box::pin(gathering).await?;
 
     let mut preview = Preview::of(&key.namespace, &key.name);
     preview.exists = resource.uid().is_some();
@@ -165,7 +166,7 @@ async fn prepare<'a>(
     let watched = watched(context, &ClusterKey::of(&resource));
     let zones = zones_of(&resource, &facts);
     let state = state::next(context, spec, &zones, &facts.claims, facts.state.clone()).await?;
-    let mut input = observe::begin(context, resource, Arc::clone(spec), state, &watched).await?;
+    let mut input = Box::pin(observe::begin(context, resource, Arc::clone(spec), state, &watched)).await?;
 
     let view = input.view(&watched);
     let requests = RotationRequests::of(&input.resource);

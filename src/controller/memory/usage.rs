@@ -35,11 +35,12 @@ impl SizedCache for ClusterCache {
     fn bytes(&self) -> usize {
         let rendered = self.rendered.as_ref().map_or(0, |rendered| rendered.bytes);
         let partitions = self.observed.kafka.as_ref().map_or(0, |kafka| kafka.partitions_bytes());
-        rendered + partitions + certificate_bytes(self)
+        rendered + partitions + self.observed.disk_usage.rates.bytes() + certificate_bytes(self)
     }
 
     fn forget(&mut self) {
         self.rendered = None;
+        self.observed.disk_usage.rates = Arc::default();
         self.observed.kafka = self
             .observed
             .kafka

@@ -3,12 +3,19 @@
 //! use these numbers. Pure; nothing here resizes anything.
 
 mod estimate;
+pub mod forecast;
+mod moving_average;
+mod projection;
+pub mod rates;
+pub mod retention;
 mod supply;
-mod trend;
+#[cfg(test)]
+mod tests;
+pub mod trend;
 pub mod units;
 mod usage;
 
 pub use estimate::{Estimate, Figure, Unit, estimate};
+pub use forecast::Forecast;
 pub use supply::Supply;
-pub use trend::{Forecast, Trend};
 pub use usage::{TopicSize, Usage, Volume};

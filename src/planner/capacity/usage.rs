@@ -50,6 +50,8 @@ pub struct Usage {
     pub topics: Vec<TopicSize>,
     /// Size of all replicas of all topics.
     pub data: Bytes,
+    /// The size at which the topics with a retention level off, once their rates are known for half a day.
+    pub level: Option<Bytes>,
 }
 
 impl Usage {

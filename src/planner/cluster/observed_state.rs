@@ -9,6 +9,7 @@ use crate::api::Finalize;
 use crate::model::listener_changes::ListenerRecords;
 use crate::model::version::METADATA;
 use crate::model::{Cluster, ClusterState};
+use crate::planner::capacity::trend;
 use crate::render;
 use std::sync::Arc;
 
@@ -24,6 +25,14 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
         // People who raise levels themselves can also lower some of them.
         Finalize::Manual => level.or(before.metadata_version),
     };
+
+    let usage = input.snapshot.volumes.usage.as_deref();
+    if let Some(level) = usage.and_then(|usage| usage.level)
+        && let Some(samples) = trend::with_sample(&before.daily_samples, input.now.as_second(), level.0)
+    {
+        plan.actions
+            .push(Action::SaveState(StateChange::DailySampleTaken(samples)));
+    }
 
     let listeners = listeners(input);
     if listeners != before.listeners && listeners.is_changing() {

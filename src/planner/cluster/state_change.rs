@@ -2,7 +2,7 @@
 
 use crate::model::cluster_state::RecoveryDecision;
 use crate::model::listener_changes::ListenerRecords;
-use crate::model::observed_state::{GrownVolumes, Halt};
+use crate::model::observed_state::{DailySamples, GrownVolumes, Halt};
 use crate::model::principals::Principals;
 use crate::model::{Cluster, ClusterState, NodeVolumes};
 use jiff::Timestamp;
@@ -43,6 +43,7 @@ pub enum StateChange {
     StorageClassNamed(i32, NodeVolumes),
     /// Saved before the PVCs are enlarged, so that new ones get the same size.
     VolumesGrown(GrownVolumes),
+    DailySampleTaken(DailySamples),
     /// One step towards names that no client can log in under. Each step restarts every node.
     PrincipalsReserved(Principals),
 }
@@ -90,6 +91,7 @@ impl StateChange {
                 state.disks.insert(id, volumes);
             }
             Self::VolumesGrown(grown) => state.observed.grown_volumes = grown,
+            Self::DailySampleTaken(samples) => state.observed.daily_samples = samples,
             Self::PrincipalsReserved(principals) => state.principals = principals,
         }
     }

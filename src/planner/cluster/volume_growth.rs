@@ -12,6 +12,7 @@ use crate::model::observed_state::{GrownVolume, GrownVolumes};
 use crate::model::quantities::{MIB, parse_bytes};
 use crate::model::{Node, Pool};
 use crate::planner::capacity::Volume;
+use crate::render;
 
 const GIB: u64 = 1 << 30;
 /// From this size on, a step ends at a whole GiB, as most providers do.
@@ -74,6 +75,20 @@ pub fn obstacle(input: &ClusterInput, notices: &[Notice]) -> Option<String> {
 /// What to do about full volumes.
 pub fn remedy(input: &ClusterInput, notices: &[Notice]) -> String {
     obstacle(input, notices).unwrap_or_else(|| "raise their size, shorten retention or add brokers".to_owned())
+}
+
+/// How many bytes a volume can still gain by itself.
+pub fn reserve(input: &ClusterInput, volume: &Volume) -> u64 {
+    let has_node = |pool: &&Pool| {
+        let first = input.state.pools.get(&pool.name);
+        first.is_some_and(|first| pool.ids(*first).any(|id| id == volume.node))
+    };
+    let pool = input.cluster.pools.iter().find(has_node);
+
+    let mut claims = pool.into_iter().flat_map(|pool| pool.volumes.iter().enumerate());
+    let claim = claims.find(|(index, _)| render::log_dir(*index) == volume.path);
+    let max_size = claim.and_then(|(_, claim)| parse_bytes(claim.max_size.as_ref()?));
+    max_size.map_or(0, |max_size| max_size.saturating_sub(volume.total.0))
 }
 
 /// The volumes that can grow or have grown.

@@ -241,7 +241,7 @@ const GAUGES: [(&str, &str, Read); 41] = [
     ),
     (
         "cluster_disk_days_until_full",
-        "Days until the first volume is full, as it filled in the last day",
+        "Days until the first volume is full, given the write rates, retention and maxSize",
         |report| report.days_until_full,
     ),
     ("cluster_data_bytes", "Bytes of all replicas of all topics", |report| {

@@ -37,7 +37,7 @@ impl Executor<'_> {
             return Ok(());
         }
 
-        if !matches!(change, StateChange::Observed { .. }) {
+        if !matches!(change, StateChange::Observed { .. } | StateChange::DailySampleTaken(_)) {
             tracing::info!(cluster = %cluster.names.cluster, ?change, "saving the cluster state");
         }
         self.input.state = state::commit(self.context, cluster, &mut self.cache.state, next).await?;

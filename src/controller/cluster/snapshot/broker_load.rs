@@ -1,8 +1,9 @@
-//! Reads the latency, the traffic and the connections of brokers from their JMX exporters. They're only reported.
+//! Reads the latency, the traffic and the connections of brokers from their JMX exporters.
 
 use crate::controller::context::Context;
 use crate::model::age::is_recent;
 use crate::model::{Cluster, ports};
+use crate::planner::capacity::rates::ConsumerRates;
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::snapshot::{BrokerLoad, LoadSample};
 use crate::runtime::scrape::sum;
@@ -26,14 +27,13 @@ const BYTES_IN: [&str; 2] = [
     "kafka_server_brokertopicmetrics_bytesin_total",
     "kafka_server_brokertopicmetrics_replicationbytesin_total",
 ];
-const BYTES_OUT: [&str; 2] = [
-    "kafka_server_brokertopicmetrics_bytesout_total",
-    "kafka_server_brokertopicmetrics_replicationbytesout_total",
-];
+const CONSUMED: &str = "kafka_server_brokertopicmetrics_bytesout_total";
+const BYTES_OUT: [&str; 2] = [CONSUMED, "kafka_server_brokertopicmetrics_replicationbytesout_total"];
 
 #[derive(Clone, Default)]
 pub struct LoadCache {
     pub brokers: BTreeMap<i32, BrokerLoad>,
+    consumers: BTreeMap<i32, ConsumerRates>,
     read_at: Timestamp,
 }
 
@@ -41,6 +41,7 @@ impl LoadCache {
     /// Keeps only the ready brokers, and forgets the readings of former processes.
     pub fn follow_pods(&mut self, input: &ClusterInput) {
         let mut known = std::mem::take(&mut self.brokers);
+        let mut consumers = std::mem::take(&mut self.consumers);
         if !input.cluster.jmx_exporter {
             return;
         }
@@ -48,6 +49,9 @@ impl LoadCache {
         for node in input.nodes().iter().filter(|node| node.roles.broker) {
             if let Some(pod) = input.pod(node).filter(|pod| pod.ready && !pod.terminating) {
                 let load = known.remove(&node.id).filter(|load| load.process == pod.process);
+                let reads = consumers.remove(&node.id).filter(|_| load.is_some());
+                self.consumers.insert(node.id, reads.unwrap_or_default());
+
                 let new = || BrokerLoad {
                     process: pod.process.clone(),
                     tried_at: input.now,
@@ -58,30 +62,42 @@ impl LoadCache {
         }
     }
 
+    /// Bytes per second that consumers read of each topic. `None` until each broker has answered twice, or has failed to.
+    pub fn consumed(&self) -> Option<BTreeMap<&str, f64>> {
+        let mut brokers = self.brokers.values().zip(self.consumers.values());
+        let is_complete = brokers.all(|(load, reads)| reads.is_known() || load.previous.is_some() || load.is_unknown());
+        is_complete.then(|| ConsumerRates::by_topic(self.consumers.values()))
+    }
+
     /// Reads the brokers that have waited longest, for the next status.
     pub async fn refresh(&mut self, context: &Context, input: &ClusterInput) {
         let now = context.now();
-        let mut due: Vec<_> = self.brokers.iter_mut().collect();
-        due.retain(|(_, load)| !is_recent(load.tried_at, INTERVAL, now));
+        let mut due: Vec<_> = self.brokers.iter_mut().zip(self.consumers.values_mut()).collect();
+        due.retain(|((_, load), _)| !is_recent(load.tried_at, INTERVAL, now));
         if due.is_empty() || is_recent(self.read_at, PAUSE, now) {
             return;
         }
 
         self.read_at = now;
-        due.sort_by_key(|(_, load)| load.tried_at);
+        due.sort_by_key(|((_, load), _)| load.tried_at);
 
         let mut reads = Vec::new();
-        for (id, load) in due.into_iter().take(MAX_CONCURRENT_READS) {
+        for ((id, load), consumers) in due.into_iter().take(MAX_CONCURRENT_READS) {
             reads.push(async move {
+                // With very many topics, their lines make the answer too long. So the next attempt leaves them out.
+                let has_topics = load.failures == 0;
                 load.tried_at = now;
                 load.failures = load.failures.saturating_add(1);
 
-                let text = read(context, input, *id).await.unwrap_or_default();
+                let text = read(context, input, *id, has_topics).await.unwrap_or_default();
                 match parse(&text, context.now()) {
                     Some(sample) => {
                         load.previous = load.last.replace(sample);
                         load.connections = connections(&text, with_exceptions(&input.cluster));
                         load.failures = 0;
+                        if has_topics {
+                            consumers.record(sample.at, consumed_by_topic(&text));
+                        }
                     }
                     None if load.is_unknown() => {
                         load.previous = None;
@@ -96,12 +112,22 @@ impl LoadCache {
     }
 }
 
-async fn read(context: &Context, input: &ClusterInput, id: i32) -> Option<String> {
+pub async fn read(context: &Context, input: &ClusterInput, id: i32, has_topics: bool) -> Option<String> {
     let address = format!("{}:{}", input.pod(&input.node(id)?)?.host()?, ports::METRICS);
     context
         .connections
-        .metrics(address, path(&input.cluster), TIMEOUT)
+        .metrics(address, path(&input.cluster, has_topics), TIMEOUT)
         .await
+}
+
+/// The bytes that consumers have read of each topic since the broker has started.
+pub fn consumed_by_topic(text: &str) -> impl Iterator<Item = (&str, f64)> {
+    text.lines().filter_map(|line| {
+        let labelled = line.strip_prefix(CONSUMED)?.strip_prefix(r#"{topic=""#)?;
+        let (topic, value) = labelled.split_once(r#""} "#)?;
+        let bytes: f64 = value.parse().ok()?;
+        (bytes.is_finite() && bytes > 0.0).then_some((topic, bytes))
+    })
 }
 
 /// Names of the listeners without TLS or login.
@@ -122,11 +148,13 @@ fn connections<'a>(text: &str, listeners: impl Iterator<Item = &'a str>) -> BTre
 }
 
 /// The traffic has lines for each topic, too. The exporter selects a counter by its name without `_total`.
-fn path(cluster: &Cluster) -> String {
+fn path(cluster: &Cluster, has_topics: bool) -> String {
     let mut metrics: Vec<&str> = Vec::new();
     if cluster.broker_limits.network.is_some() {
         metrics.extend(BYTES_IN);
         metrics.extend(BYTES_OUT);
+    } else if has_topics {
+        metrics.push(CONSUMED);
     }
     if with_exceptions(cluster).next().is_some() {
         metrics.push(CONNECTIONS);
@@ -158,6 +186,12 @@ fn parse(text: &str, at: Timestamp) -> Option<LoadSample> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn reads_are_counted_for_each_topic_without_the_sum_of_the_broker() {
+        let text = format!("{CONSUMED} 9.0\n{CONSUMED}{{topic=\"a.b\"}} 2.0E3\n{CONSUMED}{{topic=\"idle\"}} 0.0");
+        assert_eq!(consumed_by_topic(&text).collect::<Vec<_>>(), [("a.b", 2_000.0)]);
+    }
 
     #[test]
     fn a_listener_that_the_broker_does_not_report_has_no_count() {

@@ -1,11 +1,17 @@
 //! Reads how full the brokers' volumes are. Each broker is asked once a minute, for the status, the metrics and the
 //! forecast together. The last values of a broker that doesn't answer are used for a while, then count as unknown.
 
+use super::broker_load::LoadCache;
+use super::retentions::Retentions;
 use crate::controller::context::Context;
-use crate::kafka::{KafkaAdmin, LogDir};
+use crate::kafka::{KafkaAdmin, KafkaError, LogDir};
 use crate::model::age::is_recent;
-use crate::planner::capacity::{Forecast, Trend, Usage};
+use crate::planner::capacity::forecast::{ForecastInput, forecast};
+use crate::planner::capacity::rates::PartitionRates;
+use crate::planner::capacity::{Forecast, Usage, trend};
+use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::snapshot::kafka::KafkaSnapshot;
+use crate::planner::cluster::volume_growth;
 use jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,13 +21,16 @@ const INTERVAL: SignedDuration = SignedDuration::from_secs(55);
 /// Older values aren't reported.
 const MAX_AGE: SignedDuration = SignedDuration::from_mins(5);
 
-/// The last disk usage, and its trend.
+type Answers<'a> = BTreeMap<i32, &'a [LogDir]>;
+
+/// The last disk usage, and what follows from its changes.
 #[derive(Clone, Debug, Default)]
 pub struct DiskUsage {
     /// When the brokers were last asked, whether they answered or not, and what the cluster looked like then.
     asked: Option<(Timestamp, Scope)>,
     seen: Option<(Timestamp, Arc<Usage>)>,
-    trend: Arc<Trend>,
+    pub rates: Arc<PartitionRates>,
+    retentions: Retentions,
     /// Days until the first volume is full. Until this process has enough samples, the forecast of the last one.
     pub days: Option<i32>,
 }
@@ -60,11 +69,17 @@ impl DiskUsage {
     }
 
     /// Asks the unfenced brokers if the last values are outdated.
-    pub async fn observe(&mut self, context: &Context, admin: Option<&dyn KafkaAdmin>, kafka: Option<&KafkaSnapshot>) {
+    pub async fn observe(
+        &mut self,
+        context: &Context,
+        admin: Option<&dyn KafkaAdmin>,
+        input: &ClusterInput,
+        metrics: &LoadCache,
+    ) {
         let now = context.now();
         self.seen.take_if(|(at, _)| !is_recent(*at, MAX_AGE, now));
 
-        let (Some(admin), Some(scope)) = (admin, kafka.and_then(Scope::of)) else {
+        let (Some(admin), Some(scope)) = (admin, input.kafka().and_then(Scope::of)) else {
             return;
         };
         let is_fresh = |(at, asked_scope): &(Timestamp, Scope)| *asked_scope == scope && is_recent(*at, INTERVAL, now);
@@ -73,19 +88,41 @@ impl DiskUsage {
         }
 
         let answers = admin.describe_log_dirs(scope.serving.clone()).await.unwrap_or_default();
-        let answers = answers
-            .iter()
-            .filter_map(|(id, dirs)| Some((*id, dirs.as_deref().ok()?)));
-        let answers: BTreeMap<i32, &[LogDir]> = answers.collect();
-        if !answers.is_empty() {
-            self.record(now, &answers, &scope.registered);
+        let answers = successful(&answers);
+        if let Some(view) = input.partitions().filter(|_| !answers.is_empty()) {
+            let rates = Arc::make_mut(&mut self.rates);
+            rates.record(now, &view.partitions, &answers);
+            if let Some(consumed) = metrics.consumed() {
+                rates.record_consumers(&consumed);
+            }
+            self.retentions.observe(admin, &self.rates, now).await;
+
+            let mut usage = self.merged(&answers, &scope.registered);
+            self.forecast(input, &answers, &mut usage);
+            self.seen = Some((now, Arc::new(usage)));
         }
         self.asked = Some((now, scope));
     }
 
+    fn forecast(&mut self, input: &ClusterInput, log_dirs: &Answers<'_>, usage: &mut Usage) {
+        let facts = ForecastInput {
+            log_dirs,
+            rates: &self.rates,
+            retentions: &self.retentions.topics,
+            trend: trend::daily_growth(&input.state.observed.daily_samples),
+            reserve: &|volume| volume_growth::reserve(input, volume),
+        };
+
+        match forecast(&facts, usage) {
+            Forecast::Unknown => {}
+            Forecast::NotSoon => self.days = None,
+            Forecast::Days(days) => self.days = Some(days),
+        }
+    }
+
     /// Keeps the last values of registered brokers that didn't answer. Topic sizes are only updated once all brokers
     /// have answered.
-    fn record(&mut self, now: Timestamp, answers: &BTreeMap<i32, &[LogDir]>, registered: &[i32]) {
+    fn merged(&self, answers: &Answers<'_>, registered: &[i32]) -> Usage {
         let mut usage = Usage::of(answers.iter().map(|(id, dirs)| (*id, *dirs)));
 
         let missing: Vec<i32> = registered
@@ -102,15 +139,15 @@ impl DiskUsage {
             usage.data = before.data;
         }
 
-        let trend = Arc::make_mut(&mut self.trend);
-        trend.add(now.as_second(), &usage);
-        match trend.forecast(&usage) {
-            Forecast::Unknown => {}
-            Forecast::NotSoon => self.days = None,
-            Forecast::Days(days) => self.days = Some(days),
-        }
-        self.seen = Some((now, Arc::new(usage)));
+        usage
     }
+}
+
+pub fn successful(answers: &BTreeMap<i32, Result<Vec<LogDir>, KafkaError>>) -> Answers<'_> {
+    let answers = answers.iter();
+    answers
+        .filter_map(|(id, dirs)| Some((*id, dirs.as_deref().ok()?)))
+        .collect()
 }
 
 #[cfg(test)]
@@ -118,6 +155,12 @@ mod tests {
     use super::*;
     use crate::kafka::{LogDirReplica, TopicPartition};
     use crate::planner::capacity::units::Bytes;
+
+    impl DiskUsage {
+        fn record(&mut self, now: Timestamp, answers: &Answers<'_>, registered: &[i32]) {
+            self.seen = Some((now, Arc::new(self.merged(answers, registered))));
+        }
+    }
 
     fn dir(used: i64, topic: &str) -> LogDir {
         LogDir {
@@ -172,23 +215,5 @@ mod tests {
             "who isn't registered any more is forgotten"
         );
         assert_eq!(topic(&disk_usage), "small");
-    }
-
-    #[test]
-    fn the_forecast_of_an_earlier_process_is_kept_until_there_are_enough_samples() {
-        let fill_after = |minutes: i64, resumed: Option<i32>| {
-            let mut disk_usage = DiskUsage::default();
-            disk_usage.resume(resumed);
-            for minute in 0..=minutes {
-                let now = Timestamp::from_second(minute * 60).unwrap();
-                disk_usage.record(now, &BTreeMap::from([(100, &[dir(50, "t")][..])]), &[100]);
-            }
-            disk_usage.days
-        };
-
-        assert_eq!(fill_after(0, None), None);
-        assert_eq!(fill_after(0, Some(5)), Some(5));
-        assert_eq!(fill_after(59, Some(5)), Some(5));
-        assert_eq!(fill_after(60, Some(5)), None, "it doesn't grow any more");
     }
 }

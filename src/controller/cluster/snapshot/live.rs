@@ -92,13 +92,16 @@ impl<'a> LiveReader<'a> {
                 input.live.broker_settings = Some(broker_settings(&cluster, admin, ids).await?);
             }
             (Read::Replicas, Some(admin)) => {
-                let replicas = replicas::observe(
+                let mut replicas = replicas::observe(
                     admin,
                     &(&input.state.leaving | &input.state.drained),
                     &input.state.drained,
                     cluster.max_fill_percent(),
                 )
                 .await;
+                if let Ok(replicas) = &mut replicas {
+                    input.snapshot.rates.add_to(&mut replicas.input);
+                }
                 input.live.replicas = Some(replicas.map_err(|error| error.explain()));
             }
             (Read::Kafka, Some(admin)) => {

@@ -14,6 +14,7 @@ pub(crate) mod partitions;
 pub(crate) mod pending_resizes;
 pub(crate) mod replicas;
 pub(crate) mod restart_requests;
+mod retentions;
 pub(crate) mod validation_facts;
 pub(crate) mod volume_claims;
 pub(crate) mod zones;

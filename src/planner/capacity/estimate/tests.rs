@@ -129,6 +129,7 @@ fn nothing_divides_by_zero_or_overflows() {
         message_bytes: u64::MAX,
         retention: Duration::from_secs(u64::MAX),
         consumer_groups: 10_000,
+        consumers: Some(u64::MAX),
         partitions: Some(u64::MAX),
         producer_partition: Some(1),
         consumer_partition: Some(1),

@@ -12,6 +12,7 @@ use super::node_certificates::NodeCertificates;
 use crate::model::ObservedListeners;
 use crate::model::encryption_at_rest::VolumeEncryption;
 use crate::planner::capacity::Usage;
+use crate::planner::capacity::rates::PartitionRates;
 use crate::planner::rolling_update::Recovery;
 use crate::planner::{hibernation, security_controls};
 use jiff::Timestamp;
@@ -44,6 +45,7 @@ pub struct Snapshot {
     /// A loss that the status doesn't have yet.
     pub data_loss: Option<crate::api::DataLossStatus>,
     pub broker_load: BTreeMap<i32, BrokerLoad>,
+    pub rates: Arc<PartitionRates>,
     /// Times of `kubectl rollout restart`, by name of the StatefulSet.
     pub restart_requests: BTreeMap<String, Timestamp>,
     /// Topics whose replication factor differs from their KafkaTopic, with the wanted factor.

@@ -31,7 +31,7 @@ pub fn status(input: &ClusterInput, old: Option<&CapacityStatus>) -> Option<Capa
             .volumes
             .days_until_full
             .map(|days| match old.days_until_full {
-                Some(before) if days > 2 && days.abs_diff(before) < 2 => before,
+                Some(before) if days > 2 && days.abs_diff(before) < days.unsigned_abs().div_ceil(20).max(2) => before,
                 _ => days,
             }),
         shortages: shortages(input),
@@ -107,7 +107,7 @@ pub fn sufficient(input: &ClusterInput, notices: &[Notice]) -> Verdict {
         .days_until_full
         .filter(|days| *days < MIN_DAYS_UNTIL_FULL)
     {
-        let message = format!("a volume will be full in {days} days, as it fills now");
+        let message = format!("a volume will be full in {days} days, at the present write rates and retention");
         return Verdict::no("VolumeFillsUp", message);
     }
 
