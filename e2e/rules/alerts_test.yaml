@@ -111,6 +111,8 @@ tests:
   - {series: 'productionkafka_cluster_disk_used_percent{namespace="n", name="good"}', values: '86x60'}
   - {series: 'productionkafka_cluster_disk_warning_threshold_percent{namespace="n", name="good"}', values: '90x60'}
   - {series: 'productionkafka_cluster_disk_critical_threshold_percent{namespace="n", name="good"}', values: '95x60'}
+  - {series: 'productionkafka_cluster_writes_denied{namespace="n", name="bad"}', values: '1x60'}
+  - {series: 'productionkafka_cluster_writes_denied{namespace="n", name="good"}', values: '0x60'}
   - {series: 'productionkafka_cluster_disk_days_until_full{namespace="n", name="good"}', values: '7x100'}
   - {series: 'productionkafka_cluster_capacity_sufficient{namespace="n", name="good"}', values: '1x60'}
   alert_rule_test:
@@ -129,6 +131,14 @@ tests:
       exp_annotations:
         summary: a volume of n/bad is 86 % full
         description: A full volume takes its log directory offline, on every broker that fills at the same pace.
+        runbook_url: RUNBOOKS/disk-full.md
+  - eval_time: 1m
+    alertname: KafkaWritesDenied
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: n, name: bad}
+      exp_annotations:
+        summary: n/bad rejects writes, because volumes are nearly full
+        description: status.nextAction names the volumes, their largest topics and the remedy.
         runbook_url: RUNBOOKS/disk-full.md
   - eval_time: 31m
     alertname: KafkaDiskFullSoon

@@ -15,6 +15,10 @@ pub struct Capacity {
     /// What one broker can do, as you measured it. Values that are left out aren't compared.
     #[serde(default)]
     pub broker: BrokerLimits,
+    /// Rejects writes to the affected topics shortly before full volumes would stop them anyway. Consumers go on. Default:
+    /// false.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub protect_disks: bool,
 }
 
 /// The workload of all topics together, at the busiest time.

@@ -96,7 +96,7 @@ pub use status::{
     AnsweredRestart, BrokerLoadStatus, CapacityStatus, Condition, ConditionStatus, DataLossStatus, LaggingGroup,
     ListenerStatus, NotReadyStatus, ObserverStatus, PartitionProblem, ProductionKafkaStatus, QuorumStatus,
     RebalanceGoal, RebalancePhase, RebalanceStatus, ReplicationStatus, RolloutPhase, RolloutPod, RolloutStatus,
-    SurvivorStatus, TopicShare, UpgradeStatus, VoterStatus,
+    SurvivorStatus, TopicShare, UpgradeStatus, VoterStatus, Writes,
 };
 pub use team::{Team, TeamResource};
 pub use topic::{DeletionPolicy, KafkaTopic, KafkaTopicSpec, KafkaTopicStatus};

@@ -271,6 +271,15 @@ pub struct CapacityStatus {
     /// The ten topics that use the most disk space, with their replicas. Topics below one percent aren't listed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub largest_topics: Vec<TopicShare>,
+    /// `Denied` while `protectDisks` rejects writes, otherwise `Open`. Absent without `protectDisks`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub writes: Option<Writes>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum Writes {
+    Open,
+    Denied,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

@@ -4,7 +4,7 @@
 use crate::api::Pattern;
 use crate::error::{ReconcileError, in_kafka};
 use crate::kafka::admin::KafkaAdmin;
-use crate::kafka::{AclBinding, AclFilter, AclOperation, AclPermission, AclResourceType, KafkaError};
+use crate::kafka::{AclBinding, AclFilter, AclOperation, AclPermission, AclResourceType, KafkaError, Outcomes};
 use crate::planner::acl::bindings::pattern_type;
 use std::collections::BTreeSet;
 
@@ -60,18 +60,17 @@ pub async fn only(
         delete(admin, &unwanted).await?;
     }
 
-    create_missing(admin, &principal, &existing, &wanted).await
+    create_missing(admin, &existing, &wanted).await
 }
 
 /// The same for a principal whose clients are running: what they may do before and afterwards is never denied in
 /// between.
 pub async fn replace(
     admin: &dyn KafkaAdmin,
-    principal: &str,
     existing: &BTreeSet<AclBinding>,
     wanted: &BTreeSet<AclBinding>,
 ) -> Result<(), ReconcileError> {
-    create_missing(admin, principal, existing, wanted).await?;
+    create_missing(admin, existing, wanted).await?;
 
     let unwanted = existing.difference(wanted).cloned();
     let (denied, allowed): (Vec<_>, Vec<_>) = unwanted.partition(|acl| acl.permission == AclPermission::Deny);
@@ -81,14 +80,13 @@ pub async fn replace(
 
 async fn delete(admin: &dyn KafkaAdmin, acls: &[AclBinding]) -> Result<(), ReconcileError> {
     for batch in acls.chunks(MAX_ACLS_PER_REQUEST) {
-        admin.delete_acls(batch.to_vec()).await.map_err(failed)?;
+        first_error(admin.delete_acls(batch.to_vec()).await.map_err(failed)?)?;
     }
     Ok(())
 }
 
 async fn create_missing(
     admin: &dyn KafkaAdmin,
-    principal: &str,
     existing: &BTreeSet<AclBinding>,
     wanted: &BTreeSet<AclBinding>,
 ) -> Result<(), ReconcileError> {
@@ -99,18 +97,18 @@ async fn create_missing(
         .chunks(MAX_ACLS_PER_REQUEST)
         .chain(allowed.chunks(MAX_ACLS_PER_REQUEST))
     {
-        create(admin, principal, batch.to_vec()).await?;
+        first_error(admin.create_acls(batch.to_vec()).await.map_err(failed)?)?;
     }
 
     Ok(())
 }
 
-async fn create(admin: &dyn KafkaAdmin, principal: &str, acls: Vec<AclBinding>) -> Result<(), ReconcileError> {
-    for (_, outcome) in admin.create_acls(acls).await.map_err(failed)? {
+fn first_error(outcomes: Outcomes<AclBinding>) -> Result<(), ReconcileError> {
+    for (acl, outcome) in outcomes {
         outcome.map_err(|error| ReconcileError::Content {
             kind: "ACL",
             namespace: String::new(),
-            name: principal.to_owned(),
+            name: acl.principal,
             problem: error.to_string(),
         })?;
     }

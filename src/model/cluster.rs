@@ -49,6 +49,7 @@ pub struct Cluster {
     /// Expected workload, which the cluster's capacity is compared with.
     pub workload: Option<Workload>,
     pub broker_limits: BrokerLimits,
+    pub protects_disks: bool,
     pub thresholds: Thresholds,
 }
 

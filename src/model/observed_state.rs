@@ -38,6 +38,8 @@ pub struct ObservedState {
     pub grown_volumes: GrownVolumes,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub daily_samples: DailySamples,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub denied_writes: Option<DeniedWrites>,
 }
 
 impl ObservedState {
@@ -61,6 +63,26 @@ impl ObservedState {
         let sizes = (0..pool.volumes.len()).filter_map(|index| parse_bytes(self.volume_size(pool, index)?));
         sizes.fold(0, u64::saturating_add)
     }
+}
+
+/// Writes that are rejected because volumes are nearly full.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct DeniedWrites {
+    /// The topics, or `*`, whose Deny the operator has created and will delete.
+    pub topics: BTreeSet<String>,
+    pub volumes: BTreeSet<VolumeId>,
+    /// The volumes count as nearly full until they are below this.
+    pub until_percent: i32,
+    /// What took most room on them when it began.
+    pub largest_topics: Vec<String>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct VolumeId {
+    pub node: i32,
+    /// Position in the pool's `volumes`.
+    pub index: usize,
 }
 
 /// The size in bytes at which all topics would level off, by day since 1970.

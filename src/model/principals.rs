@@ -46,6 +46,8 @@ pub const RESTORE: Names = Names {
 
 /// Kafka's name for every client without a login.
 pub const ANONYMOUS: &str = "User:ANONYMOUS";
+/// In an ACL, it matches every client.
+pub const EVERYONE: &str = "User:*";
 
 impl Names {
     pub fn common_name(self) -> &'static str {

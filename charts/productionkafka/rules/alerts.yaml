@@ -91,6 +91,13 @@ groups:
       summary: "a volume of {{ $labels.namespace }}/{{ $labels.name }} is {{ $value }} % full"
       description: "A full volume takes its log directory offline, on every broker that fills at the same pace."
       runbook_url: RUNBOOKS/disk-full.md
+  - alert: KafkaWritesDenied
+    expr: productionkafka_cluster_writes_denied == 1
+    labels: {severity: critical}
+    annotations:
+      summary: "{{ $labels.namespace }}/{{ $labels.name }} rejects writes, because volumes are nearly full"
+      description: "status.nextAction names the volumes, their largest topics and the remedy."
+      runbook_url: RUNBOOKS/disk-full.md
   - alert: KafkaDiskFullSoon
     expr: productionkafka_cluster_disk_days_until_full < 7
     for: 30m

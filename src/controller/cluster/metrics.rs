@@ -4,7 +4,7 @@ use super::cache::ClusterCache;
 use super::snapshot::consumer_lag::ConsumerLag;
 use crate::api::{
     ConditionStatus, ConditionType, ExceptionStatus, NodePhase, NodeStatus, ProductionKafka, ProductionKafkaStatus,
-    QuorumStatus, ReplicationStatus, RolloutPhase, conditions,
+    QuorumStatus, ReplicationStatus, RolloutPhase, Writes, conditions,
 };
 use crate::controller::context::Context;
 use crate::planner::capacity::{Supply, Usage, Volume};
@@ -67,6 +67,10 @@ fn report(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, cache: &Cl
         leaving_volumes: u64::try_from(cache.observed.deleted_pvcs.len()).unwrap_or(u64::MAX),
         certificates_valid: known(wanted, ConditionType::CertificatesValid),
         capacity_sufficient: known(wanted, ConditionType::CapacitySufficient),
+        writes_denied: wanted
+            .capacity
+            .as_ref()
+            .and_then(|capacity| Some(capacity.writes? == Writes::Denied)),
         partitions: replication(|status| status.partitions),
         under_replicated_partitions: replication(|status| status.under_replicated),
         offline_partitions: replication(|status| status.offline),

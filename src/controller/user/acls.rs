@@ -21,7 +21,7 @@ use crate::k8s::apply;
 use crate::kafka::acls::AclBinding;
 use crate::model::names::ClusterKey;
 use crate::model::ports;
-use crate::model::principals::ANONYMOUS;
+use crate::model::principals::{ANONYMOUS, EVERYONE};
 use crate::planner::acl::batches::PrincipalAcls;
 use crate::planner::acl::{AclDocument, fence};
 use crate::planner::ready_state::ReadyState;
@@ -219,8 +219,10 @@ fn orphaned_acls(
             crate::planner::teams::is_within(principal.trim_start_matches("User:"), &team.user_prefixes)
         });
         let is_managed_otherwise = principal == ANONYMOUS && handle.cluster.security.anonymous.is_some();
+        let protects_disks = principal == EVERYONE && handle.state.observed.denied_writes.is_some();
         reconciliation.prunes(handle)
             && !is_managed_otherwise
+            && !protects_disks
             && owners.all(|team| reconciliation.context.stores.knows_all_users(&team.namespace))
     };
     let orphaned = validation::orphaned_acls(users, snapshot, prunes, handle.state.principals);

@@ -37,5 +37,5 @@ async fn write(admin: &dyn KafkaAdmin, wanted: &BTreeSet<AclBinding>) -> Result<
         return Ok(());
     }
 
-    internal_acls::replace(admin, ANONYMOUS, &existing, wanted).await
+    internal_acls::replace(admin, &existing, wanted).await
 }

@@ -1,7 +1,8 @@
 //! How full the volumes are, as brokers report it for their log directories (KIP-827).
 
-use super::units::Bytes;
+use super::units::{Bytes, Rate, Seconds};
 use crate::kafka::LogDir;
+use jiff::Timestamp;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
@@ -16,6 +17,9 @@ pub struct Volume {
     pub path: String,
     pub total: Bytes,
     pub used: Bytes,
+    pub read_at: Timestamp,
+    /// How fast it has filled between the last readings.
+    pub fill_rate: Rate,
     /// What it gains in six hours and in a day, at the write rates of the last hour and within retention.
     pub growth_in_six_hours: Bytes,
     pub growth_in_a_day: Bytes,
@@ -26,6 +30,24 @@ impl Volume {
     pub fn percent(&self) -> i32 {
         let percent = u128::from(self.used.0) * 100 / u128::from(self.total.0.max(1));
         i32::try_from(percent).unwrap_or(100)
+    }
+
+    pub fn is_full_within(&self, time: Seconds) -> bool {
+        self.fill_rate * time >= self.free()
+    }
+
+    /// Takes over what the previous reading knew. Writes come in bursts, so half of the fill rate is the former one.
+    pub fn follow(&mut self, before: &Self) {
+        self.growth_in_six_hours = before.growth_in_six_hours;
+        self.growth_in_a_day = before.growth_in_a_day;
+
+        let seconds = self.read_at.duration_since(before.read_at).as_secs();
+        let rate = self
+            .used
+            .0
+            .saturating_sub(before.used.0)
+            .checked_div(seconds.max(0).unsigned_abs());
+        self.fill_rate = rate.map_or(before.fill_rate, |rate| Rate(rate.midpoint(before.fill_rate.0)));
     }
 
     pub const fn free(&self) -> Bytes {

@@ -7,6 +7,7 @@ use super::snapshot::live::{LiveClaim, Read};
 use super::snapshot::pod::KafkaPod;
 use super::state_change::StateChange;
 use crate::kafka::configs::{ConfigChange, ConfigOp};
+use crate::model::observed_state::DeniedWrites;
 use crate::planner::feature_levels::Raise;
 use crate::planner::log_levels::Levels;
 use crate::planner::quorum::Step;
@@ -16,7 +17,7 @@ use crate::planner::rolling_update::{KafkaView, Restart};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-/// A change that disturbs no client.
+/// A change that needs no restart.
 pub enum Action {
     /// The objects are rendered from the cluster state, so a rolling update may follow.
     SaveState(StateChange),
@@ -40,6 +41,13 @@ pub enum Action {
     /// Unregister removed controllers, so that they don't block feature levels.
     UnregisterControllers(BTreeSet<i32>),
     MoveReplicas(Box<ReplicaMoves>),
+    /// Save this state, and then create the ACLs for those of its topics that are `missing`.
+    DenyWrites {
+        denied: DeniedWrites,
+        missing: BTreeSet<String>,
+    },
+    /// Delete the ACLs for these topics, and then the state.
+    AllowWrites(BTreeSet<String>),
     /// Delete the settings of brokers that have no replicas left, and have them removed.
     ReleaseBrokers(BTreeSet<i32>),
     /// Delete the pods, registrations and objects of such nodes.

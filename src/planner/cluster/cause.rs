@@ -44,6 +44,9 @@ pub enum Cause {
     /// There is no active controller.
     /// Start the [controllers](quorum.md) that don't run.
     NoLeader,
+    /// Volumes are nearly full, so `protectDisks` rejects writes.
+    /// [Make room](runbooks/disk-full.md#writes-are-denied).
+    WritesDenied,
     /// A restarted node doesn't become ready.
     /// Correct or revert the last edit ([restarts](restarts.md)).
     RolloutHalted,
@@ -138,7 +141,7 @@ pub enum Cause {
     /// If it lasts, fix what `rebalance.blockedBy` names.
     Rebalancing,
     /// A volume is nearly full.
-    /// Raise its size, shorten retention or add brokers.
+    /// [Make room](runbooks/disk-full.md).
     VolumeFull,
     /// ACLs of users can't be changed.
     /// Fix the cause that the message quotes.
@@ -217,7 +220,7 @@ impl Cause {
             | Self::KafkaNotObserved
             | Self::PartitionsOffline
             | Self::ListenerUnreachable => row(WAIT, Effect::None, UNREADY),
-            Self::QuorumLost | Self::NodesFailing | Self::StartBlocked | Self::PodRejected => {
+            Self::QuorumLost | Self::NodesFailing | Self::StartBlocked | Self::PodRejected | Self::WritesDenied => {
                 row(FIX, Effect::None, UNREADY)
             }
             Self::RolloutHalted => row(FIX, Effect::Stalls, READY),

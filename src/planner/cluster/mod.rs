@@ -9,6 +9,7 @@ pub mod certificate_reload;
 pub mod certificates;
 pub mod decommission;
 pub mod deletion_protection;
+pub mod disk_protection;
 pub mod feature_levels;
 pub mod forecast;
 pub mod halt;

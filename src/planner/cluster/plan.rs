@@ -6,8 +6,9 @@ use super::snapshot::Snapshot;
 use super::snapshot::objects::WatchedObjects;
 use super::state_change::StateChange;
 use super::{
-    adoption, broker_config, certificate_reload, decommission, feature_levels, hibernation, log_levels, observed_state,
-    quorum_bootstrap, reassignment, restarts, unsafe_recovery, volume_growth, volume_reclaim, volumes, voters,
+    adoption, broker_config, certificate_reload, decommission, disk_protection, feature_levels, hibernation,
+    log_levels, observed_state, quorum_bootstrap, reassignment, restarts, unsafe_recovery, volume_growth,
+    volume_reclaim, volumes, voters,
 };
 use crate::api::{ConditionType, ProductionKafka, ProductionKafkaStatus, RESERVE_PRINCIPALS, conditions};
 use crate::model::{Cluster, ClusterState};
@@ -49,6 +50,8 @@ pub fn plan(input: &ClusterInput) -> Plan {
         return plan;
     }
 
+    // Seconds count here, so no other action comes before it.
+    disk_protection::plan(input, &mut plan);
     observed_state::plan(input, &mut plan);
     quorum_bootstrap::plan(input, &mut plan);
 

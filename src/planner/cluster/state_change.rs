@@ -2,7 +2,7 @@
 
 use crate::model::cluster_state::RecoveryDecision;
 use crate::model::listener_changes::ListenerRecords;
-use crate::model::observed_state::{DailySamples, GrownVolumes, Halt};
+use crate::model::observed_state::{DailySamples, DeniedWrites, GrownVolumes, Halt};
 use crate::model::principals::Principals;
 use crate::model::{Cluster, ClusterState, NodeVolumes};
 use jiff::Timestamp;
@@ -44,6 +44,8 @@ pub enum StateChange {
     /// Saved before the PVCs are enlarged, so that new ones get the same size.
     VolumesGrown(GrownVolumes),
     DailySampleTaken(DailySamples),
+    /// Saved before the ACLs are created, and removed after they are deleted.
+    WritesDenied(Option<DeniedWrites>),
     /// One step towards names that no client can log in under. Each step restarts every node.
     PrincipalsReserved(Principals),
 }
@@ -92,6 +94,7 @@ impl StateChange {
             }
             Self::VolumesGrown(grown) => state.observed.grown_volumes = grown,
             Self::DailySampleTaken(samples) => state.observed.daily_samples = samples,
+            Self::WritesDenied(denied) => state.observed.denied_writes = denied,
             Self::PrincipalsReserved(principals) => state.principals = principals,
         }
     }

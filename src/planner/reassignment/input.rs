@@ -101,6 +101,10 @@ pub struct LogDirSpace {
     pub free: u64,
     /// Present sizes of the replicas there whose partitions are being reassigned.
     pub moving: BTreeMap<PartitionId, u64>,
+    /// Size of the volume.
+    pub total: u64,
+    /// Sizes of all replicas there. It is only filled if the broker has several directories.
+    pub replicas: BTreeMap<PartitionId, u64>,
 }
 
 /// A replica that a reassignment is adding, and that isn't in sync yet.

@@ -33,6 +33,8 @@ pub struct ClusterReport {
     pub deletion_held: bool,
     /// Kafka has lost records, and nobody has acknowledged that.
     pub data_lost: bool,
+    /// `protectDisks` rejects writes; `None` without it.
+    pub writes_denied: Option<bool>,
     /// PVCs that are being deleted.
     pub leaving_volumes: u64,
     /// The condition `CertificatesValid`; `None`: unknown.
@@ -102,7 +104,7 @@ pub struct Thresholds {
 type Read = fn(&ClusterReport) -> Option<u64>;
 
 /// Name after the prefix `productionkafka_`, help text, and source of the value.
-const GAUGES: [(&str, &str, Read); 41] = [
+const GAUGES: [(&str, &str, Read); 42] = [
     (
         "cluster_hibernated",
         "1 if no Kafka pod should run (spec.maintenance.hibernated)",
@@ -158,6 +160,11 @@ const GAUGES: [(&str, &str, Read); 41] = [
         "cluster_capacity_sufficient",
         "1 if no volume is nearly full and the stated workload fits (condition CapacitySufficient)",
         |report| report.capacity_sufficient.map(u64::from),
+    ),
+    (
+        "cluster_writes_denied",
+        "1 while protectDisks rejects writes; absent without protectDisks",
+        |report| report.writes_denied.map(u64::from),
     ),
     ("cluster_partitions", "Partitions of all topics", |report| {
         report.partitions

@@ -155,6 +155,7 @@ fn metrics() -> BTreeSet<String> {
 /// A report with a value for every metric.
 fn report(some: Option<u64>) -> ClusterReport {
     ClusterReport {
+        writes_denied: some.map(|_| false),
         cause: Some("Settled".into()),
         hibernated: false,
         ready: true,

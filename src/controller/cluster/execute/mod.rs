@@ -2,6 +2,7 @@
 
 mod broker_config;
 mod decommission;
+mod disk_protection;
 pub mod disruption;
 pub mod executor;
 mod feature_levels;
@@ -23,6 +24,8 @@ pub async fn action(executor: &mut Executor<'_>, action: Action) -> Result<(), R
         Action::MakeQuorumDynamic => feature_levels::make_quorum_dynamic(executor).await,
         Action::UnregisterControllers(ids) => decommission::unregister_controllers(executor, ids).await,
         Action::MoveReplicas(moves) => reassignment::move_replicas(executor, *moves).await,
+        Action::DenyWrites { denied, missing } => disk_protection::deny(executor, denied, &missing).await,
+        Action::AllowWrites(topics) => disk_protection::allow(executor, &topics).await,
         Action::ReleaseBrokers(ids) => decommission::release(executor, ids).await,
         Action::RemoveNodes(ids) => decommission::remove(executor, ids).await,
     }

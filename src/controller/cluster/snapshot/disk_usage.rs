@@ -11,13 +11,15 @@ use crate::planner::capacity::rates::PartitionRates;
 use crate::planner::capacity::{Forecast, Usage, trend};
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::snapshot::kafka::KafkaSnapshot;
-use crate::planner::cluster::volume_growth;
+use crate::planner::cluster::{disk_protection, volume_growth};
 use jiff::{SignedDuration, Timestamp};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// Minimum time between two requests: for each one, a broker goes through all its logs.
 const INTERVAL: SignedDuration = SignedDuration::from_secs(55);
+/// The same for a broker whose volume may soon be full.
+const MIN_INTERVAL: SignedDuration = SignedDuration::from_secs(4);
 /// Older values aren't reported.
 const MAX_AGE: SignedDuration = SignedDuration::from_mins(5);
 
@@ -83,8 +85,11 @@ impl DiskUsage {
             return;
         };
         let is_fresh = |(at, asked_scope): &(Timestamp, Scope)| *asked_scope == scope && is_recent(*at, INTERVAL, now);
-        if scope.serving.is_empty() || self.asked.as_ref().is_some_and(is_fresh) {
+        if scope.serving.is_empty() {
             return;
+        }
+        if self.asked.as_ref().is_some_and(is_fresh) {
+            return self.observe_endangered(admin, input, &scope, now).await;
         }
 
         let answers = admin.describe_log_dirs(scope.serving.clone()).await.unwrap_or_default();
@@ -97,11 +102,44 @@ impl DiskUsage {
             }
             self.retentions.observe(admin, &self.rates, now).await;
 
-            let mut usage = self.merged(&answers, &scope.registered);
+            let mut usage = self.merged(now, &answers, &scope.registered);
             self.forecast(input, &answers, &mut usage);
             self.seen = Some((now, Arc::new(usage)));
         }
         self.asked = Some((now, scope));
+    }
+
+    /// Between two readings of all brokers, asks those whose volumes may soon be full.
+    async fn observe_endangered(
+        &mut self,
+        admin: &dyn KafkaAdmin,
+        input: &ClusterInput,
+        scope: &Scope,
+        now: Timestamp,
+    ) {
+        let Some(before) = self.usage().cloned() else { return };
+        let watched = disk_protection::watched(input, &before);
+        let due = watched.filter(|volume| !is_recent(volume.read_at, MIN_INTERVAL, now));
+        let brokers: BTreeSet<i32> = due
+            .map(|volume| volume.node)
+            .filter(|id| scope.serving.contains(id))
+            .collect();
+        if brokers.is_empty() {
+            return;
+        }
+
+        let answers = admin
+            .describe_log_dirs(brokers.into_iter().collect())
+            .await
+            .unwrap_or_default();
+        let answers = successful(&answers);
+        if !answers.is_empty() {
+            let usage = Usage {
+                volumes: self.merged(now, &answers, &scope.registered).volumes,
+                ..Usage::clone(&before)
+            };
+            self.seen = Some((now, Arc::new(usage)));
+        }
     }
 
     fn forecast(&mut self, input: &ClusterInput, log_dirs: &Answers<'_>, usage: &mut Usage) {
@@ -122,8 +160,15 @@ impl DiskUsage {
 
     /// Keeps the last values of registered brokers that didn't answer. Topic sizes are only updated once all brokers
     /// have answered.
-    fn merged(&self, answers: &Answers<'_>, registered: &[i32]) -> Usage {
+    fn merged(&self, now: Timestamp, answers: &Answers<'_>, registered: &[i32]) -> Usage {
         let mut usage = Usage::of(answers.iter().map(|(id, dirs)| (*id, *dirs)));
+
+        for volume in &mut usage.volumes {
+            volume.read_at = now;
+            if let Some(before) = self.usage().and_then(|usage| usage.volume(volume.node, &volume.path)) {
+                volume.follow(before);
+            }
+        }
 
         let missing: Vec<i32> = registered
             .iter()
@@ -158,7 +203,7 @@ mod tests {
 
     impl DiskUsage {
         fn record(&mut self, now: Timestamp, answers: &Answers<'_>, registered: &[i32]) {
-            self.seen = Some((now, Arc::new(self.merged(answers, registered))));
+            self.seen = Some((now, Arc::new(self.merged(now, answers, registered))));
         }
     }
 

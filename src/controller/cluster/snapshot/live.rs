@@ -3,6 +3,7 @@
 use super::{partitions, replicas};
 use crate::controller::cluster::problems::Problems;
 use crate::controller::context::Context;
+use crate::controller::internal_acls;
 use crate::error::{ReconcileError, in_kafka};
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::apply::HashedObject;
@@ -11,6 +12,7 @@ use crate::k8s::request::{self, bounded};
 use crate::kafka::configs::{ConfigEntry, ConfigQuery, ConfigResource};
 use crate::kafka::errors::ResourceConfigs;
 use crate::kafka::{KafkaAdmin, KafkaError};
+use crate::model::principals::EVERYONE;
 use crate::model::{Cluster, dynamic_config};
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::snapshot::live::{BrokerSettings, LiveClaim, LivePod, Read};
@@ -104,10 +106,17 @@ impl<'a> LiveReader<'a> {
                 }
                 input.live.replicas = Some(replicas.map_err(|error| error.explain()));
             }
+            (Read::AclsOfEveryone, Some(admin)) => {
+                let acls = internal_acls::acls_of(admin, EVERYONE.to_owned()).await?;
+                input.live.acls_of_everyone = Some(acls.into_iter().collect());
+            }
             (Read::Kafka, Some(admin)) => {
                 input.live.kafka = partitions::observe(admin, context.now(), &mut input.live.kafka_error).await;
             }
-            (Read::LogLevels(_) | Read::BrokerSettings(_) | Read::Replicas | Read::Kafka, None) => {}
+            (
+                Read::LogLevels(_) | Read::BrokerSettings(_) | Read::Replicas | Read::AclsOfEveryone | Read::Kafka,
+                None,
+            ) => {}
             (Read::Claim(name), _) => {
                 let key = ObjectKey::new(ObjectKind::PersistentVolumeClaim, namespace, name);
                 let claim = request::get(context, &key).await?.as_ref().map(live_claim);

@@ -3,7 +3,7 @@
 
 use crate::kafka::configs::{ConfigEntry, ConfigQuery, ConfigResource, ConfigSource};
 use crate::kafka::errors::{ErrorCode, KafkaError};
-use crate::kafka::{ClusterView, KafkaAdmin, LogDir, PartitionsView, Reassignment, TopicPartition};
+use crate::kafka::{ClusterView, KafkaAdmin, LogDir, LogDirReplica, PartitionsView, Reassignment, TopicPartition};
 use crate::planner::cluster::snapshot::live::ReplicaSnapshot;
 use crate::planner::reassignment::config_changes::{self, CORDONED};
 use crate::planner::reassignment::{
@@ -73,7 +73,7 @@ pub async fn observe(
             .iter()
             .filter(|dir| dir.error.is_none() && !is_cordoned(&settings, broker.id, &dir.path));
         let Some(spaces) = open
-            .map(|dir| space(dir, &ongoing, max_percent))
+            .map(|dir| space(dir, dirs.len() > 1, &ongoing, max_percent))
             .collect::<Option<Vec<_>>>()
         else {
             continue;
@@ -216,19 +216,32 @@ fn is_cordoned(settings: &[(ConfigResource, ConfigEntry)], broker: i32, path: &s
 }
 
 /// `None` if the broker doesn't report the size of the volume.
-fn space(dir: &LogDir, ongoing: &BTreeMap<TopicPartition, Reassignment>, max_percent: u64) -> Option<LogDirSpace> {
-    let reserve = bytes(dir.total_bytes?) / 100 * 100_u64.saturating_sub(max_percent);
-    let moving = dir
-        .replicas
-        .iter()
-        .filter(|replica| ongoing.contains_key(&replica.partition));
+fn space(
+    dir: &LogDir,
+    has_siblings: bool,
+    ongoing: &BTreeMap<TopicPartition, Reassignment>,
+    max_percent: u64,
+) -> Option<LogDirSpace> {
+    let sizes = |is_wanted: &dyn Fn(&LogDirReplica) -> bool| {
+        let wanted = dir.replicas.iter().filter(|replica| is_wanted(replica));
+        wanted
+            .map(|replica| (replica.partition.clone().into(), bytes(replica.size_bytes)))
+            .collect()
+    };
+
     Some(LogDirSpace {
         path: dir.path.clone(),
-        free: bytes(dir.usable_bytes?).saturating_sub(reserve),
-        moving: moving
-            .map(|replica| (replica.partition.clone().into(), bytes(replica.size_bytes)))
-            .collect(),
+        free: free_bytes(dir, max_percent)?,
+        moving: sizes(&|replica| ongoing.contains_key(&replica.partition)),
+        total: bytes(dir.total_bytes?),
+        replicas: sizes(&|replica| has_siblings && !replica.future),
     })
+}
+
+/// What moves may still write to a directory.
+fn free_bytes(dir: &LogDir, max_percent: u64) -> Option<u64> {
+    let reserve = bytes(dir.total_bytes?) / 100 * 100_u64.saturating_sub(max_percent);
+    Some(bytes(dir.usable_bytes?).saturating_sub(reserve))
 }
 
 /// Size of each partition's largest replica: a replica that is still being copied is smaller.

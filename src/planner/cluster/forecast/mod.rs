@@ -233,6 +233,8 @@ impl Forecast {
             // No other decision depends on these.
             Action::ReloadCertificates(_)
             | Action::SetLogLevels(_)
+            | Action::DenyWrites { .. }
+            | Action::AllowWrites(_)
             | Action::RaiseFeatureLevel { .. }
             | Action::DeleteVolume { .. } => return false,
         }

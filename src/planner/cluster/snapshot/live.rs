@@ -2,6 +2,7 @@
 //! waits.
 
 use super::pod::KafkaPod;
+use crate::kafka::AclBinding;
 use crate::kafka::configs::ConfigEntry;
 use crate::planner::broker_config::Brokers;
 use crate::planner::log_levels::Levels;
@@ -18,6 +19,7 @@ pub enum Read {
     LogLevels(Vec<i32>),
     BrokerSettings(Vec<i32>),
     Replicas,
+    AclsOfEveryone,
     Claim(String),
     StatefulSet(String),
     Pods,
@@ -34,6 +36,7 @@ pub struct LiveState {
     pub log_levels: BTreeMap<i32, Levels>,
     pub broker_settings: Option<BrokerSettings>,
     pub replicas: Option<Result<ReplicaSnapshot, String>>,
+    pub acls_of_everyone: Option<BTreeSet<AclBinding>>,
     /// By name. `None` if the PVC doesn't exist.
     pub claims: BTreeMap<String, Option<LiveClaim>>,
     pub stateful_sets: BTreeMap<String, Option<StatefulSet>>,

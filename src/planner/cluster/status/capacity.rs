@@ -4,7 +4,7 @@
 
 use super::verdict::Verdict;
 use crate::api::conditions::bounded;
-use crate::api::{CapacityStatus, NodeStatus, TopicShare};
+use crate::api::{CapacityStatus, NodeStatus, TopicShare, Writes};
 use crate::planner::capacity::{Supply, Usage, estimate};
 use crate::planner::cluster::cause::{Cause, Notice};
 use crate::planner::cluster::input::ClusterInput;
@@ -38,6 +38,10 @@ pub fn status(input: &ClusterInput, old: Option<&CapacityStatus>) -> Option<Capa
         largest_topics: usage
             .map(|usage| shares(usage, &old.largest_topics))
             .unwrap_or_default(),
+        writes: match input.state.observed.denied_writes {
+            Some(_) => Some(Writes::Denied),
+            None => input.cluster.protects_disks.then_some(Writes::Open),
+        },
     };
     (status != CapacityStatus::default()).then_some(status)
 }

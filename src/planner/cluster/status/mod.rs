@@ -17,6 +17,7 @@ mod upgradeable;
 mod verdict;
 
 use super::cause::Notice;
+use super::disk_protection;
 use super::input::ClusterInput;
 use super::snapshot::pod::KafkaPod;
 use crate::api::{ConditionType, ListenerStatus, NodePhase, NodeStatus, ProductionKafkaStatus};
@@ -62,6 +63,7 @@ pub fn status(input: &ClusterInput, mut notices: Vec<Notice>) -> ProductionKafka
     if input.snapshot.hibernation.is_resting() {
         status = hibernation::status(input, status, &mut notices);
     } else {
+        notices.extend(disk_protection::notice(input, &notices));
         notices.extend(capacity::full_volumes(input, &notices));
         notices.extend(causes::of_health(input, &status));
         causes::name_repair_before_halt(input, &status, &mut notices);

@@ -13,7 +13,7 @@ fn log_dir(path: &str, free: u64) -> LogDirSpace {
     LogDirSpace {
         path: path.into(),
         free,
-        moving: BTreeMap::new(),
+        ..LogDirSpace::default()
     }
 }
 
