@@ -80,7 +80,7 @@ pub use mirror::{
     MirrorAuthenticationType, MirrorMaker, MirrorPhase, MirrorRole, MirrorSource, MirrorStart, MirrorTls, MirrorWrites,
     Promotion, PromotionEffect, PromotionLoss, SkippedRecords, TopicBehind,
 };
-pub use node_status::{NodePhase, NodeStatus, VolumeStatus};
+pub use node_status::{LoadPercent, NodePhase, NodeStatus, VolumeStatus};
 pub use pod_template::{
     ConfigMapFiles, CsiFiles, DnsConfig, EmptyDirectory, ExtraMount, ExtraVariable, ExtraVolume, PodTemplate,
     SecretFiles, SecretKey, VariableSource,

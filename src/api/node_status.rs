@@ -35,6 +35,24 @@ pub struct NodeStatus {
     /// Volumes of the node.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub volumes: Vec<VolumeStatus>,
+    /// The load of a broker. 100 is its fair share.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub load: Option<LoadPercent>,
+}
+
+/// Percent of a fair share, in steps of 5. A load is absent while it is unknown, or too small to balance.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct LoadPercent {
+    /// Bytes of replicas. A broker's share follows from the size of its volumes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub disk: Option<i32>,
+    /// Bytes from producers and from other brokers, in the last hour.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub bytes_in: Option<i32>,
+    /// Bytes to consumers and to other brokers, in the last hour.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub bytes_out: Option<i32>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

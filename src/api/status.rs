@@ -1,6 +1,6 @@
 //! `status` of a `ProductionKafka`: bounded whatever the size of the cluster, and written only when it differs.
 
-use super::{ExceptionStatus, NodeStatus};
+use super::{ExceptionStatus, LoadPercent, NodeStatus};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -271,6 +271,9 @@ pub struct CapacityStatus {
     /// The ten topics that use the most disk space, with their replicas. Topics below one percent aren't listed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub largest_topics: Vec<TopicShare>,
+    /// By how much the busiest broker exceeds its fair share.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub imbalance: Option<LoadPercent>,
     /// `Denied` while `protectDisks` rejects writes, otherwise `Open`. Absent without `protectDisks`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub writes: Option<Writes>,
@@ -458,6 +461,9 @@ pub struct RebalanceStatus {
     /// What it waits for, at most 10 entries and a count.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub blocked_by: Vec<String>,
+    /// What a rebalance can't even out, such as a partition that is busier than a broker's share.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub notes: Vec<String>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -473,7 +479,7 @@ pub enum RebalancePhase {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum RebalanceGoal {
-    /// Even distribution of replicas, bytes and leaders.
+    /// A fair share of the stored bytes and of the traffic for each broker.
     #[default]
     Spread,
     /// No replicas on brokers that are being decommissioned.

@@ -144,6 +144,7 @@ pub async fn usage(context: &Context, input: &mut ClusterInput, last: &mut Obser
     input.snapshot.broker_load.clone_from(&last.broker_load.brokers);
     last.certificates_until = input.snapshot.certificates.first_expiry;
     input.snapshot.volumes.usage = last.disk_usage.usage().cloned();
+    input.snapshot.volumes.load.clone_from(&last.disk_usage.load);
     input.snapshot.rates = Arc::clone(&last.disk_usage.rates);
     input.snapshot.volumes.days_until_full = last.disk_usage.days;
     ends

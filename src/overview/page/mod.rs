@@ -8,7 +8,7 @@ use super::entry::{Diagnosis, Entry, Fact, Health, Kind, Node, Topic};
 use super::runbook::{Manual, Runbook};
 use super::snapshot::Overview;
 use super::text::{age, count, shortened};
-use crate::api::{ProductionKafkaStatus, ReplicationStatus};
+use crate::api::{LoadPercent, ProductionKafkaStatus, ReplicationStatus};
 use crate::runtime::printable;
 use maud::{DOCTYPE, Markup, html};
 use std::collections::BTreeMap;
@@ -252,6 +252,7 @@ fn nodes(all: &[Node]) -> Markup {
                                 @if let Some(percent) = node.disk_percent() {
                                     label { progress max="100" value=(percent) {} "disk " (percent) " %" }
                                 }
+                                @if let Some(load) = node.status.load { (load_bars(load)) }
                             }
                         }
                     }
@@ -263,6 +264,18 @@ fn nodes(all: &[Node]) -> Markup {
         }
         @if all.len() >= ProductionKafkaStatus::LISTED_NODES {
             p.note { "At most " (all.len()) " nodes are listed. Healthy brokers are left out first." }
+        }
+    }
+}
+
+/// A fair share fills half of a bar.
+fn load_bars(load: LoadPercent) -> Markup {
+    let bars = [("data", load.disk), ("in", load.bytes_in), ("out", load.bytes_out)];
+    html! {
+        @for (name, percent) in bars {
+            @if let Some(percent) = percent {
+                label title="of a fair share" { progress max="200" value=(percent) {} (name) " " (percent) " %" }
+            }
         }
     }
 }

@@ -6,6 +6,7 @@ use super::report::Report;
 use super::snapshot::live::{LiveClaim, Read};
 use super::snapshot::pod::KafkaPod;
 use super::state_change::StateChange;
+use crate::kafka::TopicPartition;
 use crate::kafka::configs::{ConfigChange, ConfigOp};
 use crate::model::observed_state::DeniedWrites;
 use crate::planner::feature_levels::Raise;
@@ -81,6 +82,17 @@ pub struct ReplicaMoves {
     pub batch: Vec<Move>,
     /// These moves and all later ones.
     pub remaining: Vec<Move>,
+    /// Partitions whose new preferred leader doesn't lead yet. Kafka would elect it up to five minutes later.
+    pub elections: Vec<TopicPartition>,
+}
+
+impl ReplicaMoves {
+    pub fn has_requests(&self) -> bool {
+        !(self.settings.is_empty()
+            && self.batch.is_empty()
+            && self.cancellations.is_empty()
+            && self.elections.is_empty())
+    }
 }
 
 pub struct Event {

@@ -33,6 +33,7 @@ pub mod restarts;
 pub mod rolling_update_events;
 pub mod snapshot;
 pub mod spec;
+mod spread;
 pub mod state;
 pub mod state_change;
 pub mod status;

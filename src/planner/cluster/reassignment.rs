@@ -1,6 +1,6 @@
 //! Moves replicas as the planner decides: off brokers that are being decommissioned, to spread them on request, or to
-//! change a replication factor. Only the status is remembered. Each reconciliation reads Kafka's state again, so it
-//! also continues correctly after a crash.
+//! change a replication factor. Each reconciliation reads Kafka's state again, so it also
+//! continues correctly after a crash.
 //!
 //! | Step                                                       | If it's repeated            |
 //! |------------------------------------------------------------|-----------------------------|
@@ -36,6 +36,7 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     let factors = replication_factors(input, view);
     let request = input.annotation(REBALANCE).and_then(|text| text.parse().ok());
     let Some(mut goal) = goal::requested_goal(request, !factors.is_empty(), &input.state, last, input.now) else {
+        plan.report.spread = None;
         return;
     };
 
@@ -82,6 +83,7 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
         settings: Vec::new(),
         batch: Vec::new(),
         remaining: Vec::new(),
+        elections: Vec::new(),
     };
     moves
         .progress
@@ -93,7 +95,7 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
             cordon(input, replicas, &mut moves);
             cancel(replicas, is_withdrawn, &mut moves);
             if moves.settings.is_empty() && moves.cancellations.is_empty() && moves.progress.blocked.is_empty() {
-                reassignment_batch::choose(input, replicas, factors, &mut moves, &mut plan.report);
+                reassignment_batch::choose(input, replicas, factors, &mut moves, plan);
             }
         }
         Some(Err(error)) => moves.progress.blocked.push(error.clone()),
@@ -111,7 +113,7 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     }
 
     plan.report.rebalance = Some(status::stands(&moves.goal, &moves.progress, last, input.now));
-    if !moves.settings.is_empty() || !moves.batch.is_empty() || !moves.cancellations.is_empty() {
+    if moves.has_requests() {
         plan.push(Action::MoveReplicas(Box::new(moves)));
     }
 }

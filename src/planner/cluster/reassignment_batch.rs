@@ -1,15 +1,16 @@
 //! Chooses the moves that begin now and their throttles, and says what the others wait for.
 
-use super::action::ReplicaMoves;
+use super::action::{Plan as ClusterPlan, ReplicaMoves};
 use super::input::ClusterInput;
 use super::report::Report;
 use super::snapshot::live::ReplicaSnapshot;
+use super::spread;
 use crate::api::{REBALANCE_THROTTLE, RebalanceGoal};
 use crate::model::age::is_recent;
 use crate::model::{Node, validate};
 use crate::planner::reassignment::{
-    self, Goal, Limits, Move, Plan, Rules, admission, config_changes, needed_throttle, next_batch, stalls,
-    throttle_changes, under_way,
+    self, Goal, Limits, Move, Plan, PlannerInput, Rules, admission, config_changes, needed_throttle, next_batch,
+    stalls, throttle_changes, under_way,
 };
 use crate::planner::rolling_update::{BlockedReason, POD_START_TIMEOUT};
 use jiff::SignedDuration;
@@ -33,10 +34,11 @@ pub fn choose(
     replicas: &ReplicaSnapshot,
     factors: BTreeMap<String, usize>,
     moves: &mut ReplicaMoves,
-    report: &mut Report,
+    plan: &mut ClusterPlan,
 ) {
     let placement = &replicas.input;
-    let planned = remaining_moves(replicas, factors, moves);
+    let planned = remaining_moves(input, placement, factors, moves, plan);
+    let report = &mut plan.report;
 
     let awaited = input
         .nodes()
@@ -54,6 +56,11 @@ pub fn choose(
             .rejected_moves
             .retain(|_, rejected| is_recent(rejected.at, RETRY_INTERVAL, input.now));
         begin(&planned, replicas, moves, report);
+
+        // Another plan may find a way.
+        if !planned.is_empty() && moves.batch.is_empty() && placement.ongoing.is_empty() {
+            report.spread = None;
+        }
     }
 
     let rate = input
@@ -88,24 +95,31 @@ pub fn choose(
     moves.remaining = planned.moves;
 }
 
-fn remaining_moves(replicas: &ReplicaSnapshot, factors: BTreeMap<String, usize>, moves: &mut ReplicaMoves) -> Plan {
-    let goal = moves.goal.goal.map(|goal| match goal {
-        RebalanceGoal::Spread => Goal::Spread,
-        RebalanceGoal::Drain => Goal::Drain(moves.goal.leaving.clone()),
-        RebalanceGoal::ReplicationFactor => Goal::ReplicationFactors(factors),
-    });
-
-    let result = match goal {
-        Some(goal) => reassignment::plan(&replicas.input, &goal, Rules::default()),
+fn remaining_moves(
+    input: &ClusterInput,
+    placement: &PlannerInput,
+    factors: BTreeMap<String, usize>,
+    moves: &mut ReplicaMoves,
+    plan: &mut ClusterPlan,
+) -> Plan {
+    let planned_now = |goal: Goal| {
+        let result = reassignment::plan(placement, &goal, Rules::default());
+        result.map_err(|findings| findings.iter().map(ToString::to_string).collect())
+    };
+    let result = match moves.goal.goal {
+        Some(RebalanceGoal::Spread) => spread::remaining(input, placement, moves, plan),
+        Some(RebalanceGoal::Drain) => planned_now(Goal::Drain(moves.goal.leaving.clone())),
+        Some(RebalanceGoal::ReplicationFactor) => planned_now(Goal::ReplicationFactors(factors)),
         None => Ok(Plan::default()),
     };
+
     match result {
         Ok(planned) => {
-            moves.progress.left = Some([planned.work(), under_way(&replicas.input)].into_iter().sum());
+            moves.progress.left = Some([planned.work(), under_way(placement)].into_iter().sum());
             planned
         }
-        Err(findings) => {
-            moves.progress.blocked.extend(findings.iter().map(ToString::to_string));
+        Err(reasons) => {
+            moves.progress.blocked.extend(reasons);
             Plan::default()
         }
     }

@@ -8,9 +8,11 @@ use crate::planner::feature_levels::Raise;
 use crate::planner::log_levels::Levels;
 use crate::planner::quorum::Step;
 use crate::planner::reassignment::PartitionId;
+use crate::planner::reassignment::spread::Spread;
 use crate::planner::reassignment::stalls::CopySample;
 use jiff::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 #[derive(Clone, Default)]
 pub struct Report {
@@ -28,6 +30,8 @@ pub struct Report {
     /// Names of the reasons that block the rolling update, so that each event is published once.
     pub blocked_by: Vec<&'static str>,
     pub rebalance: Option<RebalanceStatus>,
+    /// The plan of the present rebalance.
+    pub spread: Option<RequestedSpread>,
     /// The least that was left to copy to each broker.
     pub copies: BTreeMap<i32, CopySample>,
     pub rejected_moves: BTreeMap<PartitionId, RejectedMove>,
@@ -43,6 +47,12 @@ pub struct Report {
     pub refused_deletion: Option<Refusal<String>>,
     /// A feature level for which removed controllers were registered again.
     pub refused_level: Option<Refusal<Raise>>,
+}
+
+#[derive(Clone)]
+pub struct RequestedSpread {
+    pub request: Option<Timestamp>,
+    pub plan: Arc<Spread>,
 }
 
 /// Such a move is left out for a while, so that it doesn't take the place of others.

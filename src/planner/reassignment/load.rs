@@ -1,6 +1,6 @@
 //! The load of each broker, and its fair share of the cluster's load.
 
-use super::input::{Broker, BrokerState, Partition, PlannerInput, Traffic};
+use super::input::{Broker, BrokerState, Partition, Traffic};
 use std::collections::BTreeMap;
 use std::ops::{Add, Sub};
 
@@ -184,21 +184,6 @@ impl ClusterLoad {
         let limits = cluster.sum_up(&serving, partitions.clone());
         cluster.share_out(&serving, limits);
         cluster
-    }
-
-    /// The loads once the ongoing reassignments are complete.
-    pub fn of_input(input: &PlannerInput) -> Self {
-        let moving = input.partitions.iter();
-        let moving = moving.filter(|partition| input.ongoing.contains_key(&partition.id));
-        let targets: BTreeMap<_, _> = moving
-            .map(|partition| (&partition.id, input.target(partition)))
-            .collect();
-
-        let partitions = input.partitions.iter().map(|partition| {
-            let replicas = targets.get(&partition.id).unwrap_or(&partition.replicas);
-            PartitionUsage::of(partition, replicas)
-        });
-        Self::of(&input.brokers, &partitions, input.is_traffic_known)
     }
 
     pub fn total(&self) -> Load {

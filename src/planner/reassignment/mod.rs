@@ -1,7 +1,7 @@
 //! Plans partition reassignments: which replicas should move, how many at a time, and how fast. Pure.
 //!
-//! Every reconciliation makes a new plan from live facts, and nothing is remembered. Completed moves aren't planned
-//! again, and ongoing ones count as done, so an interrupted rebalance simply continues. If a goal can't be reached
+//! A plan is made from live facts. Completed moves aren't planned again, and ongoing ones count as done, so an
+//! interrupted rebalance simply continues. If a goal can't be reached
 //! completely, the whole plan is rejected. Kafka removes a replica only after its replacement is in sync, and no
 //! request made here bypasses that.
 
@@ -19,6 +19,7 @@ mod plan;
 mod progress;
 mod replication_factor;
 mod score;
+pub(crate) mod spread;
 pub(crate) mod stalls;
 pub(crate) mod status;
 #[cfg(test)]

@@ -15,6 +15,8 @@ pub struct Step {
     /// What is left to copy, if known.
     pub left: Option<Work>,
     pub blocked: Vec<String>,
+    /// `None`: those of the last status still hold.
+    pub notes: Option<Vec<String>>,
     pub moving: bool,
     pub over: bool,
     /// Partitions whose moves the operator has begun.
@@ -69,6 +71,11 @@ pub fn stands(asked: &RequestedGoal, step: &Step, last: Option<&RebalanceStatus>
         leaving,
         partitions: step.partitions.clone(),
         blocked_by: reasons(&step.blocked),
+        notes: step
+            .notes
+            .clone()
+            .or_else(|| Some(same?.notes.clone()))
+            .unwrap_or_default(),
         ..RebalanceStatus::default()
     };
     count(counted, step, same, now)

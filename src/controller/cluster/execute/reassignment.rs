@@ -74,6 +74,11 @@ async fn send(
         let outcomes = admin.alter_partition_reassignments(targets, resizes).await?;
         rejected.extend(errors(outcomes, ErrorCode::NO_REASSIGNMENT_IN_PROGRESS));
     }
+
+    // If one of them fails, the next reconciliation repeats it, and in the end Kafka's own election does.
+    if !moves.elections.is_empty() {
+        admin.elect_preferred_leaders(Some(moves.elections.clone())).await?;
+    }
     Ok(Vec::new())
 }
 

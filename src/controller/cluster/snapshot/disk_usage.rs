@@ -2,6 +2,7 @@
 //! forecast together. The last values of a broker that doesn't answer are used for a while, then count as unknown.
 
 use super::broker_load::LoadCache;
+use super::replicas;
 use super::retentions::Retentions;
 use crate::controller::context::Context;
 use crate::kafka::{KafkaAdmin, KafkaError, LogDir};
@@ -12,6 +13,8 @@ use crate::planner::capacity::{Forecast, Usage, trend};
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::snapshot::kafka::KafkaSnapshot;
 use crate::planner::cluster::{disk_protection, volume_growth};
+use crate::planner::reassignment::load::{ClusterLoad, PartitionUsage};
+use crate::planner::reassignment::{Broker, BrokerState};
 use jiff::{SignedDuration, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -33,6 +36,7 @@ pub struct DiskUsage {
     seen: Option<(Timestamp, Arc<Usage>)>,
     pub rates: Arc<PartitionRates>,
     retentions: Retentions,
+    pub load: Option<Arc<ClusterLoad>>,
     /// Days until the first volume is full. Until this process has enough samples, the forecast of the last one.
     pub days: Option<i32>,
 }
@@ -105,6 +109,9 @@ impl DiskUsage {
             let mut usage = self.merged(now, &answers, &scope.registered);
             self.forecast(input, &answers, &mut usage);
             self.seen = Some((now, Arc::new(usage)));
+            if let Some(load) = cluster_load(input, &answers, &self.rates) {
+                self.load = Some(Arc::new(load));
+            }
         }
         self.asked = Some((now, scope));
     }
@@ -186,6 +193,37 @@ impl DiskUsage {
 
         usage
     }
+}
+
+/// The loads as a rebalance would find them. `None` if a broker hasn't answered.
+fn cluster_load(input: &ClusterInput, answers: &Answers<'_>, rates: &PartitionRates) -> Option<ClusterLoad> {
+    let registered = &input.kafka()?.brokers.as_ref()?.brokers;
+    let brokers = registered.iter().map(|broker| {
+        let dirs = answers.get(&broker.id)?;
+        let free = dirs
+            .iter()
+            .map(|dir| replicas::free_bytes(dir, input.cluster.max_fill_percent()));
+        Some(Broker {
+            id: broker.id,
+            rack: broker.rack.clone(),
+            state: BrokerState::Serving,
+            capacity_bytes: Some(free.flatten().fold(replicas::stored_bytes(dirs), u64::saturating_add)),
+        })
+    });
+    let brokers: Vec<Broker> = brokers.collect::<Option<_>>()?;
+
+    let partitions = input.partitions()?.partitions.iter().map(|partition| {
+        let rate = rates
+            .get(&partition.topic, partition.partition)
+            .copied()
+            .unwrap_or_default();
+        PartitionUsage {
+            replicas: &partition.replicas,
+            bytes: rate.bytes,
+            traffic: rate.traffic(),
+        }
+    });
+    Some(ClusterLoad::of(&brokers, &partitions, rates.is_known()))
 }
 
 pub fn successful(answers: &BTreeMap<i32, Result<Vec<LogDir>, KafkaError>>) -> Answers<'_> {

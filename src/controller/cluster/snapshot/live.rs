@@ -117,6 +117,11 @@ impl<'a> LiveReader<'a> {
                 Read::LogLevels(_) | Read::BrokerSettings(_) | Read::Replicas | Read::AclsOfEveryone | Read::Kafka,
                 None,
             ) => {}
+            (Read::Traffic, _) => {
+                if let Some(Ok(replicas)) = &mut input.live.replicas {
+                    input.snapshot.rates.add_to(&mut replicas.input);
+                }
+            }
             (Read::Claim(name), _) => {
                 let key = ObjectKey::new(ObjectKind::PersistentVolumeClaim, namespace, name);
                 let claim = request::get(context, &key).await?.as_ref().map(live_claim);

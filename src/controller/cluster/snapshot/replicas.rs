@@ -79,15 +79,8 @@ pub async fn observe(
             continue;
         };
 
-        let stored = dirs
-            .iter()
-            .flat_map(|dir| &dir.replicas)
-            .map(|replica| bytes(replica.size_bytes));
-        broker.capacity_bytes = Some(
-            stored
-                .chain(spaces.iter().map(|space| space.free))
-                .fold(0, u64::saturating_add),
-        );
+        let free = spaces.iter().map(|space| space.free);
+        broker.capacity_bytes = Some(free.fold(stored_bytes(dirs), u64::saturating_add));
         input.log_dirs.insert(broker.id, spaces);
     }
 
@@ -238,8 +231,15 @@ fn space(
     })
 }
 
+pub fn stored_bytes(dirs: &[LogDir]) -> u64 {
+    let replicas = dirs.iter().flat_map(|dir| &dir.replicas);
+    replicas
+        .map(|replica| bytes(replica.size_bytes))
+        .fold(0, u64::saturating_add)
+}
+
 /// What moves may still write to a directory.
-fn free_bytes(dir: &LogDir, max_percent: u64) -> Option<u64> {
+pub fn free_bytes(dir: &LogDir, max_percent: u64) -> Option<u64> {
     let reserve = bytes(dir.total_bytes?) / 100 * 100_u64.saturating_sub(max_percent);
     Some(bytes(dir.usable_bytes?).saturating_sub(reserve))
 }

@@ -19,6 +19,8 @@ pub enum Read {
     LogLevels(Vec<i32>),
     BrokerSettings(Vec<i32>),
     Replicas,
+    /// The operator measures the traffic all the time. A dry run does so only on this request.
+    Traffic,
     AclsOfEveryone,
     Claim(String),
     StatefulSet(String),

@@ -13,6 +13,7 @@ use crate::model::ObservedListeners;
 use crate::model::encryption_at_rest::VolumeEncryption;
 use crate::planner::capacity::Usage;
 use crate::planner::capacity::rates::PartitionRates;
+use crate::planner::reassignment::load::ClusterLoad;
 use crate::planner::rolling_update::Recovery;
 use crate::planner::{hibernation, security_controls};
 use jiff::Timestamp;
@@ -113,6 +114,8 @@ pub struct VolumeSnapshot {
     pub resizes: BTreeMap<String, Timestamp>,
     pub sizes: BTreeMap<String, ClaimSize>,
     pub usage: Option<Arc<Usage>>,
+    /// From the last reading in which all brokers have answered.
+    pub load: Option<Arc<ClusterLoad>>,
     pub days_until_full: Option<i32>,
     /// `None` if the StorageClasses can't be read.
     pub encryption: Option<Vec<VolumeEncryption>>,

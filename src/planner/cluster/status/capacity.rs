@@ -2,6 +2,7 @@
 //! the volumes are. Numbers only change in steps, so that the status isn't written every minute while volumes fill
 //! evenly.
 
+use super::balance;
 use super::verdict::Verdict;
 use crate::api::conditions::bounded;
 use crate::api::{CapacityStatus, NodeStatus, TopicShare, Writes};
@@ -38,6 +39,7 @@ pub fn status(input: &ClusterInput, old: Option<&CapacityStatus>) -> Option<Capa
         largest_topics: usage
             .map(|usage| shares(usage, &old.largest_topics))
             .unwrap_or_default(),
+        imbalance: balance::imbalance(input, old.imbalance),
         writes: match input.state.observed.denied_writes {
             Some(_) => Some(Writes::Denied),
             None => input.cluster.protects_disks.then_some(Writes::Open),

@@ -1,5 +1,6 @@
 //! Builds the status of a cluster from the planner's input and report.
 
+mod balance;
 mod broker_load;
 mod capacity;
 pub mod causes;

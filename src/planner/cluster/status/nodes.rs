@@ -1,5 +1,6 @@
 //! One status entry per Kafka node: the phase of its pod, and what the pod doesn't run yet.
 
+use super::balance;
 use crate::api::{NodePhase, NodeStatus, ProductionKafkaStatus, VolumeStatus};
 use crate::model::{MountedVolume, Node, names};
 use crate::planner::capacity::Volume;
@@ -66,6 +67,7 @@ fn node_status(input: &ClusterInput, node: &Node<'_>) -> NodeStatus {
         revision: pod.and_then(|pod| pod.revision.clone()),
         pending_reasons: pod.map(|pod| pending(input, node, pod)).unwrap_or_default(),
         volumes: node.disks.iter().enumerate().map(volume).collect(),
+        load: balance::of_broker(input, node.id),
     }
 }
 
