@@ -13,6 +13,7 @@ use crate::planner::feature_levels::Raise;
 use crate::planner::log_levels::Levels;
 use crate::planner::quorum::Step;
 use crate::planner::reassignment::goal::RequestedGoal;
+use crate::planner::reassignment::log_dirs::LogDirMove;
 use crate::planner::reassignment::{self, Move};
 use crate::planner::rolling_update::{KafkaView, Restart};
 use std::collections::{BTreeMap, BTreeSet};
@@ -82,16 +83,16 @@ pub struct ReplicaMoves {
     pub batch: Vec<Move>,
     /// These moves and all later ones.
     pub remaining: Vec<Move>,
+    /// Moves between the directories of one broker that begin now, or are cancelled.
+    pub within_brokers: Vec<LogDirMove>,
     /// Partitions whose new preferred leader doesn't lead yet. Kafka would elect it up to five minutes later.
     pub elections: Vec<TopicPartition>,
 }
 
 impl ReplicaMoves {
     pub fn has_requests(&self) -> bool {
-        !(self.settings.is_empty()
-            && self.batch.is_empty()
-            && self.cancellations.is_empty()
-            && self.elections.is_empty())
+        let moves = self.batch.len() + self.cancellations.len() + self.within_brokers.len();
+        self.settings.len() + moves + self.elections.len() > 0
     }
 }
 

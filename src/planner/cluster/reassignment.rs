@@ -23,6 +23,7 @@ use crate::kafka::internal_topics::is_internal;
 use crate::kafka::views::{PartitionState, PartitionsView};
 use crate::model::version::METADATA;
 use crate::planner::reassignment::cancellation::{self, CancellationPolicy};
+use crate::planner::reassignment::log_dirs::{self, LogDirMove};
 use crate::planner::reassignment::status::{self, Step};
 use crate::planner::reassignment::{config_changes, goal};
 use std::collections::{BTreeMap, BTreeSet};
@@ -37,6 +38,7 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     let request = input.annotation(REBALANCE).and_then(|text| text.parse().ok());
     let Some(mut goal) = goal::requested_goal(request, !factors.is_empty(), &input.state, last, input.now) else {
         plan.report.spread = None;
+        plan.report.moving_within_brokers.clear();
         return;
     };
 
@@ -83,6 +85,7 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
         settings: Vec::new(),
         batch: Vec::new(),
         remaining: Vec::new(),
+        within_brokers: Vec::new(),
         elections: Vec::new(),
     };
     moves
@@ -94,7 +97,7 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
         Some(Ok(replicas)) => {
             cordon(input, replicas, &mut moves);
             cancel(replicas, is_withdrawn, &mut moves);
-            if moves.settings.is_empty() && moves.cancellations.is_empty() && moves.progress.blocked.is_empty() {
+            if !moves.has_requests() && moves.progress.blocked.is_empty() {
                 reassignment_batch::choose(input, replicas, factors, &mut moves, plan);
             }
         }
@@ -174,8 +177,23 @@ fn cordon(input: &ClusterInput, replicas: &ReplicaSnapshot, moves: &mut ReplicaM
 }
 
 fn cancel(replicas: &ReplicaSnapshot, is_withdrawn: bool, moves: &mut ReplicaMoves) {
-    let ongoing: BTreeSet<String> = replicas.input.ongoing.keys().map(ToString::to_string).collect();
+    let within_brokers = log_dirs::ongoing(&replicas.input);
+    let ongoing = replicas
+        .input
+        .ongoing
+        .keys()
+        .chain(within_brokers.iter().map(|next| &next.id));
+    let ongoing: BTreeSet<String> = ongoing.map(ToString::to_string).collect();
     moves.progress.partitions.retain(|name| ongoing.contains(name));
+
+    let is_unwanted = |next: &&LogDirMove| {
+        moves.progress.partitions.contains(&next.id.to_string()) && (is_withdrawn || next.lacks_room(&replicas.input))
+    };
+    moves.within_brokers = within_brokers
+        .iter()
+        .filter(is_unwanted)
+        .map(LogDirMove::cancellation)
+        .collect();
 
     let policy = CancellationPolicy {
         leaving: &moves.goal.leaving,

@@ -8,6 +8,7 @@ use super::spread;
 use crate::api::{REBALANCE_THROTTLE, RebalanceGoal};
 use crate::model::age::is_recent;
 use crate::model::{Node, validate};
+use crate::planner::reassignment::log_dirs::{self, LogDirMove};
 use crate::planner::reassignment::{
     self, Goal, Limits, Move, Plan, PlannerInput, Rules, admission, config_changes, needed_throttle, next_batch,
     stalls, throttle_changes, under_way,
@@ -49,6 +50,8 @@ pub fn choose(
         .blocked
         .extend(awaited.map(|node| format!("broker {} doesn't serve", node.id)));
 
+    let within_brokers = moves_within_brokers(placement, &planned, moves);
+
     // Otherwise a rolling update would wait for the whole rebalance.
     let restart_waits = report.restarts.is_some() && report.blocked_by.contains(&BlockedReason::REASSIGNING);
     if moves.progress.blocked.is_empty() && !restart_waits {
@@ -56,6 +59,7 @@ pub fn choose(
             .rejected_moves
             .retain(|_, rejected| is_recent(rejected.at, RETRY_INTERVAL, input.now));
         begin(&planned, replicas, moves, report);
+        begin_within_brokers(&within_brokers, placement, moves, report);
 
         // Another plan may find a way.
         if !planned.is_empty() && moves.batch.is_empty() && placement.ongoing.is_empty() {
@@ -63,26 +67,18 @@ pub fn choose(
         }
     }
 
-    let rate = input
-        .annotation(REBALANCE_THROTTLE)
-        .and_then(validate::throttle)
-        .unwrap_or(DEFAULT_THROTTLE);
-    let mut throttle = needed_throttle(placement, &moves.batch.iter().collect::<Vec<_>>(), rate);
-    throttle.brokers.retain(|id, _| replicas.up.contains(id));
-    moves.settings = config_changes::requests(&throttle_changes(&replicas.throttle, &throttle));
+    let mut copies = log_dirs::ongoing(placement);
+    copies.extend(moves.within_brokers.iter().cloned());
+    report.moving_within_brokers = copies.iter().map(|next| next.id.clone()).collect();
+    throttle(input, replicas, &copies, moves, report);
 
     let progress = &mut moves.progress;
-    progress.blocked.extend(
-        planned
-            .held
-            .iter()
-            .map(|id| format!("no in-sync replica of {id} is available")),
-    );
+    let held = planned.held.iter();
     progress
         .blocked
-        .extend(stalls::find(&mut report.copies, placement, rate, input.now));
+        .extend(held.map(|id| format!("no in-sync replica of {id} is available")));
 
-    let is_done = planned.is_empty() && placement.ongoing.is_empty();
+    let is_done = planned.is_empty() && placement.ongoing.is_empty() && within_brokers.is_empty() && copies.is_empty();
     if is_done && replicas.left > 0 {
         progress.blocked.push(format!(
             "{} replicas are still on the disks of brokers that are being decommissioned",
@@ -90,9 +86,56 @@ pub fn choose(
         ));
     }
 
-    progress.moving |= !moves.batch.is_empty();
+    progress.moving |= !moves.batch.is_empty() || !copies.is_empty();
     progress.over = is_done && moves.settings.is_empty() && progress.blocked.is_empty();
     moves.remaining = planned.moves;
+}
+
+fn throttle(
+    input: &ClusterInput,
+    replicas: &ReplicaSnapshot,
+    within_brokers: &[LogDirMove],
+    moves: &mut ReplicaMoves,
+    report: &mut Report,
+) {
+    let placement = &replicas.input;
+    let rate = input
+        .annotation(REBALANCE_THROTTLE)
+        .and_then(validate::throttle)
+        .unwrap_or(DEFAULT_THROTTLE);
+
+    let mut throttle = needed_throttle(placement, &moves.batch.iter().collect::<Vec<_>>(), rate);
+    throttle.brokers.retain(|id, _| replicas.up.contains(id));
+    throttle.log_dirs = within_brokers.iter().map(|next| (next.broker, rate)).collect();
+    moves.settings = config_changes::requests(&throttle_changes(&replicas.throttle, &throttle));
+
+    let stalls = stalls::find(&mut report.copies, placement, rate, input.now);
+    moves.progress.blocked.extend(stalls);
+}
+
+/// A rebalance evens out the volumes of each broker once all replicas are on their brokers.
+fn moves_within_brokers(placement: &PlannerInput, planned: &Plan, moves: &mut ReplicaMoves) -> Vec<LogDirMove> {
+    let is_due = moves.goal.goal == Some(RebalanceGoal::Spread) && planned.is_empty() && placement.ongoing.is_empty();
+    let Some(left) = moves.progress.left.as_mut().filter(|_| is_due) else {
+        return Vec::new();
+    };
+
+    let within_brokers = log_dirs::plan(placement);
+    let ongoing = log_dirs::ongoing(placement);
+    *left = within_brokers.iter().chain(&ongoing).map(LogDirMove::work).sum();
+    within_brokers
+}
+
+fn begin_within_brokers(planned: &[LogDirMove], placement: &PlannerInput, moves: &mut ReplicaMoves, report: &Report) {
+    for next in log_dirs::next_batch(planned, &log_dirs::ongoing(placement)) {
+        let progress = &mut moves.progress;
+        if let Some(rejected) = report.rejected_moves.get(&next.id) {
+            progress.blocked.push(rejected.message.clone());
+        } else if progress.partitions.len() < CLUSTER_LIMITS.partitions {
+            progress.partitions.push(next.id.to_string());
+            moves.within_brokers.push(next);
+        }
+    }
 }
 
 fn remaining_moves(

@@ -32,6 +32,8 @@ pub struct Report {
     pub rebalance: Option<RebalanceStatus>,
     /// The plan of the present rebalance.
     pub spread: Option<RequestedSpread>,
+    /// Partitions that are copied between the directories of a broker. Restarts wait for them.
+    pub moving_within_brokers: BTreeSet<PartitionId>,
     /// The least that was left to copy to each broker.
     pub copies: BTreeMap<i32, CopySample>,
     pub rejected_moves: BTreeMap<PartitionId, RejectedMove>,

@@ -10,12 +10,13 @@ pub const CORDONED: &str = "cordoned.log.dirs";
 /// The first `metadata.version` whose controllers support cordons, 4.3-IV0.
 pub const CORDON_SINCE: i16 = 30;
 /// The keys that are read from brokers and topics.
-pub const KEYS: [&str; 5] = [
+pub const KEYS: [&str; 6] = [
     CORDONED,
     "follower.replication.throttled.rate",
     "follower.replication.throttled.replicas",
     "leader.replication.throttled.rate",
     "leader.replication.throttled.replicas",
+    "replica.alter.log.dirs.io.max.bytes.per.second",
 ];
 
 /// Requests that make `changes` one after the other. The changes in one request have no order, so each request
@@ -158,9 +159,9 @@ mod tests {
     #[test]
     fn a_cordon_is_deleted_only_if_controllers_support_it() {
         let keys = |level: Option<i16>| -> Vec<ConfigOp> { forgotten(7, level).ops };
-        assert_eq!(keys(Some(30)).len(), 3);
+        assert_eq!(keys(Some(30)).len(), 4);
         for level in [None, Some(29)] {
-            assert_eq!(keys(level), [op(KEYS[1], None), op(KEYS[3], None)]);
+            assert_eq!(keys(level), [op(KEYS[1], None), op(KEYS[3], None), op(KEYS[5], None)]);
         }
     }
 }

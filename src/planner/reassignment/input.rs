@@ -105,6 +105,8 @@ pub struct LogDirSpace {
     pub total: u64,
     /// Sizes of all replicas there. It is only filled if the broker has several directories.
     pub replicas: BTreeMap<PartitionId, u64>,
+    /// Present sizes of the replicas that the broker is copying there from another of its directories.
+    pub incoming: BTreeMap<PartitionId, u64>,
 }
 
 /// A replica that a reassignment is adding, and that isn't in sync yet.

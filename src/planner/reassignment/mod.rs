@@ -14,6 +14,7 @@ mod drain;
 pub(crate) mod goal;
 mod input;
 pub(crate) mod load;
+pub(crate) mod log_dirs;
 mod placement;
 mod plan;
 mod progress;

@@ -12,6 +12,7 @@ use super::plan::Move;
 
 const LEADER_RATE: &str = "leader.replication.throttled.rate";
 const FOLLOWER_RATE: &str = "follower.replication.throttled.rate";
+const LOG_DIR_RATE: &str = "replica.alter.log.dirs.io.max.bytes.per.second";
 const LEADER_REPLICAS: &str = "leader.replication.throttled.replicas";
 const FOLLOWER_REPLICAS: &str = "follower.replication.throttled.replicas";
 /// All replicas of a topic. The operator lists each replica instead.
@@ -32,6 +33,8 @@ pub struct Throttle {
     /// Bytes per second of each broker, which apply to sending and to receiving separately.
     pub brokers: BTreeMap<i32, u64>,
     pub topics: BTreeMap<String, TopicThrottle>,
+    /// Bytes per second that a broker may copy between its own directories.
+    pub log_dirs: BTreeMap<i32, u64>,
 }
 
 /// The broker or topic that a configuration entry belongs to.
@@ -61,6 +64,9 @@ impl Throttle {
                 }
                 (ThrottleTarget::Broker(id), FOLLOWER_RATE) => {
                     rates.entry(id).or_default()[1] = value.trim().parse().unwrap_or_default();
+                }
+                (ThrottleTarget::Broker(id), LOG_DIR_RATE) => {
+                    throttle.log_dirs.insert(id, value.trim().parse().unwrap_or_default());
                 }
                 (ThrottleTarget::Topic(name), LEADER_REPLICAS) if value.trim() != EVERYTHING => {
                     throttle.topics.entry(name).or_default().leaders = listed(value);
@@ -174,6 +180,16 @@ pub fn throttle_changes(set: &Throttle, needed: &Throttle) -> Vec<ThrottleChange
     for id in set.brokers.keys().filter(|id| !needed.brokers.contains_key(id)) {
         changes.extend(rates(*id, None));
     }
+
+    let brokers: BTreeSet<&i32> = set.log_dirs.keys().chain(needed.log_dirs.keys()).collect();
+    let differing = brokers
+        .into_iter()
+        .filter(|id| set.log_dirs.get(id) != needed.log_dirs.get(id));
+    changes.extend(differing.map(|id| ThrottleChange {
+        target: ThrottleTarget::Broker(*id),
+        key: LOG_DIR_RATE,
+        value: needed.log_dirs.get(id).map(ToString::to_string),
+    }));
     changes
 }
 

@@ -56,6 +56,22 @@ async fn send(
         rejected.extend(errors(outcomes, ErrorCode::REPLICA_NOT_AVAILABLE));
     }
 
+    for of_broker in moves.within_brokers.chunk_by(|left, right| left.broker == right.broker) {
+        let Some(first) = of_broker.first() else { continue };
+        let paths = of_broker
+            .iter()
+            .map(|next| ((&next.id).into(), next.to.clone()))
+            .collect();
+        tracing::info!(moves = ?of_broker, "moving replicas between the volumes of a broker");
+
+        let outcomes = admin.alter_replica_log_dirs(first.broker, paths).await?;
+        rejected.extend(
+            outcomes
+                .into_iter()
+                .filter_map(|(id, outcome)| Some((id, outcome.err()?))),
+        );
+    }
+
     let mut targets: BTreeMap<_, _> = moves
         .batch
         .iter()

@@ -112,6 +112,12 @@ impl<'a> LiveReader<'a> {
             }
             (Read::Kafka, Some(admin)) => {
                 input.live.kafka = partitions::observe(admin, context.now(), &mut input.live.kafka_error).await;
+                for id in &input.report.moving_within_brokers {
+                    let mut all = input.live.kafka.iter_mut().flat_map(|kafka| &mut kafka.partitions);
+                    if let Some(moving) = all.find(|other| other.topic == id.topic && other.partition == id.partition) {
+                        moving.reassigning = true;
+                    }
+                }
             }
             (
                 Read::LogLevels(_) | Read::BrokerSettings(_) | Read::Replicas | Read::AclsOfEveryone | Read::Kafka,

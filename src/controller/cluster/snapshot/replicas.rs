@@ -228,6 +228,7 @@ fn space(
         moving: sizes(&|replica| ongoing.contains_key(&replica.partition)),
         total: bytes(dir.total_bytes?),
         replicas: sizes(&|replica| has_siblings && !replica.future),
+        incoming: sizes(&|replica| replica.future),
     })
 }
 

@@ -15,7 +15,8 @@ use crate::planner::cluster::snapshot::live::{LivePod, ReplicaSnapshot};
 use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::planner::cluster::state_change::StateChange;
 use crate::planner::quorum::Step;
-use crate::planner::reassignment::{self, BrokerState, PartitionId};
+use crate::planner::reassignment::log_dirs::{self, LogDirMove};
+use crate::planner::reassignment::{self, BrokerState, LogDirSpace, PartitionId};
 use crate::planner::rolling_update::{self, Phase, SimulatedUpdate, Voter};
 use crate::render;
 use jiff::Timestamp;
@@ -74,7 +75,10 @@ pub fn complete(input: &mut ClusterInput, existing_nodes: &BTreeSet<i32>) {
             .map(|partition| (partition.id.clone(), placement.target(partition)))
             .collect();
         placement.ongoing.clear();
+
+        let within_brokers = log_dirs::ongoing(placement);
         place(input, &targets);
+        move_within_brokers(input, &within_brokers);
     }
 }
 
@@ -198,6 +202,10 @@ fn register(input: &mut ClusterInput, node: &rolling_update::Node) {
         live.brokers.insert(node.id, rolling_update::Broker { fenced: false });
     }
 
+    let size = input
+        .node(node.id)
+        .map(|node| input.state.observed.size_of_volumes(node.pool));
+    let capacity_bytes = size.map(|size| size / 100 * input.cluster.max_fill_percent());
     if node.roles.broker
         && let Some(Ok(replicas)) = &mut input.live.replicas
     {
@@ -207,7 +215,7 @@ fn register(input: &mut ClusterInput, node: &rolling_update::Node) {
             id: node.id,
             rack: node.rack.clone(),
             state: BrokerState::Serving,
-            capacity_bytes: None,
+            capacity_bytes,
         });
     }
 }
@@ -301,11 +309,56 @@ pub fn move_replicas(input: &mut ClusterInput, moves: &ReplicaMoves) {
         }
     }
 
+    move_within_brokers(input, &moves.within_brokers);
     let targets = moves
         .batch
         .iter()
         .map(|movement| (movement.id.clone(), movement.to.clone()));
     place(input, &targets.collect());
+}
+
+fn move_within_brokers(input: &mut ClusterInput, moves: &[LogDirMove]) {
+    let Some(Ok(replicas)) = &mut input.live.replicas else {
+        return;
+    };
+
+    for next in moves {
+        let Some(dirs) = replicas.input.log_dirs.get_mut(&next.broker) else {
+            continue;
+        };
+        let bytes = dirs.iter_mut().find_map(|dir| take_replica(dir, &next.id));
+        if let Some(dir) = dirs.iter_mut().find(|dir| dir.path == next.to) {
+            dir.incoming.remove(&next.id);
+            put_replica(dir, &next.id, bytes.unwrap_or_default());
+        }
+    }
+}
+
+fn take_replica(dir: &mut LogDirSpace, id: &PartitionId) -> Option<u64> {
+    let bytes = dir.replicas.remove(id)?;
+    dir.free = dir.free.saturating_add(bytes);
+    Some(bytes)
+}
+
+fn put_replica(dir: &mut LogDirSpace, id: &PartitionId, bytes: u64) {
+    dir.replicas.insert(id.clone(), bytes);
+    dir.free = dir.free.saturating_sub(bytes);
+}
+
+/// A new replica gets the directory with the most room.
+fn follow_log_dirs(log_dirs: &mut BTreeMap<i32, Vec<LogDirSpace>>, partition: &reassignment::Partition) {
+    for (broker, dirs) in log_dirs.iter_mut().filter(|(_, dirs)| dirs.len() > 1) {
+        let holder = dirs.iter_mut().find(|dir| dir.replicas.contains_key(&partition.id));
+        match (holder, partition.replicas.contains(broker)) {
+            (Some(dir), false) => drop(take_replica(dir, &partition.id)),
+            (None, true) => {
+                if let Some(dir) = dirs.iter_mut().max_by_key(|dir| dir.free) {
+                    put_replica(dir, &partition.id, partition.bytes);
+                }
+            }
+            _ => {}
+        }
+    }
 }
 
 /// Gives partitions other replicas, which are all in sync.
@@ -343,12 +396,16 @@ fn place(input: &mut ClusterInput, targets: &BTreeMap<PartitionId, Vec<i32>>) {
         let factors = std::mem::take(&mut input.snapshot.replication_factors);
         replicas.left = 0;
         for partition in &mut replicas.input.partitions {
-            assign_target(
+            let target = assign_target(
                 &partition.id.topic,
                 partition.id.partition,
                 &mut partition.replicas,
                 &mut partition.isr,
             );
+            if target.is_some() {
+                follow_log_dirs(&mut replicas.input.log_dirs, partition);
+            }
+
             if let Some(&factor) = factors.get(&partition.id.topic)
                 && factor != partition.replicas.len()
             {
