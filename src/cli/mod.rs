@@ -71,7 +71,7 @@ enum Command {
     Hibernate(EditArgs),
     /// Start a hibernated cluster.
     Wake(EditArgs),
-    /// Spread the replicas evenly over the brokers.
+    /// Give each broker a fair share of the data and of the traffic.
     Rebalance(edit::RebalanceArgs),
     /// Renew the certificates of client listeners, without a restart.
     Renew(EditArgs),

@@ -1,9 +1,12 @@
 //! Prints a plan as text or as a JSON document. Decides nothing, and shows only values that the plan contains.
 
 use crate::controller::dry_run::{
-    ObjectAction, ObjectChange, PodRestart, Preview, ReplicaMove, SettingChange, Verdict, VoterAction,
+    LoadChange, ObjectAction, ObjectChange, PodRestart, Preview, ReplicaMove, SettingChange, Verdict, VolumeMove,
+    VoterAction,
 };
+use crate::planner::capacity::units::Bytes;
 use serde::Serialize;
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 /// Exit code, for scripts.
@@ -69,6 +72,16 @@ pub(crate) fn text(plan: &Preview) -> String {
     });
     section(&mut text, "voters, in this order", voters);
     section(&mut text, "replicas that move", moves(&plan.moves));
+    section(
+        &mut text,
+        "replicas that move between the volumes of a broker",
+        volume_moves(&plan.volume_moves),
+    );
+    section(
+        &mut text,
+        "load of each broker, in percent of a fair share",
+        loads(plan),
+    );
 
     if plan.dynamic_quorum {
         let dynamic = "kraft.version from 0 to 1: the quorum becomes dynamic, which can't be undone; then nodes \
@@ -118,10 +131,43 @@ fn moves(all: &[ReplicaMove]) -> Vec<String> {
             replica_move.partition, replica_move.from, replica_move.to
         )
     };
-    let bytes = crate::planner::capacity::units::Bytes(all.iter().map(|replica_move| replica_move.bytes).sum());
+    let bytes = Bytes(all.iter().map(|replica_move| replica_move.bytes).sum());
     let total =
         (all.len() > MAX_LISTED).then(|| format!("and {} more; {bytes} are copied in all", all.len() - MAX_LISTED));
     all.iter().take(MAX_LISTED).map(line).chain(total).collect()
+}
+
+fn volume_moves(all: &[VolumeMove]) -> impl Iterator<Item = String> {
+    let mut by_broker: BTreeMap<i32, Vec<&VolumeMove>> = BTreeMap::new();
+    for next in all {
+        by_broker.entry(next.broker).or_default().push(next);
+    }
+
+    by_broker.into_iter().map(|(broker, moves)| {
+        let partitions: Vec<String> = moves.iter().map(|next| next.partition.clone()).collect();
+        let bytes = Bytes(moves.iter().map(|next| next.bytes).sum());
+        format!("broker {broker} copies {bytes}: {}", abbreviated(&partitions))
+    })
+}
+
+fn loads(plan: &Preview) -> Vec<String> {
+    let line = |loads: &[LoadChange]| {
+        let change = |load: &LoadChange| format!("   {} {:>3} → {:>3}", load.load, load.before, load.after);
+        Some(format!(
+            "broker {}{}",
+            loads.first()?.broker,
+            loads.iter().map(change).collect::<String>()
+        ))
+    };
+    let brokers = plan.loads.chunk_by(|left, right| left.broker == right.broker);
+
+    let bytes = Bytes(plan.moves.iter().map(|next| next.bytes).sum());
+    let total = (!plan.loads.is_empty()).then(|| format!("{bytes} are copied between brokers"));
+    brokers
+        .filter_map(line)
+        .chain(total)
+        .chain(plan.rebalance_notes.clone())
+        .collect()
 }
 
 fn section(text: &mut String, title: &str, lines: impl IntoIterator<Item = String>) {
@@ -161,6 +207,11 @@ fn summary(plan: &Preview) -> String {
             "nodes are added, removed or change their vote",
         ),
         counted(plan.moves.len(), "partition moves", "partitions move"),
+        counted(
+            plan.volume_moves.len(),
+            "replica changes its volume",
+            "replicas change their volume",
+        ),
         Some(counted(pods, "restart", "restarts").unwrap_or_else(|| "no restart".to_owned())),
         (plan.verdict() == Verdict::Held).then(|| "held".to_owned()),
     ];

@@ -12,6 +12,7 @@ mod live;
 mod nodes;
 mod notes;
 mod objects;
+mod rebalance;
 mod removed;
 mod restarts;
 mod settings;
@@ -42,8 +43,8 @@ use draft::Draft;
 use kube::ResourceExt;
 use std::sync::Arc;
 pub use value::{
-    CapacityChange, Hold, LevelChange, NodeChange, ObjectAction, ObjectChange, PodRestart, Preview, Problem,
-    ReplicaMove, RestartStep, SettingChange, Verdict, VoterAction, VoterChange,
+    CapacityChange, Hold, LevelChange, LoadChange, NodeChange, ObjectAction, ObjectChange, PodRestart, Preview,
+    Problem, ReplicaMove, RestartStep, SettingChange, Verdict, VolumeMove, VoterAction, VoterChange,
 };
 
 /// Returns what would happen if this resource were applied. `operator_image`: image of the operator to simulate, unless
@@ -222,6 +223,7 @@ async fn fill(
     let mut forecast = Forecast::default();
     let mut problems = Problems::default();
     forecast.reads = [Read::Pods, Read::Kafka].into();
+    let mut has_measured = false;
     let mut end = draft.input.clone();
     while reader.read(&forecast.reads, &mut draft.input, &mut problems).await? {
         if let Some(request) = restart {
@@ -236,6 +238,13 @@ async fn fill(
         };
         end.clone_from(&draft.input);
         forecast = forecast::forecast(&mut end, &scenario);
+        if forecast.reads.contains(&Read::Traffic)
+            && !std::mem::replace(&mut has_measured, true)
+            && let Some(admin) = cache.observed.admin()
+        {
+            rebalance::measure_traffic(context, &*admin, &mut draft.input, preview).await;
+        }
+
         // The dry run of a pod needs the permission to create one.
         forecast.reads.retain(|read| !matches!(read, Read::Replacement { .. }));
     }
@@ -243,6 +252,7 @@ async fn fill(
     problems.into_result()?;
 
     nodes::describe(draft, &forecast, preview);
+    rebalance::describe(&forecast, preview);
     restarts::PodComparison {
         draft,
         rendered: &rendered,

@@ -20,6 +20,15 @@ pub struct Preview {
     /// In the order in which they happen.
     pub voters: Vec<VoterChange>,
     pub moves: Vec<ReplicaMove>,
+    /// Replicas that move between the volumes of one broker.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub volume_moves: Vec<VolumeMove>,
+    /// The load of each broker before and after a rebalance.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub loads: Vec<LoadChange>,
+    /// What that rebalance can't even out.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub rebalance_notes: Vec<String>,
     /// The static quorum becomes dynamic.
     pub dynamic_quorum: bool,
     /// In the order in which they happen.
@@ -108,6 +117,26 @@ pub struct ReplicaMove {
     pub bytes: u64,
 }
 
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct VolumeMove {
+    pub broker: i32,
+    pub partition: String,
+    /// Log directories.
+    pub from: String,
+    pub to: String,
+    pub bytes: u64,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct LoadChange {
+    pub broker: i32,
+    /// `disk`, `bytes in`, `bytes out`, `replicas` or `leaders`.
+    pub load: &'static str,
+    /// In percent of a fair share.
+    pub before: u64,
+    pub after: u64,
+}
+
 /// Pods that restart together.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct RestartStep {
@@ -184,6 +213,7 @@ impl Preview {
             || !self.disks.is_empty()
             || !self.voters.is_empty()
             || !self.moves.is_empty()
+            || !self.volume_moves.is_empty()
             || self.dynamic_quorum
             || self.levels.iter().any(|level| level.automatic);
 

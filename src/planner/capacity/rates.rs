@@ -176,6 +176,11 @@ impl PartitionRates {
         self.are_writes_known() && self.has_consumers
     }
 
+    /// Lets a short measurement count, for a preview.
+    pub const fn assume_known(&mut self) {
+        self.seconds = self.seconds.max(MIN_SECONDS);
+    }
+
     pub fn add_to(&self, input: &mut PlannerInput) {
         input.is_traffic_known = self.is_known();
         for partition in &mut input.partitions {

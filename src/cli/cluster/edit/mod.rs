@@ -96,6 +96,7 @@ pub async fn run(request: Request, args: EditArgs) -> CommandResult {
             Ok(preview)
                 if preview.verdict() == dry_run::Verdict::Nothing
                     && preview.holds.is_empty()
+                    && preview.loads.is_empty()
                     && preview.notes.is_empty() =>
             {
                 String::new()

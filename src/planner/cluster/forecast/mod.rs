@@ -20,6 +20,8 @@ use crate::model::version::METADATA;
 use crate::planner::feature_levels::{self, Raise};
 use crate::planner::quorum::Step;
 use crate::planner::reassignment::Move;
+use crate::planner::reassignment::log_dirs::LogDirMove;
+use crate::planner::reassignment::spread::Spread;
 use crate::planner::rolling_update::{self, PodToRestart, Restart, RestartReason};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -39,6 +41,9 @@ pub struct Forecast {
     pub settings: Vec<ConfigOp>,
     pub voters: Vec<Step>,
     pub moves: Vec<Move>,
+    pub moves_within_brokers: Vec<LogDirMove>,
+    /// The plan of a rebalance, if there is one.
+    pub spread: Option<Arc<Spread>>,
     pub dynamic_quorum: bool,
     pub restarts: Vec<Restart>,
     /// Pods that stay outdated even in a healthy cluster.
@@ -183,6 +188,9 @@ impl Forecast {
         let former_generation = status.observed_generation.replace(input.cluster.generation);
         has_changed |= former_generation < status.observed_generation;
         status.rebalance.clone_from(&plan.report.rebalance);
+        if self.spread.is_none() {
+            self.spread = plan.report.spread.as_ref().map(|spread| Arc::clone(&spread.plan));
+        }
         input.report = plan.report;
 
         for action in plan.actions {
@@ -228,6 +236,7 @@ impl Forecast {
                     moves.batch = std::mem::take(&mut moves.remaining);
                 }
                 model::move_replicas(input, &moves);
+                self.moves_within_brokers.extend(moves.within_brokers);
                 self.moves.extend(moves.batch);
             }
             // No other decision depends on these.

@@ -372,12 +372,14 @@ fn place(input: &mut ClusterInput, targets: &BTreeMap<PartitionId, Vec<i32>>) {
     };
 
     for partition in kafka(input).partitions.iter_mut().flat_map(|view| &mut view.partitions) {
-        assign_target(
+        if let Some(target) = assign_target(
             &partition.topic,
             partition.partition,
             &mut partition.replicas,
             &mut partition.isr,
-        );
+        ) {
+            partition.leader = target.first().copied();
+        }
     }
     for partition in input.live.kafka.iter_mut().flat_map(|view| &mut view.partitions) {
         if let Some(target) = assign_target(

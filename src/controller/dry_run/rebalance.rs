@@ -1,0 +1,118 @@
+//! What a rebalance would do to the load of each broker.
+
+use super::{LoadChange, Preview, VolumeMove};
+use crate::controller::cluster::snapshot::{broker_load, disk_usage};
+use crate::controller::context::Context;
+use crate::kafka::KafkaAdmin;
+use crate::planner::capacity::rates::{ConsumerRates, PartitionRates, whole};
+use crate::planner::cluster::forecast::Forecast;
+use crate::planner::cluster::input::ClusterInput;
+use crate::planner::reassignment::load::{Load, Measured};
+use futures::{StreamExt as _, stream};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// With several intervals, one remains for a partition of which retention has deleted a segment.
+const INTERVAL: Duration = Duration::from_secs(5);
+const INTERVALS: u32 = 3;
+const MAX_CONCURRENT_READS: usize = 8;
+
+/// The operator keeps its measurements in memory, so a preview takes short ones of its own.
+pub async fn measure_traffic(
+    context: &Context,
+    admin: &dyn KafkaAdmin,
+    input: &mut ClusterInput,
+    preview: &mut Preview,
+) {
+    let Some((kafka, view)) = input.kafka().zip(input.partitions()) else {
+        return;
+    };
+    let brokers: Vec<i32> = kafka.all_serving().collect();
+
+    let mut consumers = BTreeMap::new();
+    read_consumers(context, input, &brokers, &mut consumers).await;
+
+    let mut rates = PartitionRates::default();
+    for interval in 0..=INTERVALS {
+        if interval > 0 {
+            tokio::time::sleep(INTERVAL).await;
+        }
+        match admin.describe_log_dirs(brokers.clone()).await {
+            Ok(answers) => rates.record(context.now(), &view.partitions, &disk_usage::successful(&answers)),
+            Err(error) => {
+                return preview
+                    .notes
+                    .push(format!("the traffic can't be measured: {}", error.explain()));
+            }
+        }
+    }
+
+    read_consumers(context, input, &brokers, &mut consumers).await;
+    rates.record_consumers(&ConsumerRates::by_topic(consumers.values()));
+    rates.assume_known();
+    input.snapshot.rates = Arc::new(rates);
+
+    preview.notes.push(format!(
+        "the traffic was measured for {} s; the operator uses the last hour, so it may choose other moves",
+        (INTERVAL * INTERVALS).as_secs()
+    ));
+}
+
+async fn read_consumers(
+    context: &Context,
+    input: &ClusterInput,
+    brokers: &[i32],
+    consumers: &mut BTreeMap<i32, ConsumerRates>,
+) {
+    if !input.cluster.jmx_exporter {
+        return;
+    }
+
+    let read = |id: i32| async move { (id, broker_load::read(context, input, id, true).await) };
+    let mut answers = stream::iter(brokers.iter().copied().map(read)).buffer_unordered(MAX_CONCURRENT_READS);
+    while let Some((id, text)) = answers.next().await {
+        if let Some(text) = text {
+            consumers
+                .entry(id)
+                .or_default()
+                .record(context.now(), broker_load::consumed_by_topic(&text));
+        }
+    }
+}
+
+pub fn describe(forecast: &Forecast, preview: &mut Preview) {
+    let volume_moves = forecast.moves_within_brokers.iter().map(|next| VolumeMove {
+        broker: next.broker,
+        partition: next.id.to_string(),
+        from: next.from.clone(),
+        to: next.to.clone(),
+        bytes: next.bytes,
+    });
+    preview.volume_moves.extend(volume_moves);
+
+    let Some(spread) = &forecast.spread else { return };
+    preview.rebalance_notes.clone_from(&spread.notes);
+
+    let measured = spread.after.measured;
+    for ((id, before), after) in spread.before.brokers.iter().zip(spread.after.brokers.values()) {
+        let ratios = named(before.ratios(), measured).zip(named(after.ratios(), measured));
+        preview
+            .loads
+            .extend(ratios.map(|((load, before), (_, after))| LoadChange {
+                broker: *id,
+                load,
+                before: whole((100.0 * before).round()),
+                after: whole((100.0 * after).round()),
+            }));
+    }
+}
+
+fn named(load: Load, measured: Measured) -> impl Iterator<Item = (&'static str, f64)> {
+    let all = [
+        measured.disk.then_some(("disk", load.disk)),
+        Some((if measured.bytes_in { "bytes in" } else { "replicas" }, load.bytes_in)),
+        Some((if measured.bytes_out { "bytes out" } else { "leaders" }, load.bytes_out)),
+    ];
+    all.into_iter().flatten()
+}
