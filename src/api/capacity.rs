@@ -15,10 +15,22 @@ pub struct Capacity {
     /// What one broker can do, as you measured it. Values that are left out aren't compared.
     #[serde(default)]
     pub broker: BrokerLimits,
+    /// When the operator rebalances. `NewBrokers`: also after a broker or a volume is added. `Continuous`: also when a load
+    /// stays uneven. Default: `OnRequest`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rebalance: Option<RebalancePolicy>,
     /// Rejects writes to the affected topics shortly before full volumes would stop them anyway. Consumers go on. Default:
     /// false.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub protect_disks: bool,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum RebalancePolicy {
+    #[default]
+    OnRequest,
+    NewBrokers,
+    Continuous,
 }
 
 /// The workload of all topics together, at the busiest time.

@@ -49,7 +49,7 @@ pub use availability::{HighAvailability, Rack};
 pub use backup::{
     BackupPods, KafkaBackup, KafkaBackupSpec, KafkaBackupStatus, ObjectStorage, SavedTopic, TopicWildcard,
 };
-pub use capacity::{BrokerLimits, Capacity, Workload};
+pub use capacity::{BrokerLimits, Capacity, RebalancePolicy, Workload};
 pub use cluster::{
     ACKNOWLEDGE_DATA_LOSS, AUDIT_UNTIL, ProductionKafka, ProductionKafkaSpec, REBALANCE, REBALANCE_THROTTLE,
     RESERVE_PRINCIPALS, default_version,

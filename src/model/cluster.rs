@@ -5,7 +5,8 @@ use super::workload::{BrokerLimits, Workload};
 use super::{ClientListener, ClusterNames, ClusterState, KafkaVersion, NodeNames, NodeVolume, dynamic_config};
 use crate::api::{
     AnonymousAccess, Audit, ExceptionStatus, ExceptionType, ExtraMetadata, Finalize, KeyAlgorithm, LogLevel,
-    MaintenanceWindow, NetworkPeer, Profile, Quotas, SingleReplicaPartitions, Team, Thresholds, TlsVersion,
+    MaintenanceWindow, NetworkPeer, Profile, Quotas, RebalancePolicy, SingleReplicaPartitions, Team, Thresholds,
+    TlsVersion,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -49,6 +50,7 @@ pub struct Cluster {
     /// Expected workload, which the cluster's capacity is compared with.
     pub workload: Option<Workload>,
     pub broker_limits: BrokerLimits,
+    pub rebalance: RebalancePolicy,
     pub protects_disks: bool,
     pub thresholds: Thresholds,
 }

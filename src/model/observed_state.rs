@@ -40,6 +40,9 @@ pub struct ObservedState {
     pub daily_samples: DailySamples,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub denied_writes: Option<DeniedWrites>,
+    /// Only with `capacity.rebalance`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub automatic_rebalance: Option<AutomaticRebalance>,
 }
 
 impl ObservedState {
@@ -63,6 +66,14 @@ impl ObservedState {
         let sizes = (0..pool.volumes.len()).filter_map(|index| parse_bytes(self.volume_size(pool, index)?));
         sizes.fold(0, u64::saturating_add)
     }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AutomaticRebalance {
+    /// The number of volumes of each broker that isn't new.
+    pub volumes: BTreeMap<i32, usize>,
+    /// When the operator last decided to rebalance. It counts like the time in the annotation.
+    pub requested: Option<Timestamp>,
 }
 
 /// Writes that are rejected because volumes are nearly full.

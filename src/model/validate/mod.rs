@@ -169,6 +169,7 @@ fn build(resource: &ProductionKafka, facts: &ValidationFacts, parts: Parts) -> C
         least_map_count: spec.tuning.os.require_max_map_count,
         workload: parts.workload,
         broker_limits: parts.broker_limits,
+        rebalance: spec.capacity.rebalance.unwrap_or_default(),
         protects_disks: spec.capacity.protect_disks,
         thresholds: spec.monitoring.thresholds.clone(),
     }

@@ -3,6 +3,7 @@
 
 pub mod action;
 pub mod adoption;
+mod automatic_rebalance;
 pub mod broker_config;
 pub mod cause;
 pub mod certificate_reload;

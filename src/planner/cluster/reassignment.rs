@@ -15,10 +15,11 @@
 //! If nothing is requested and nothing is in progress, Kafka isn't queried.
 
 use super::action::{Action, BUSY_INTERVAL, IDLE_INTERVAL, Plan, ReplicaMoves};
+use super::automatic_rebalance;
 use super::input::ClusterInput;
 use super::reassignment_batch;
 use super::snapshot::live::{Read, ReplicaSnapshot};
-use crate::api::{REBALANCE, RebalanceGoal, RebalancePhase};
+use crate::api::{RebalanceGoal, RebalancePhase};
 use crate::kafka::internal_topics::is_internal;
 use crate::kafka::views::{PartitionState, PartitionsView};
 use crate::model::version::METADATA;
@@ -35,11 +36,11 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
 
     let Some(view) = input.partitions() else { return };
     let factors = replication_factors(input, view);
-    let request = input.annotation(REBALANCE).and_then(|text| text.parse().ok());
+    let request = automatic_rebalance::last_request(input);
     let Some(mut goal) = goal::requested_goal(request, !factors.is_empty(), &input.state, last, input.now) else {
         plan.report.spread = None;
         plan.report.moving_within_brokers.clear();
-        return;
+        return automatic_rebalance::plan(input, view, plan);
     };
 
     // Moves that nobody asks for any more are cancelled before another goal begins.

@@ -1,6 +1,7 @@
 //! Chooses the moves that begin now and their throttles, and says what the others wait for.
 
 use super::action::{Plan as ClusterPlan, ReplicaMoves};
+use super::automatic_rebalance;
 use super::input::ClusterInput;
 use super::report::Report;
 use super::snapshot::live::ReplicaSnapshot;
@@ -51,6 +52,12 @@ pub fn choose(
         .extend(awaited.map(|node| format!("broker {} doesn't serve", node.id)));
 
     let within_brokers = moves_within_brokers(placement, &planned, moves);
+    if moves.goal.goal == Some(RebalanceGoal::Spread) && !(planned.is_empty() && within_brokers.is_empty()) {
+        moves
+            .progress
+            .blocked
+            .extend(automatic_rebalance::hold(input).map(str::to_owned));
+    }
 
     // Otherwise a rolling update would wait for the whole rebalance.
     let restart_waits = report.restarts.is_some() && report.blocked_by.contains(&BlockedReason::REASSIGNING);

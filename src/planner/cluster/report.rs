@@ -30,6 +30,8 @@ pub struct Report {
     /// Names of the reasons that block the rolling update, so that each event is published once.
     pub blocked_by: Vec<&'static str>,
     pub rebalance: Option<RebalanceStatus>,
+    /// Since when the load is uneven, or when it was last found that moves wouldn't help.
+    pub uneven_since: Option<Timestamp>,
     /// The plan of the present rebalance.
     pub spread: Option<RequestedSpread>,
     /// Partitions that are copied between the directories of a broker. Restarts wait for them.

@@ -2,7 +2,7 @@
 
 use crate::model::cluster_state::RecoveryDecision;
 use crate::model::listener_changes::ListenerRecords;
-use crate::model::observed_state::{DailySamples, DeniedWrites, GrownVolumes, Halt};
+use crate::model::observed_state::{AutomaticRebalance, DailySamples, DeniedWrites, GrownVolumes, Halt};
 use crate::model::principals::Principals;
 use crate::model::{Cluster, ClusterState, NodeVolumes};
 use jiff::Timestamp;
@@ -46,6 +46,7 @@ pub enum StateChange {
     DailySampleTaken(DailySamples),
     /// Saved before the ACLs are created, and removed after they are deleted.
     WritesDenied(Option<DeniedWrites>),
+    AutomaticRebalance(Option<AutomaticRebalance>),
     /// One step towards names that no client can log in under. Each step restarts every node.
     PrincipalsReserved(Principals),
 }
@@ -95,6 +96,7 @@ impl StateChange {
             Self::VolumesGrown(grown) => state.observed.grown_volumes = grown,
             Self::DailySampleTaken(samples) => state.observed.daily_samples = samples,
             Self::WritesDenied(denied) => state.observed.denied_writes = denied,
+            Self::AutomaticRebalance(rebalance) => state.observed.automatic_rebalance = rebalance,
             Self::PrincipalsReserved(principals) => state.principals = principals,
         }
     }

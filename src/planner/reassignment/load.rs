@@ -92,6 +92,16 @@ impl Measured {
         bytes_out: true,
     };
 
+    /// The highest of the values that are counted in bytes, or 0.
+    pub fn highest(self, load: Load) -> f64 {
+        let values = [
+            self.disk.then_some(load.disk),
+            self.bytes_in.then_some(load.bytes_in),
+            self.bytes_out.then_some(load.bytes_out),
+        ];
+        values.into_iter().flatten().fold(0.0, f64::max)
+    }
+
     /// The load of each replica.
     pub fn of_replica(self, partition: PartitionUsage<'_>) -> Load {
         Load {
@@ -197,15 +207,9 @@ impl ClusterLoad {
         ratios.fold(Load::default(), |highest, ratios| highest.zip(ratios, f64::max))
     }
 
-    /// The highest ratio of a load that is counted in bytes. It is 1 if there is none.
+    /// The highest ratio of a load that is counted in bytes.
     pub fn imbalance(&self) -> f64 {
-        let highest = self.highest();
-        let loads = [
-            self.measured.disk.then_some(highest.disk),
-            self.measured.bytes_in.then_some(highest.bytes_in),
-            self.measured.bytes_out.then_some(highest.bytes_out),
-        ];
-        loads.into_iter().flatten().fold(1.0, f64::max)
+        self.measured.highest(self.highest())
     }
 
     fn sum_up<'a>(&mut self, serving: &[&Broker], partitions: impl Iterator<Item = PartitionUsage<'a>>) -> RackLimits {

@@ -77,6 +77,16 @@ impl Spread {
         remaining
     }
 
+    /// The most that a broker loses of a load that is above this many fair shares.
+    pub fn relief(&self, ratio: f64) -> f64 {
+        let brokers = self.before.brokers.values().zip(self.after.brokers.values());
+        let reliefs = brokers.map(|(before, after)| {
+            let relief = |before: f64, after: f64| if before > ratio { before - after } else { 0.0 };
+            self.after.measured.highest(before.ratios().zip(after.ratios(), relief))
+        });
+        reliefs.fold(0.0, f64::max)
+    }
+
     pub fn move_of(&self, id: &PartitionId) -> Option<&Move> {
         self.moves
             .get(self.moves.binary_search_by(|next| next.id.cmp(id)).ok()?)
