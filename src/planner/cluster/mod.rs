@@ -27,6 +27,7 @@ pub mod prune;
 pub mod quorum_bootstrap;
 pub mod reassignment;
 mod reassignment_batch;
+mod reassignment_throttle;
 pub mod refusal;
 pub mod report;
 pub mod restart_input;

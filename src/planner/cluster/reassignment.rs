@@ -23,6 +23,7 @@ use crate::api::{RebalanceGoal, RebalancePhase};
 use crate::kafka::internal_topics::is_internal;
 use crate::kafka::views::{PartitionState, PartitionsView};
 use crate::model::version::METADATA;
+use crate::planner::reassignment::adaptive_throttle::AdaptiveThrottle;
 use crate::planner::reassignment::cancellation::{self, CancellationPolicy};
 use crate::planner::reassignment::log_dirs::{self, LogDirMove};
 use crate::planner::reassignment::status::{self, Step};
@@ -39,6 +40,7 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     let request = automatic_rebalance::last_request(input);
     let Some(mut goal) = goal::requested_goal(request, !factors.is_empty(), &input.state, last, input.now) else {
         plan.report.spread = None;
+        plan.report.throttle = AdaptiveThrottle::default();
         plan.report.moving_within_brokers.clear();
         return automatic_rebalance::plan(input, view, plan);
     };

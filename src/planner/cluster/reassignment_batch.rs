@@ -5,21 +5,18 @@ use super::automatic_rebalance;
 use super::input::ClusterInput;
 use super::report::Report;
 use super::snapshot::live::ReplicaSnapshot;
-use super::spread;
-use crate::api::{REBALANCE_THROTTLE, RebalanceGoal};
+use super::{reassignment_throttle, spread};
+use crate::api::RebalanceGoal;
+use crate::model::Node;
 use crate::model::age::is_recent;
-use crate::model::{Node, validate};
 use crate::planner::reassignment::log_dirs::{self, LogDirMove};
 use crate::planner::reassignment::{
-    self, Goal, Limits, Move, Plan, PlannerInput, Rules, admission, config_changes, needed_throttle, next_batch,
-    stalls, throttle_changes, under_way,
+    self, Goal, Limits, Move, Plan, PlannerInput, Rules, admission, next_batch, under_way,
 };
 use crate::planner::rolling_update::{BlockedReason, POD_START_TIMEOUT};
 use jiff::SignedDuration;
 use std::collections::BTreeMap;
 
-/// Bytes per second that each broker may send and receive of moved replicas.
-const DEFAULT_THROTTLE: u64 = 50 << 20;
 const BROKER_LIMITS: Limits = Limits {
     partitions: 20,
     bytes: 100 << 30,
@@ -65,7 +62,7 @@ pub fn choose(
         report
             .rejected_moves
             .retain(|_, rejected| is_recent(rejected.at, RETRY_INTERVAL, input.now));
-        begin(&planned, replicas, moves, report);
+        begin(input, &planned, placement, moves, report);
         begin_within_brokers(&within_brokers, placement, moves, report);
 
         // Another plan may find a way.
@@ -77,7 +74,7 @@ pub fn choose(
     let mut copies = log_dirs::ongoing(placement);
     copies.extend(moves.within_brokers.iter().cloned());
     report.moving_within_brokers = copies.iter().map(|next| next.id.clone()).collect();
-    throttle(input, replicas, &copies, moves, report);
+    reassignment_throttle::set(input, replicas, &copies, moves, report);
 
     let progress = &mut moves.progress;
     let held = planned.held.iter();
@@ -96,28 +93,6 @@ pub fn choose(
     progress.moving |= !moves.batch.is_empty() || !copies.is_empty();
     progress.over = is_done && moves.settings.is_empty() && progress.blocked.is_empty();
     moves.remaining = planned.moves;
-}
-
-fn throttle(
-    input: &ClusterInput,
-    replicas: &ReplicaSnapshot,
-    within_brokers: &[LogDirMove],
-    moves: &mut ReplicaMoves,
-    report: &mut Report,
-) {
-    let placement = &replicas.input;
-    let rate = input
-        .annotation(REBALANCE_THROTTLE)
-        .and_then(validate::throttle)
-        .unwrap_or(DEFAULT_THROTTLE);
-
-    let mut throttle = needed_throttle(placement, &moves.batch.iter().collect::<Vec<_>>(), rate);
-    throttle.brokers.retain(|id, _| replicas.up.contains(id));
-    throttle.log_dirs = within_brokers.iter().map(|next| (next.broker, rate)).collect();
-    moves.settings = config_changes::requests(&throttle_changes(&replicas.throttle, &throttle));
-
-    let stalls = stalls::find(&mut report.copies, placement, rate, input.now);
-    moves.progress.blocked.extend(stalls);
 }
 
 /// A rebalance evens out the volumes of each broker once all replicas are on their brokers.
@@ -189,7 +164,7 @@ fn is_awaited(input: &ClusterInput, replicas: &ReplicaSnapshot, node: &Node<'_>)
     !(is_new && is_stuck && replaces_dead_broker)
 }
 
-fn begin(planned: &Plan, replicas: &ReplicaSnapshot, moves: &mut ReplicaMoves, report: &Report) {
+fn begin(input: &ClusterInput, planned: &Plan, placement: &PlannerInput, moves: &mut ReplicaMoves, report: &Report) {
     let rejection = |next: &Move| report.rejected_moves.get(&next.id);
     let rejections = planned.moves.iter().filter_map(rejection);
     moves
@@ -198,11 +173,12 @@ fn begin(planned: &Plan, replicas: &ReplicaSnapshot, moves: &mut ReplicaMoves, r
         .extend(rejections.map(|rejected| rejected.message.clone()));
 
     let possible = planned.moves.iter().filter(|next| rejection(next).is_none());
-    let admitted = admission::admit(possible, &replicas.input, BROKER_LIMITS);
-    moves.batch = next_batch(&admitted.plan, &replicas.input, CLUSTER_LIMITS)
+    let admitted = admission::admit(possible, placement, BROKER_LIMITS);
+    moves.batch = next_batch(&admitted.plan, placement, CLUSTER_LIMITS)
         .into_iter()
         .cloned()
         .collect();
+    reassignment_throttle::limit_batch(input, placement, &mut moves.batch);
 
     moves.progress.blocked.extend(admitted.blocked);
     moves

@@ -8,6 +8,7 @@ use crate::planner::feature_levels::Raise;
 use crate::planner::log_levels::Levels;
 use crate::planner::quorum::Step;
 use crate::planner::reassignment::PartitionId;
+use crate::planner::reassignment::adaptive_throttle::AdaptiveThrottle;
 use crate::planner::reassignment::spread::Spread;
 use crate::planner::reassignment::stalls::CopySample;
 use jiff::Timestamp;
@@ -36,6 +37,7 @@ pub struct Report {
     pub spread: Option<RequestedSpread>,
     /// Partitions that are copied between the directories of a broker. Restarts wait for them.
     pub moving_within_brokers: BTreeSet<PartitionId>,
+    pub throttle: AdaptiveThrottle,
     /// The least that was left to copy to each broker.
     pub copies: BTreeMap<i32, CopySample>,
     pub rejected_moves: BTreeMap<PartitionId, RejectedMove>,

@@ -5,6 +5,7 @@
 //! completely, the whole plan is rejected. Kafka removes a replica only after its replacement is in sync, and no
 //! request made here bypasses that.
 
+pub(crate) mod adaptive_throttle;
 pub(crate) mod admission;
 mod balance;
 mod batches;

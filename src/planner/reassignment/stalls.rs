@@ -27,12 +27,17 @@ pub struct CopySample {
 
 /// `best` has the sample with the fewest bytes left for each broker, and is updated. Returns a message for each
 /// stall.
-pub fn find(best: &mut BTreeMap<i32, CopySample>, input: &PlannerInput, throttle: u64, now: Timestamp) -> Vec<String> {
+pub fn find(
+    best: &mut BTreeMap<i32, CopySample>,
+    input: &PlannerInput,
+    throttle: &dyn Fn(i32) -> u64,
+    now: Timestamp,
+) -> Vec<String> {
     let mut samples: BTreeMap<i32, CopySample> = BTreeMap::new();
     for copy in input.copies() {
         let sample = samples.entry(copy.broker).or_insert_with(|| CopySample {
             at: now,
-            throttle,
+            throttle: throttle(copy.broker),
             ..CopySample::default()
         });
         let replicated = copy.partition.bytes.saturating_mul(copy.partition.isr.len() as u64);
@@ -44,7 +49,7 @@ pub fn find(best: &mut BTreeMap<i32, CopySample>, input: &PlannerInput, throttle
     let mut stalls = Vec::new();
     for (broker, sample) in &mut samples {
         let Some(before) = best.remove(broker) else { continue };
-        let is_comparable = before.partitions == sample.partitions && before.throttle == throttle;
+        let is_comparable = before.partitions == sample.partitions && before.throttle == sample.throttle;
         let has_gained = sample.bytes_left < before.bytes_left;
         if !is_comparable || has_gained {
             continue;

@@ -100,7 +100,7 @@ fn a_copy_that_falls_behind_is_reported_with_a_sufficient_throttle() {
         stalls::find(
             &mut best,
             &moving(mebibytes << 20),
-            2 << 20,
+            &|_| 2 << 20,
             jiff::Timestamp::from_second(second).unwrap(),
         )
         .concat()
