@@ -74,7 +74,7 @@ spec:
               partitions:
                 description: |-
                   Number of partitions. You can raise it, but not lower it. Default: an existing topic keeps its partitions, and a new one
-                  gets one.
+                  gets `num.partitions` of the cluster, or one.
                 format: int32
                 maximum: 100000.0
                 minimum: 1.0

@@ -368,6 +368,15 @@ spec:
                     - message: the name of a label can have at most 317 characters
                       rule: self.all(name, size(name) <= 317)
                 type: object
+              secretAlias:
+                description: |-
+                  Name of a second Secret with the same content, for applications that mount the Secret of a former operator. It's created
+                  once no other Secret has this name. If you remove the field, the Secret stays as it is.
+                maxLength: 200
+                minLength: 1
+                nullable: true
+                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                type: string
             required:
             - authentication
             - cluster
@@ -383,6 +392,10 @@ spec:
               rule: "!has(self.listener) || self.authentication.type != 'External'"
             - message: "pkcs12 isn't possible with type: External: such a user has no Secret"
               rule: "!has(self.pkcs12) || !self.pkcs12 || self.authentication.type != 'External'"
+            - message: "secretAlias isn't possible with type: External: such a user has no Secret"
+              rule: "!has(self.secretAlias) || self.authentication.type != 'External'"
+            - message: "secretAlias can't end with -kafka-credentials: such names belong to the Secrets of users"
+              rule: "!has(self.secretAlias) || !self.secretAlias.endsWith('-kafka-credentials')"
             - message: "authentication.type can't be changed: create a KafkaUser with another name, move the application to its Secret, then delete this one"
               rule: self.authentication.type == oldSelf.authentication.type
             - message: "authentication.principalName can't be changed: delete the KafkaUser and create it again"
@@ -498,6 +511,10 @@ spec:
                 required:
                 - secretName
                 type: object
+              pendingAlias:
+                description: "`spec.secretAlias`, while a Secret of somebody else still has this name."
+                nullable: true
+                type: string
               principal:
                 description: Kafka principal, `User:name`.
                 nullable: true

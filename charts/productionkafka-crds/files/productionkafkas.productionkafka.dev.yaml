@@ -46,6 +46,17 @@ spec:
           spec:
             description: A hardened Apache Kafka cluster.
             properties:
+              bootstrapAliases:
+                description: |-
+                  More names of bootstrap Services, each with the ports of all internal listeners, for applications that have the address
+                  of a former cluster. The certificates have these names at once. A Service is created once no other has its name.
+                items:
+                  maxLength: 63
+                  minLength: 1
+                  pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                  type: string
+                maxItems: 8
+                type: array
               capacity:
                 default:
                   broker: {}
@@ -370,7 +381,7 @@ spec:
                       maxItems: 32
                       type: array
                     authentication:
-                      description: How clients authenticate. All connections use TLS.
+                      description: How clients authenticate.
                       properties:
                         kerberos:
                           description: Keys of the brokers, and where the realm's KDC is.
@@ -475,6 +486,7 @@ spec:
                           - Plain
                           - OAuth
                           - Kerberos
+                          - None
                           type: string
                       required:
                       - type
@@ -499,6 +511,27 @@ spec:
                           type: string
                       required:
                       - secretName
+                      type: object
+                    exception:
+                      description: "Allows `tls: Disabled` and the authentication type `None`. Such a listener must be internal and have `allowedPeers`."
+                      nullable: true
+                      properties:
+                        reason:
+                          description: Which applications need it, for whoever reviews the cluster.
+                          maxLength: 256
+                          minLength: 1
+                          type: string
+                        until:
+                          description: >-
+                            Its last day in UTC, for example `2027-03-31`. After that day an alert fires,
+                            and nothing else changes.
+                          maxLength: 10
+                          minLength: 10
+                          pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}$
+                          type: string
+                      required:
+                      - reason
+                      - until
                       type: object
                     exposure:
                       default:
@@ -678,11 +711,28 @@ spec:
                       maximum: 9399.0
                       minimum: 9092.0
                       type: integer
+                    tls:
+                      description: "`Disabled` needs an `exception`. Default: `Enabled`."
+                      enum:
+                      - Enabled
+                      - Disabled
+                      - null
+                      nullable: true
+                      type: string
                   required:
                   - authentication
                   - name
                   - port
                   type: object
+                  x-kubernetes-validations:
+                  - message: >-
+                      exception, with reason and until, is required for a listener without TLS or
+                      login, and not allowed for others
+                    rule: >-
+                      has(self.exception) == (self.authentication.type == 'None' || has(self.tls) &&
+                      self.tls == 'Disabled')
+                  - message: "tls: Disabled is only possible with the authentication types None and ScramSha512"
+                    rule: "!has(self.tls) || self.tls != 'Disabled' || self.authentication.type in ['None', 'ScramSha512']"
                 maxItems: 16
                 minItems: 1
                 type: array
@@ -2478,6 +2528,129 @@ spec:
                       audit: Denied
                     description: Authorisation is always on.
                     properties:
+                      anonymous:
+                        description: "What clients of listeners with the authentication type `None` may do. Default: nothing."
+                        nullable: true
+                        properties:
+                          createTopics:
+                            description: Topics that they may create without the role `Admin`.
+                            items:
+                              description: One name, or all names with a prefix.
+                              properties:
+                                name:
+                                  description: The name or prefix.
+                                  maxLength: 249
+                                  minLength: 1
+                                  type: string
+                                patternType:
+                                  default: Literal
+                                  description: "`Literal` for one name, `Prefixed` for all names that start with it."
+                                  enum:
+                                  - Literal
+                                  - Prefixed
+                                  type: string
+                              required:
+                              - name
+                              type: object
+                            maxItems: 100
+                            type: array
+                          roles:
+                            description: Their roles, as those of a `KafkaUser`. Kafka denies everything else.
+                            items:
+                              description: ACLs for a kind of application.
+                              properties:
+                                applicationId:
+                                  description: "`application.id` of a Streams application. Its internal topics, group and transactional ids start with it."
+                                  maxLength: 200
+                                  minLength: 1
+                                  nullable: true
+                                  pattern: ^[a-zA-Z0-9._-]+$
+                                  type: string
+                                group:
+                                  description: Group of a consumer; of Connect, `group.id` of the workers.
+                                  nullable: true
+                                  properties:
+                                    name:
+                                      description: The name or prefix.
+                                      maxLength: 249
+                                      minLength: 1
+                                      type: string
+                                    patternType:
+                                      default: Literal
+                                      description: "`Literal` for one name, `Prefixed` for all names that start with it."
+                                      enum:
+                                      - Literal
+                                      - Prefixed
+                                      type: string
+                                  required:
+                                  - name
+                                  type: object
+                                topic:
+                                  description: Topics of a producer or consumer.
+                                  nullable: true
+                                  properties:
+                                    name:
+                                      description: The name or prefix.
+                                      maxLength: 249
+                                      minLength: 1
+                                      type: string
+                                    patternType:
+                                      default: Literal
+                                      description: "`Literal` for one name, `Prefixed` for all names that start with it."
+                                      enum:
+                                      - Literal
+                                      - Prefixed
+                                      type: string
+                                  required:
+                                  - name
+                                  type: object
+                                transactionalId:
+                                  description: Transactional ids of a producer with transactions.
+                                  nullable: true
+                                  properties:
+                                    name:
+                                      description: The name or prefix.
+                                      maxLength: 249
+                                      minLength: 1
+                                      type: string
+                                    patternType:
+                                      default: Literal
+                                      description: "`Literal` for one name, `Prefixed` for all names that start with it."
+                                      enum:
+                                      - Literal
+                                      - Prefixed
+                                      type: string
+                                  required:
+                                  - name
+                                  type: object
+                                type:
+                                  description: Kind of application.
+                                  enum:
+                                  - Producer
+                                  - Consumer
+                                  - Admin
+                                  - Streams
+                                  - Connect
+                                  type: string
+                              required:
+                              - type
+                              type: object
+                              x-kubernetes-validations:
+                              - message: Producer and Consumer need topic
+                                rule: "!(self.type in ['Producer', 'Consumer']) || has(self.topic)"
+                              - message: Consumer and Connect need group
+                                rule: "!(self.type in ['Consumer', 'Connect']) || has(self.group)"
+                              - message: "applicationId is required for type: Streams and not allowed for other types"
+                                rule: has(self.applicationId) == (self.type == 'Streams')
+                              - message: "transactionalId needs type: Producer"
+                                rule: "!has(self.transactionalId) || self.type == 'Producer'"
+                              - message: "topic needs type: Producer or Consumer; give a Streams application or a connector these roles too"
+                                rule: "!has(self.topic) || self.type in ['Producer', 'Consumer']"
+                              - message: "group needs type: Consumer or Connect"
+                                rule: "!has(self.group) || self.type in ['Consumer', 'Connect']"
+                            maxItems: 200
+                            type: array
+                        type: object
                       audit:
                         default: Denied
                         description: What the authorizer logs. `All` includes allowed requests.
@@ -2501,6 +2674,29 @@ spec:
                         x-kubernetes-validations:
                         - messageExpression: "self.filter(k, !k.startsWith('User:') || k in ['User:*', 'User:ANONYMOUS'])[0] + ' is no principal that can be a super user: write User:<name>'"
                           rule: "!self.exists(k, !k.startsWith('User:') || k in ['User:*', 'User:ANONYMOUS'])"
+                    type: object
+                  autoCreateTopics:
+                    description: |-
+                      An exception: a client with the ACL Create creates a topic by using it (`auto.create.topics.enable`). A change restarts
+                      the brokers.
+                    nullable: true
+                    properties:
+                      reason:
+                        description: Which applications need it, for whoever reviews the cluster.
+                        maxLength: 256
+                        minLength: 1
+                        type: string
+                      until:
+                        description: >-
+                          Its last day in UTC, for example `2027-03-31`. After that day an alert fires,
+                          and nothing else changes.
+                        maxLength: 10
+                        minLength: 10
+                        pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}$
+                        type: string
+                    required:
+                    - reason
+                    - until
                     type: object
                   delegationTokens:
                     description: "Delegation tokens (KIP-48) for SCRAM listeners. Default: Kafka issues none."
@@ -3049,6 +3245,44 @@ spec:
                 - message
                 - noticedAt
                 type: object
+              exceptions:
+                description: Listeners without TLS or login, and `autoCreateTopics`.
+                items:
+                  description: An exception that is in force.
+                  properties:
+                    allows:
+                      description: What it allows.
+                      enum:
+                      - NoTls
+                      - NoLogin
+                      - NoTlsAndNoLogin
+                      - AutoCreateTopics
+                      type: string
+                    connections:
+                      description: |-
+                        Open connections to the listener, read from the brokers every two minutes. Absent if that is unknown, for example
+                        without `monitoring.jmxExporter`.
+                      format: int32
+                      nullable: true
+                      type: integer
+                    expired:
+                      description: That day has passed.
+                      type: boolean
+                    listener:
+                      description: Name of the listener. Absent for `autoCreateTopics`.
+                      nullable: true
+                      type: string
+                    removed:
+                      description: The spec doesn't have it any more, but not every broker has restarted since.
+                      type: boolean
+                    until:
+                      description: Its last day.
+                      type: string
+                  required:
+                  - allows
+                  - until
+                  type: object
+                type: array
               finalizedFeatures:
                 description: Finalised feature levels, as `name=level`.
                 items:
@@ -3214,6 +3448,11 @@ spec:
                 format: int64
                 nullable: true
                 type: integer
+              pendingAliases:
+                description: Names in `bootstrapAliases` that a Service of somebody else still has.
+                items:
+                  type: string
+                type: array
               quorum:
                 description: The metadata quorum.
                 nullable: true
