@@ -89,6 +89,22 @@ spec:
                         nullable: true
                         x-kubernetes-int-or-string: true
                     type: object
+                  protectDisks:
+                    description: |-
+                      Rejects writes to the affected topics shortly before full volumes would stop them anyway. Consumers go on. Default:
+                      false.
+                    type: boolean
+                  rebalance:
+                    description: |-
+                      When the operator rebalances. `NewBrokers`: also after a broker or a volume is added. `Continuous`: also when a load
+                      stays uneven. Default: `OnRequest`.
+                    enum:
+                    - OnRequest
+                    - NewBrokers
+                    - Continuous
+                    - null
+                    nullable: true
+                    type: string
                   workload:
                     description: What applications write and read.
                     nullable: true
@@ -108,6 +124,15 @@ spec:
                         maxLength: 32
                         nullable: true
                         x-kubernetes-int-or-string: true
+                      consumers:
+                        description: >-
+                          How many consumers of one group must read at the same time. Each needs a
+                          partition.
+                        format: int32
+                        maximum: 1000000.0
+                        minimum: 1.0
+                        nullable: true
+                        type: integer
                       headroom:
                         description: "Part of each disk that stays free, in percent. Default: `20%`."
                         maxLength: 4
@@ -1163,6 +1188,16 @@ spec:
                           items:
                             description: "A disk: each node gets a PersistentVolumeClaim."
                             properties:
+                              maxSize:
+                                anyOf:
+                                - {}
+                                - {}
+                                description: |-
+                                  The operator enlarges the volume up to this size when it fills up. `size` is then the minimum. Default: the volume
+                                  doesn't grow by itself.
+                                maxLength: 32
+                                nullable: true
+                                x-kubernetes-int-or-string: true
                               size:
                                 anyOf:
                                 - {}
@@ -1172,6 +1207,14 @@ spec:
                                 x-kubernetes-int-or-string: true
                               storageClassName:
                                 description: "StorageClass. Default: the default class of the Kubernetes cluster."
+                                maxLength: 253
+                                minLength: 1
+                                nullable: true
+                                type: string
+                              volumeAttributesClassName:
+                                description: >-
+                                  VolumeAttributesClass, which sets for example the IOPS. A change needs no
+                                  restart. Needs Kubernetes 1.34.
                                 maxLength: 253
                                 minLength: 1
                                 nullable: true
@@ -3150,8 +3193,8 @@ spec:
                 properties:
                   daysUntilFull:
                     description: |-
-                      Days until the first volume is full, at the pace of the last day. Absent if unknown or more than 90. More than 14 days
-                      are rounded to weeks.
+                      Days until the first volume is full, given the write rates, retention and `maxSize`. Absent if unknown or more than
+                      180. More than 70 days are rounded to weeks.
                     format: int32
                     nullable: true
                     type: integer
@@ -3160,6 +3203,26 @@ spec:
                     format: int32
                     nullable: true
                     type: integer
+                  imbalance:
+                    description: By how much the busiest broker exceeds its fair share.
+                    nullable: true
+                    properties:
+                      bytesIn:
+                        description: Bytes from producers and from other brokers, in the last hour.
+                        format: int32
+                        nullable: true
+                        type: integer
+                      bytesOut:
+                        description: Bytes to consumers and to other brokers, in the last hour.
+                        format: int32
+                        nullable: true
+                        type: integer
+                      disk:
+                        description: Bytes of replicas. A broker's share follows from the size of its volumes.
+                        format: int32
+                        nullable: true
+                        type: integer
+                    type: object
                   largestTopics:
                     description: >-
                       The ten topics that use the most disk space, with their replicas. Topics below
@@ -3185,6 +3248,14 @@ spec:
                     items:
                       type: string
                     type: array
+                  writes:
+                    description: "`Denied` while `protectDisks` rejects writes, otherwise `Open`. Absent without `protectDisks`."
+                    enum:
+                    - Open
+                    - Denied
+                    - null
+                    nullable: true
+                    type: string
                 type: object
               cause:
                 description: The cause of `nextAction` in one word, for programs.
@@ -3360,6 +3431,26 @@ spec:
                     leaving:
                       description: The broker is being decommissioned.
                       type: boolean
+                    load:
+                      description: The load of a broker. 100 is its fair share.
+                      nullable: true
+                      properties:
+                        bytesIn:
+                          description: Bytes from producers and from other brokers, in the last hour.
+                          format: int32
+                          nullable: true
+                          type: integer
+                        bytesOut:
+                          description: Bytes to consumers and to other brokers, in the last hour.
+                          format: int32
+                          nullable: true
+                          type: integer
+                        disk:
+                          description: Bytes of replicas. A broker's share follows from the size of its volumes.
+                          format: int32
+                          nullable: true
+                          type: integer
+                      type: object
                     message:
                       description: Why the phase isn't `Running`.
                       nullable: true
@@ -3395,6 +3486,10 @@ spec:
                         properties:
                           name:
                             description: Name of the volume.
+                            type: string
+                          size:
+                            description: Its present size, as Kubernetes reports it.
+                            nullable: true
                             type: string
                           usedPercent:
                             description: How full it is, in percent.
@@ -3584,6 +3679,13 @@ spec:
                     items:
                       format: int32
                       type: integer
+                    type: array
+                  notes:
+                    description: >-
+                      What a rebalance can't even out, such as a partition that is busier than a
+                      broker's share.
+                    items:
+                      type: string
                     type: array
                   partitions:
                     description: Partitions that the operator is moving now, at most 200.
