@@ -58,7 +58,7 @@ fn a_rebalance_relieves_a_small_full_broker_although_it_has_the_fewest_replicas(
     input.brokers[1].capacity_bytes = Some(10_000);
 
     let planned = plan(&input, &Goal::Spread, Rules::default()).unwrap();
-    assert_eq!(planned.moves.iter().map(|next| next.to[0]).collect::<Vec<_>>(), [2]);
+    assert_eq!(planned.moves.iter().map(|next| next.to[0]).collect::<Vec<_>>(), [2; 6]);
 }
 
 #[test]

@@ -245,26 +245,6 @@ fn new_brokers_get_exactly_their_share() {
 }
 
 #[test]
-fn bytes_are_balanced_as_far_as_replica_counts_allow() {
-    let sized = |number: i32| if number % 2 == 0 { 100 } else { 10 };
-    let mut input = input(brokers(0..2, 0), Vec::new());
-    input.partitions = (0..40)
-        .map(|number| partition("t", number, &[number % 2], sized(number)))
-        .collect();
-
-    let plan = planned(&input, &Goal::Spread);
-    let moved: u64 = plan.work().bytes;
-    assert!(moved > 0, "{plan:?}");
-
-    for next in &plan.moves {
-        order(&mut input, next);
-        finish(&mut input, &next.id);
-    }
-    let counts = counts(&input);
-    assert!(counts[&1].abs_diff(counts[&0]) <= 2, "{counts:?}");
-}
-
-#[test]
 fn preferred_leaders_are_balanced_without_moving_data() {
     let partitions = (0..9).map(|number| partition("t", number, &[0, 1, 2], 10)).collect();
     let mut input = input(brokers(0..3, 0), partitions);

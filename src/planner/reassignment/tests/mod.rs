@@ -1,8 +1,11 @@
 //! The planner with handmade and random clusters, and a Kafka in memory that carries out the moves.
 
+mod adaptive_throttle;
 mod admission;
+mod balance;
 mod decisions;
 mod large_clusters;
+mod log_dirs;
 mod random_clusters;
 mod throttle;
 

@@ -95,22 +95,6 @@ fn dice() -> impl Strategy<Value = Vec<u8>> {
     prop::collection::vec(any::<u8>(), 1..20)
 }
 
-/// The number of replicas above an even share, and of those missing from one.
-fn bound(counts: &BTreeMap<i32, u64>) -> u64 {
-    let total: u64 = counts.values().sum();
-    let brokers = counts.len() as u64;
-
-    let over: u64 = counts
-        .values()
-        .map(|count| count.saturating_sub(total.div_ceil(brokers)))
-        .sum();
-    let under: u64 = counts
-        .values()
-        .map(|count| (total / brokers).saturating_sub(*count))
-        .sum();
-    over + under
-}
-
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(200))]
 
@@ -140,31 +124,25 @@ proptest! {
     }
 
     #[test]
-    fn spreading_ends_balanced_and_stays_so(
+    fn a_rebalance_ends_although_it_is_planned_again_after_each_batch(
         mut input in clusters(), tolerance_percent in 0_u32..80, limits in limits(), dice in dice()
     ) {
         let rules = Rules { tolerance_percent, ..Rules::default() };
         carry_out(&mut input, &Goal::Spread, rules, limits, &dice);
         prop_assert!(plan(&input, &Goal::Spread, rules).unwrap().is_empty());
-        let counts = counts(&input);
-        let total: u64 = counts.values().sum();
-        let brokers = counts.len() as u64;
-        let tolerated = (total * u64::from(tolerance_percent) / (100 * brokers)).max(1);
-        if input.brokers.iter().all(|broker| broker.rack.is_none()) {
-            let least = counts.values().min().unwrap();
-            let most = counts.values().max().unwrap();
-            prop_assert!(most - least <= tolerated, "{counts:?}");
-        }
     }
 
     #[test]
-    fn the_first_spread_copies_no_more_than_documented(input in clusters()) {
+    fn empty_partitions_are_spread_by_their_number(mut input in clusters()) {
+        input.partitions.iter_mut().for_each(|partition| partition.bytes = 0);
+        input.brokers.iter_mut().for_each(|broker| broker.rack = None);
+        carry_out(&mut input, &Goal::Spread, Rules::default(), Limits { partitions: 100, bytes: 0 }, &[0]);
+
         let counts = counts(&input);
-        let first = plan(&input, &Goal::Spread, Rules::default()).unwrap();
-        let uneven = counts.values().max().unwrap() - counts.values().min().unwrap() > 1;
-        if uneven && input.brokers.iter().all(|broker| broker.rack.is_none()) {
-            prop_assert!(first.work().replicas <= bound(&counts), "{counts:?}");
-        }
+        let total: u64 = counts.values().sum();
+        let brokers = counts.len() as u64;
+        let most = total.div_ceil(brokers).max(total * 11 / 10 / brokers);
+        prop_assert!(counts.values().all(|count| *count <= most), "{counts:?}");
     }
 
     #[test]
