@@ -24,6 +24,7 @@ impl World {
         kafka.dead.clear();
         kafka.lagging.clear();
         kafka.copies_stall = false;
+        kafka.replication.ballast.clear();
         drop(kafka);
 
         let mut api = self.simulation.api.state();
@@ -90,6 +91,7 @@ impl World {
         }
 
         super::connect::check(&self.simulation)?;
+        super::capacity::check(&self.simulation)?;
         self.checker().at_the_end(&self.simulation)
     }
 

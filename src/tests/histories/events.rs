@@ -43,6 +43,7 @@ pub enum Event {
     Connect(super::connect::ConnectEvent),
     Backup(super::backup::BackupEvent),
     Records(super::records::RecordEvent),
+    Capacity(super::capacity::CapacityEvent),
     Team(super::teams::TeamEvent),
     Trouble(Trouble),
     /// The resource is deleted and created again.

@@ -8,6 +8,7 @@
 mod access;
 pub mod addresses;
 mod backup;
+mod capacity;
 mod connect;
 mod ending;
 mod events;

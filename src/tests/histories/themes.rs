@@ -40,6 +40,8 @@ pub fn history(number: u64) -> History {
         12
     } else if number % 17 == 16 {
         13
+    } else if number % 19 == 15 {
+        15
     } else if number % 7 == 6 {
         14
     } else {
@@ -80,6 +82,7 @@ pub fn history(number: u64) -> History {
         ]
         .boxed(),
         14 => mostly(super::records::events().prop_map(Event::Records).boxed()),
+        15 => mostly(super::capacity::events().prop_map(Event::Capacity).boxed()),
         _ => everything(),
     };
 

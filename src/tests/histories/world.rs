@@ -214,6 +214,7 @@ impl World {
             Event::Connect(event) => super::connect::happen(&self.simulation, event),
             Event::Backup(event) => super::backup::happen(&self.simulation, event),
             Event::Records(event) => self.with_records(*event).await?,
+            Event::Capacity(event) => super::capacity::happen(self, event),
             Event::Team(event) => super::teams::happen(&self.simulation, *event),
             Event::Trouble(trouble) => self.trouble(trouble).await?,
             Event::Recreate(restore) => self.recreate(*restore).await?,

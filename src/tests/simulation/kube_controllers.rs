@@ -20,6 +20,8 @@ pub fn step(api: &Apiserver, kafka: &Kafka) {
     collect_garbage(&mut api.state());
     end_pods(&mut api.state(), &kafka.state().unreachable.clone());
     scheduler::step(&mut api.state());
+    let sizes = scheduler::expand(&mut api.state());
+    kafka.state().replication.sizes.extend(sizes);
 
     let has_leader = kafka.quorum().1.is_some();
     let dead = kafka.state().dead.clone();

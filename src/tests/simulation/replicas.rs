@@ -14,6 +14,10 @@ pub struct Replication {
     /// Bytes of other files, by broker and volume. By default, half of the volume.
     pub ballast: BTreeMap<(i32, usize), i64>,
     pub preferred_dirs: BTreeMap<(i32, TopicPartition), String>,
+    /// Bytes of the volumes whose size Kubernetes reports, by uid of the PVC. The others have 1 GiB.
+    pub sizes: BTreeMap<String, i64>,
+    /// Replicas that a broker copies to another of its volumes.
+    pub futures: BTreeMap<(i32, TopicPartition), FutureReplica>,
     /// Brokers that can lead and follow.
     pub active: BTreeSet<i32>,
     pub crashed: BTreeSet<i32>,
@@ -21,7 +25,48 @@ pub struct Replication {
     pub keeps_leaders: bool,
 }
 
+pub struct FutureReplica {
+    pub volume: usize,
+    pub steps_left: u8,
+}
+
 impl Replication {
+    /// Begins to copy a replica to this directory, or cancels that if it is there. Returns false without a replica.
+    pub fn alter_log_dir(&mut self, broker: i32, id: TopicPartition, path: String) -> bool {
+        let mounts = &self.mounts[&broker];
+        let Some(present) = mounts.iter().position(|uid| self.volumes[uid].contains_key(&id)) else {
+            self.preferred_dirs.insert((broker, id), path);
+            return false;
+        };
+
+        let volume = (0..mounts.len())
+            .find(|index| crate::render::log_dir(*index) == path)
+            .unwrap();
+        if volume == present {
+            self.futures.remove(&(broker, id));
+        } else {
+            self.futures
+                .insert((broker, id), FutureReplica { volume, steps_left: 3 });
+        }
+        true
+    }
+
+    pub fn copy_futures(&mut self) {
+        let complete = self.futures.extract_if(.., |(broker, _), future| {
+            future.steps_left -= u8::from(self.active.contains(broker));
+            future.steps_left == 0
+        });
+
+        for ((broker, id), future) in complete {
+            let mounts = &self.mounts[&broker];
+            if let Some(target) = mounts.get(future.volume)
+                && let Some(records) = mounts.iter().find_map(|uid| self.volumes.get_mut(uid)?.remove(&id))
+            {
+                self.volumes.get_mut(target).unwrap().insert(id, records);
+            }
+        }
+    }
+
     pub fn records_on(&self, volumes: &[String], id: &TopicPartition) -> Option<i64> {
         volumes.iter().find_map(|uid| self.volumes.get(uid)?.get(id).copied())
     }

@@ -164,6 +164,9 @@ pub fn copy(state: &mut KafkaState) {
     }
 
     state.moving.values_mut().for_each(|(_, age)| *age += 1);
+    if !state.copies_stall {
+        state.replication.copy_futures();
+    }
 }
 
 /// Writes with `acks=all` to each partition of the topic that accepts that.
@@ -337,13 +340,23 @@ pub fn log_dirs(state: &KafkaState, broker: i32) -> Vec<LogDir> {
                 future: false,
             });
 
+            let futures = replication.futures.iter();
+            let futures = futures.filter(|((of, _), future)| *of == broker && future.volume == index);
+            let futures = futures.map(|((_, id), _)| LogDirReplica {
+                partition: id.clone(),
+                size_bytes: 0,
+                offset_lag: 0,
+                future: true,
+            });
+
+            let size = replication.sizes.get(uid).unwrap_or(&VOLUME_BYTES);
             LogDir {
                 path: crate::render::log_dir(index),
                 error: (index == 0 && state.failed_disks.contains(&broker))
                     .then(|| BrokerError::new(ErrorCode::KAFKA_STORAGE_ERROR, None)),
-                total_bytes: Some(VOLUME_BYTES),
-                usable_bytes: Some((VOLUME_BYTES - ballast - records * RECORD_BYTES).max(0)),
-                replicas: replicas.collect(),
+                total_bytes: Some(*size),
+                usable_bytes: Some((size - ballast - records * RECORD_BYTES).max(0)),
+                replicas: replicas.chain(futures).collect(),
             }
         });
     dirs.collect()

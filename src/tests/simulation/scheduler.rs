@@ -25,6 +25,34 @@ pub fn step(state: &mut State) {
     }
 }
 
+/// Enlarges the bound volumes, and returns their sizes by uid of the PVC.
+pub fn expand(state: &mut State) -> Vec<(String, i64)> {
+    let Some(limit) = state.max_volume_bytes else {
+        return Vec::new();
+    };
+    let bytes = |size: &Value| crate::model::quantities::parse_bytes(size.as_str().unwrap()).unwrap();
+
+    let mut sizes = Vec::new();
+    for (key, mut claim) in state.list("persistentvolumeclaims") {
+        if claim["spec"]["volumeName"].is_null() {
+            continue;
+        }
+
+        let requested = claim["spec"]["resources"]["requests"]["storage"].clone();
+        if bytes(&requested) <= limit || claim["status"]["capacity"].is_null() {
+            claim["status"] = json!({"capacity": {"storage": requested}});
+        } else {
+            let error = json!({"type": "ControllerResizeError", "status": "True", "message": "the pool is exhausted"});
+            claim["status"]["conditions"] = json!([error]);
+        }
+
+        let uid = claim["metadata"]["uid"].as_str().unwrap().to_owned();
+        sizes.push((uid, bytes(&claim["status"]["capacity"]["storage"]).cast_signed()));
+        state.put(Actor::Other, &key, claim);
+    }
+    sizes
+}
+
 pub fn is_stuck(pod: &Value) -> bool {
     pod["status"]["conditions"][0]["type"] == "PodScheduled"
 }

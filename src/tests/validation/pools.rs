@@ -8,6 +8,19 @@ pub const WRONG: &[Case] = &[
         &[(BROKER_DISKS, "storage: {volumes: [{size: 2Gi}], reclaim: Delete}")],
         &[("spec.nodePools[brokers].storage.reclaim", "rbac.deleteVolumes=true")],
     ),
+    case(
+        "a largest size below the size",
+        &[(BROKER_DISKS, "storage: {volumes: [{size: 2Gi, maxSize: 1Gi}]}")],
+        &[(
+            "spec.nodePools[brokers].storage.volumes[0].maxSize",
+            "1Gi is below the size, 2Gi",
+        )],
+    ),
+    case(
+        "a largest size that is no quantity",
+        &[(BROKER_DISKS, "storage: {volumes: [{size: 2Gi, maxSize: 1TB}]}")],
+        &[("spec.nodePools[brokers].storage.volumes[0].maxSize", "isn't a size")],
+    ),
     // Roles, numbers, names, ids.
     case(
         "two controllers",

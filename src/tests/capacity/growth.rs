@@ -1,0 +1,186 @@
+//! Volumes with `maxSize`.
+
+use super::{BROKERS, CLAIMS, allow_expansion, edit_brokers, fill, readings, sizes, status};
+use crate::model::start_check::{BLOCKED_EXIT_CODE, VOLUME_FULL};
+use crate::tests::simulation::{CLUSTER, Fault, Simulation, clock, on_one_thread};
+use serde_json::{Value, json};
+
+fn set_volume(simulation: &Simulation, volume: &Value) {
+    edit_brokers(simulation, &json!({"storage": {"volumes": [volume]}}));
+}
+
+async fn growing(max_size: &str) -> Simulation {
+    let mut simulation = Simulation::new(None);
+    simulation.create();
+    allow_expansion(&simulation);
+    set_volume(&simulation, &json!({"size": "2Gi", "maxSize": max_size}));
+    simulation.settle().await.unwrap();
+    simulation
+}
+
+fn sufficient(simulation: &Simulation) -> String {
+    simulation
+        .condition(CLUSTER.0, CLUSTER.1, "CapacitySufficient")
+        .to_string()
+}
+
+#[test]
+fn the_volumes_of_a_pool_grow_together_and_new_ones_get_that_size() {
+    on_one_thread(async {
+        let mut simulation = growing("3Gi").await;
+        let spec = simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["spec"].clone();
+
+        fill(&simulation, &[101], 69);
+        readings(&mut simulation, 2).await;
+        assert_eq!(sizes(&simulation), ["2Gi"; 3]);
+
+        fill(&simulation, &[101], 70);
+        readings(&mut simulation, 3).await;
+        assert_eq!(sizes(&simulation), ["2560Mi"; 3]);
+        assert_eq!(status(&simulation)["nodes"][3]["volumes"][0]["size"], "2560Mi");
+        assert_eq!(simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["spec"], spec);
+        assert!(simulation.disruptions().is_empty());
+
+        // Without `maxSize`, the volumes keep their size, and the spec stays valid.
+        set_volume(&simulation, &json!({"size": "2Gi"}));
+        edit_brokers(&simulation, &json!({"replicas": 4}));
+        simulation.kill();
+        simulation.settle().await.unwrap();
+        assert_eq!(sizes(&simulation), ["2560Mi"; 4]);
+
+        simulation.stay_quiet().await.unwrap();
+        simulation.assert_no_violations();
+    });
+}
+
+#[test]
+fn one_step_is_made_wherever_the_operator_is_killed() {
+    for fault in [Fault::KillAfter, Fault::KillUnanswered] {
+        for write in 1..=3 {
+            on_one_thread(async {
+                let mut simulation = growing("9Gi").await;
+                fill(&simulation, &BROKERS, 75);
+                simulation.arm_fault((simulation.writes() + write, fault));
+
+                readings(&mut simulation, 4).await;
+                assert_eq!(simulation.deaths, 1);
+                assert_eq!(sizes(&simulation), ["2560Mi"; 3], "{fault:?} at write {write}");
+            });
+        }
+    }
+}
+
+#[test]
+fn the_status_names_max_size_once_it_is_reached() {
+    on_one_thread(async {
+        let mut simulation = growing("2100Mi").await;
+        fill(&simulation, &BROKERS, 75);
+        readings(&mut simulation, 3).await;
+
+        assert_eq!(sizes(&simulation), ["2100Mi"; 3]);
+        let condition = sufficient(&simulation);
+        assert!(
+            condition.contains("VolumeCannotGrow") && condition.contains("volumes[0].maxSize, 2100Mi"),
+            "{condition}"
+        );
+    });
+}
+
+#[test]
+fn a_refused_step_is_quoted_and_a_lower_max_size_takes_it_back() {
+    on_one_thread(async {
+        let mut simulation = growing("9Gi").await;
+        simulation.api.state().max_volume_bytes = Some(2 << 30);
+        fill(&simulation, &BROKERS, 75);
+        readings(&mut simulation, 4).await;
+
+        assert_eq!(sizes(&simulation), ["2560Mi"; 3], "no larger request follows");
+        assert!(
+            sufficient(&simulation).contains("the pool is exhausted"),
+            "{}",
+            sufficient(&simulation)
+        );
+
+        set_volume(&simulation, &json!({"size": "2Gi", "maxSize": "2Gi"}));
+        readings(&mut simulation, 2).await;
+        assert_eq!(sizes(&simulation), ["2Gi"; 3]);
+    });
+}
+
+#[test]
+fn a_pvc_that_kubernetes_rejects_is_quoted_and_stops_the_growth() {
+    on_one_thread(async {
+        let mut simulation = growing("9Gi").await;
+        simulation.deny(CLAIMS, "data-0-orders-brokers-102-0", true);
+        fill(&simulation, &BROKERS, 75);
+        readings(&mut simulation, 3).await;
+        fill(&simulation, &[100], 75);
+        readings(&mut simulation, 3).await;
+
+        assert_eq!(sizes(&simulation), ["2560Mi", "2560Mi", "2Gi"]);
+        assert!(
+            sufficient(&simulation).contains("admission webhook"),
+            "{}",
+            sufficient(&simulation)
+        );
+    });
+}
+
+#[test]
+fn brokers_that_cannot_start_on_full_volumes_get_one_step() {
+    on_one_thread(async {
+        let mut simulation = growing("9Gi").await;
+        simulation.kafka.state().dead = BROKERS.into();
+        for broker in BROKERS {
+            let pod = format!("orders-brokers-{broker}-0");
+            simulation.end_process(&pod);
+            simulation.edit("pods", &pod, |pod| {
+                let ended = json!({"exitCode": BLOCKED_EXIT_CODE, "message": VOLUME_FULL, "finishedAt": clock::now()});
+                pod["status"]["containerStatuses"][0]["state"] = json!({"terminated": ended});
+            });
+        }
+
+        readings(&mut simulation, 4).await;
+        assert_eq!(sizes(&simulation), ["2560Mi"; 3]);
+    });
+}
+
+#[test]
+fn a_max_size_that_could_do_nothing_is_rejected() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
+            for pool in [0, 1] {
+                cluster["spec"]["nodePools"][pool]["storage"]["volumes"][0]["maxSize"] = json!("1Ti");
+            }
+        });
+        readings(&mut simulation, 1).await;
+
+        let next = status(&simulation)["nextAction"].to_string();
+        assert!(
+            next.contains("controllers don't report") && next.contains("allowVolumeExpansion"),
+            "{next}"
+        );
+    });
+}
+
+#[test]
+fn an_attributes_class_reaches_the_pvcs_without_a_restart() {
+    on_one_thread(async {
+        let mut simulation = growing("2Gi").await;
+        set_volume(
+            &simulation,
+            &json!({"size": "2Gi", "volumeAttributesClassName": "fast"}),
+        );
+        simulation.settle().await.unwrap();
+
+        let claim = simulation.get(CLAIMS, "data-0-orders-brokers-100-0").unwrap();
+        assert_eq!(
+            claim["spec"]["volumeAttributesClassName"],
+            "fast",
+            "{}",
+            status(&simulation)["nextAction"]
+        );
+        assert!(simulation.disruptions().is_empty());
+    });
+}

@@ -1,0 +1,82 @@
+//! Growth of volumes, protection from full ones, and rebalances that begin by themselves. The suite `capacity` has them
+//! on real Kafka.
+
+mod growth;
+mod protection;
+mod rebalance;
+
+use super::simulation::{CLUSTER, Simulation};
+use crate::model::principals::EVERYONE;
+use serde_json::{Value, json};
+
+const CLAIMS: &str = "persistentvolumeclaims";
+pub const BROKERS: [i32; 3] = [100, 101, 102];
+
+/// Lets the default StorageClass enlarge volumes.
+pub fn allow_expansion(simulation: &Simulation) {
+    simulation.api.state().max_volume_bytes = Some(u64::MAX);
+    simulation.edit("storageclasses", "standard", |class| {
+        class["allowVolumeExpansion"] = json!(true);
+    });
+}
+
+/// Other files fill the first volume of these brokers.
+pub fn fill(simulation: &Simulation, brokers: &[i32], percent: i64) {
+    let replication = &mut simulation.kafka.state().replication;
+    for broker in brokers {
+        let size = replication
+            .mounts
+            .get(broker)
+            .and_then(|uids| replication.sizes.get(&uids[0]));
+        let size = size.copied().unwrap_or(1 << 30);
+        replication.ballast.insert((*broker, 0), size * percent / 100 + 1);
+    }
+}
+
+/// The topics that nobody may write to.
+pub fn denied_topics(simulation: &Simulation) -> Vec<String> {
+    let kafka = simulation.kafka.state();
+    let acls = kafka.acls.iter().filter(|acl| acl.principal == EVERYONE);
+    acls.map(|acl| acl.resource_name.clone()).collect()
+}
+
+/// What the PVCs of the brokers' first volumes request.
+pub fn sizes(simulation: &Simulation) -> Vec<String> {
+    let state = simulation.api.state();
+    let claims = state
+        .of_kind(CLAIMS)
+        .filter(|(key, _)| key.name.starts_with("data-0-orders-brokers"));
+    let size = |claim: &Value| {
+        claim["spec"]["resources"]["requests"]["storage"]
+            .as_str()
+            .unwrap()
+            .to_owned()
+    };
+    claims.map(|(_, claim)| size(claim)).collect()
+}
+
+fn edit(simulation: &Simulation, patch: &Value) {
+    simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
+        json_patch::merge(&mut cluster["spec"], patch);
+    });
+}
+
+fn edit_brokers(simulation: &Simulation, patch: &Value) {
+    simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
+        json_patch::merge(&mut cluster["spec"]["nodePools"][1], patch);
+    });
+}
+
+fn status(simulation: &Simulation) -> Value {
+    simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"].clone()
+}
+
+/// Lets the operator read the volumes this many times, a minute apart, and act on each reading.
+async fn readings(simulation: &mut Simulation, count: usize) {
+    for _ in 0..count {
+        Simulation::pass_time(52);
+        for _ in 0..4 {
+            simulation.tick().await;
+        }
+    }
+}

@@ -1,0 +1,88 @@
+//! Volumes that fill up, in a cluster that may let them grow, protect them and rebalance by itself.
+
+use super::world::World;
+use crate::model::quantities::parse_bytes;
+use crate::tests::capacity::{allow_expansion, denied_topics, fill, sizes};
+use crate::tests::simulation::Simulation;
+use proptest::prelude::*;
+use proptest::sample::{select, subsequence};
+use serde_json::json;
+
+const MAX_SIZE: &str = "4Gi";
+
+#[derive(Clone, Debug)]
+pub enum CapacityEvent {
+    /// Sets `maxSize` and `protectDisks`, or removes them, and then fills the first volume of these brokers.
+    Fill {
+        grows: bool,
+        protects: bool,
+        brokers: Vec<i32>,
+        percent: i64,
+    },
+    /// Sets `capacity.rebalance` and the number of brokers.
+    Scale(&'static str, u8),
+    /// Writes enough records for a rebalance between the volumes.
+    AddVolume,
+}
+
+pub fn events() -> impl Strategy<Value = CapacityEvent> {
+    let brokers = subsequence(vec![100, 101, 102, 103], 1..=4);
+    let fill = (
+        any::<bool>(),
+        prop::bool::weighted(0.8),
+        brokers,
+        select(vec![40, 75, 98, 98]),
+    );
+    let policies = select(vec!["OnRequest", "NewBrokers", "Continuous"]);
+    prop_oneof![
+        6 => fill.prop_map(|(grows, protects, brokers, percent)| CapacityEvent::Fill { grows, protects, brokers, percent }),
+        3 => (policies, 3..5_u8).prop_map(|(policy, brokers)| CapacityEvent::Scale(policy, brokers)),
+        1 => Just(CapacityEvent::AddVolume),
+    ]
+}
+
+pub fn happen(world: &mut World, event: &CapacityEvent) {
+    match event {
+        CapacityEvent::Fill {
+            grows,
+            protects,
+            brokers,
+            percent,
+        } => {
+            allow_expansion(&world.simulation);
+            let volume = &mut world.spec["nodePools"][1]["storage"]["volumes"][0];
+            json_patch::merge(volume, &json!({"maxSize": grows.then_some(MAX_SIZE)}));
+            world.edit("capacity/protectDisks", json!(protects));
+
+            fill(&world.simulation, brokers, *percent);
+            Simulation::pass_time(60);
+        }
+        CapacityEvent::Scale(policy, brokers) => {
+            world.checker().forget_failed_images();
+            world.edit("capacity/rebalance", json!(policy));
+            world.edit("nodePools/1/replicas", json!(brokers));
+        }
+        CapacityEvent::AddVolume => {
+            let volumes = world.spec["nodePools"][1]["storage"]["volumes"].as_array_mut().unwrap();
+            if volumes.len() == 1 {
+                volumes.push(json!({"size": "2Gi"}));
+                super::records::produce(&world.simulation, 200);
+            }
+            world.edit("capacity/rebalance", json!("NewBrokers"));
+        }
+    }
+}
+
+/// For a cluster that has settled.
+pub fn check(simulation: &Simulation) -> Result<(), String> {
+    let denied = denied_topics(simulation);
+    if !denied.is_empty() {
+        return Err(format!("writes stay denied: {denied:?}"));
+    }
+
+    let sizes = sizes(simulation);
+    if sizes.iter().any(|size| parse_bytes(size) > parse_bytes(MAX_SIZE)) {
+        return Err(format!("a volume is larger than maxSize: {sizes:?}"));
+    }
+    Ok(())
+}
