@@ -1,6 +1,6 @@
-//! Moves a running Kafka with the commands of docs/move-from-strimzi.md. Its applications keep their password and certificate.
+//! Moves a running Kafka with the commands of docs/move-from-strimzi.md. Its applications keep their whole configuration.
 
-mod old_cluster;
+pub(super) mod old_cluster;
 
 use crate::harness::client_pod::{BIN, Client};
 use crate::harness::plugin::Plugin;
@@ -11,6 +11,7 @@ use local_cluster::paths;
 use local_cluster::versions::DEFAULT_KAFKA;
 use old_cluster::{NAMESPACE, PASSWORD};
 use serde_json::Value;
+use std::time::Duration;
 
 pub const SUITE: Suite = Suite {
     name: "strimzi",
@@ -23,9 +24,8 @@ pub const SUITE: Suite = Suite {
     bench: None,
 };
 
-const GUIDE: &str = include_str!("../../../../../docs/move-from-strimzi.md");
-const OLD: &str = "--bootstrap-server orders-kafka-bootstrap.kafka.svc:9092 --command-config /tmp/scram";
-const NEW: &str = "--bootstrap-server orders-pk-scram-bootstrap.kafka.svc:9092 --command-config /tmp/scram";
+pub(super) const GUIDE: &str = include_str!("../../../../../docs/move-from-strimzi.md");
+const SCRAM: &str = "--bootstrap-server orders-kafka-bootstrap.kafka.svc:9092 --command-config /tmp/scram";
 
 fn run(context: &Context) -> Result<Report> {
     let mut report = Report::of(context);
@@ -45,8 +45,19 @@ fn run(context: &Context) -> Result<Report> {
         plugin.expect(&import, 3, &["not converted: KafkaBridge"])?;
         plugin.sh("kubectl apply --dry-run=server -f legacy.yaml").map(drop)
     });
+    report.test("commands read a folder, impersonate, and name what is missing", || {
+        plugin.sh(&format!(
+            "mkdir folder; cp '{}/e2e/strimzi/running.yaml' folder",
+            paths::repository().display()
+        ))?;
+        plugin.expect("import strimzi -f folder", 0, &["kind: ProductionKafka"])?;
+        plugin.expect("mirror status none", 1, &["\"none\" not found"])?;
+        plugin
+            .expect("mirror status none --as nobody", 1, &["User \"nobody\" cannot get"])
+            .map(drop)
+    });
     report.test(
-        "no record is lost or doubled, the group continues exactly, and credentials stay",
+        "no record is lost or doubled, the group continues exactly, and clients keep their configuration",
         || migrate(plugin),
     );
     for kind in old_cluster::KINDS {
@@ -74,24 +85,21 @@ fn migrate(plugin: &Plugin<'_>) -> Result<()> {
     };
     application.run(
         60,
-        &format!("echo created | {BIN}/kafka-console-producer.sh {OLD} --topic payouts"),
+        &format!("echo created | {BIN}/kafka-console-producer.sh {SCRAM} --topic payouts"),
     )?;
     application.run(
         10,
-        &format!("{produce} {OLD} --value-prefix 1 > /tmp/old.json 2> /dev/null < /dev/null & echo $! > /tmp/pid"),
+        &format!("{produce} {SCRAM} --value-prefix 1 > /tmp/old.json 2> /dev/null < /dev/null & echo $! > /tmp/pid"),
     )?;
     follow_guide(plugin, &old, "## Copy the cluster")?;
-    let ca = resources::secret_text(plugin.context, NAMESPACE, "billing-kafka-credentials", "ca.crt")?;
     // The group stops in the middle of the log.
-    let mut read = consume(OLD, "--topic payments --group billing --max-messages 1234")?;
+    let mut read = consume(SCRAM, "--topic payments --group billing --max-messages 1234")?;
     application.run(
         30,
-        &format!(
-            "kill $(cat /tmp/pid); until grep -q tool_data /tmp/old.json; do sleep 1; done; echo '{ca}' > /tmp/ca.crt"
-        ),
+        "kill $(cat /tmp/pid); until grep -q tool_data /tmp/old.json; do sleep 1; done",
     )?;
     follow_guide(plugin, &old, "## Switch")?;
-    let after = acknowledged(&application.run(60, &format!("{produce} {NEW} --value-prefix 2 --max-messages 500"))?);
+    let after = acknowledged(&application.run(60, &format!("{produce} {SCRAM} --value-prefix 2 --max-messages 500"))?);
     let before = acknowledged(&application.run(30, "cat /tmp/old.json")?);
     follow_guide(plugin, &old, "## Finish")?;
     old.delete()?;
@@ -103,8 +111,8 @@ fn migrate(plugin: &Plugin<'_>) -> Result<()> {
         after.len()
     );
     ensure!(after.len() == 500, "writes were rejected after the switch");
-    read += &consume(NEW, "--topic payments --group billing")?;
-    let certificate = NEW.replace("scram", "mtls").replace("9092", "9095");
+    read += &consume(SCRAM, "--topic payments --group billing")?;
+    let certificate = SCRAM.replace("scram", "mtls").replace("9092", "9095");
     let written: String = before
         .iter()
         .chain(&after)
@@ -121,6 +129,20 @@ fn migrate(plugin: &Plugin<'_>) -> Result<()> {
         "the new cluster has {} records",
         all.lines().count()
     );
+    has_former_secrets(plugin)
+}
+
+/// The Secrets that applications mount are there after Strimzi's resources are gone.
+fn has_former_secrets(plugin: &Plugin<'_>) -> Result<()> {
+    let context = plugin.context;
+    let text = |secret: &str, key: &str| resources::secret_text(context, NAMESPACE, secret, key);
+
+    context.wait_until("the operator has created the Secrets", Duration::from_mins(3), || {
+        ensure!(text("billing", "sasl.jaas.config")?.contains(PASSWORD));
+        text("audit", "user.password").map(Some)
+    })?;
+    ensure!(text("billing", "password")? == PASSWORD);
+    ensure!(text("audit", "ca.crt")?.trim() == text("orders-cluster-ca-cert", "ca.crt")?.trim());
     Ok(())
 }
 

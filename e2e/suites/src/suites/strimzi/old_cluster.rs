@@ -31,20 +31,33 @@ leaf server cluster-ca "-addext subjectAltName=DNS:orders-kafka-bootstrap.kafka.
 leaf audit clients-ca
 $secret billing --from-literal=password=$PASSWORD
 $secret old --from-file=server.pem,audit.pem,clients-ca.crt,cluster-ca.crt --from-file="$FILES/server.properties"
-kubectl wait --for=condition=Established crd --all
-kubectl -n kafka apply -f "$FILES/running.yaml""#;
+kubectl -n kafka apply -f "$FILES/running.yaml"
+own() {
+  owner=$(kubectl -n kafka get $2 -o jsonpath='"kind": "{.kind}", "name": "{.metadata.name}", "uid": "{.metadata.uid}"')
+  kubectl -n kafka patch secret $1 -p "{\"metadata\": {\"ownerReferences\": [{\"apiVersion\": \"kafka.strimzi.io/v1\", $owner}]}}"
+}
+own billing kafkausers.kafka.strimzi.io/billing
+own orders-cluster-ca-cert kafkas.kafka.strimzi.io/orders"#;
 
 pub fn definition(kind: &str) -> String {
     format!("{}s.kafka.strimzi.io", kind.to_lowercase())
 }
 
-pub fn start<'a>(plugin: &Plugin<'a>) -> Result<Client<'a>> {
-    let context = plugin.context;
+/// Creates CRDs with Strimzi's names that accept any content.
+pub fn define_kinds(context: &Context) -> Result<()> {
     for kind in KINDS {
         let version = json!({"name": "v1", "served": true, "storage": true, "schema": {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": true}}});
         let spec = json!({"group": "kafka.strimzi.io", "scope": "Namespaced", "names": {"kind": kind, "plural": kind.to_lowercase() + "s"}, "versions": [version]});
         context.apply(&json!({"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "metadata": {"name": definition(kind)}, "spec": spec}).to_string())?;
     }
+    context
+        .kubectl(&["wait", "--for=condition=Established", "crd", "--all"])
+        .map(drop)
+}
+
+pub fn start<'a>(plugin: &Plugin<'a>) -> Result<Client<'a>> {
+    let context = plugin.context;
+    define_kinds(context)?;
     plugin.sh(&format!(
         "PASSWORD={PASSWORD} FILES='{}/e2e/strimzi'; {SECRETS}",
         paths::repository().display()

@@ -1,0 +1,76 @@
+//! The log of allowed requests: it ends without the command, and what it costs.
+
+use super::fixture::{ADDRESS, CLUSTER, NAMESPACE};
+use crate::harness::client_pod::{BIN, Client};
+use crate::harness::plugin::Plugin;
+use anyhow::{Context as _, Result};
+use std::time::{Duration, Instant};
+
+fn wait_for_logging(plugin: &Plugin<'_>, expected: bool) -> Result<()> {
+    let what = format!("nodes log allowed requests: {expected}");
+    plugin.context.wait_until(&what, Duration::from_mins(4), || {
+        std::thread::sleep(Duration::from_secs(3));
+        let log = plugin.expect("logs orders-pk --since 3s", 0, &[])?;
+        Ok((log.contains(" is Allowed ") == expected).then_some(()))
+    })
+}
+
+pub fn ends_after_a_kill(plugin: &Plugin<'_>) -> Result<()> {
+    let line = format!("exec productionkafka access orders-pk -n {NAMESPACE} --duration 1h");
+    let mut command = plugin
+        .shell(&format!("echo $$ > pid; {line} > /dev/null 2>&1"))?
+        .spawn()?;
+    let began = wait_for_logging(plugin, true);
+    plugin.sh("kill -9 $(cat pid)")?;
+    command.wait()?;
+    began?;
+
+    let killed = Instant::now();
+    wait_for_logging(plugin, false)?;
+    println!(
+        "          the logging ended {} s after the kill",
+        killed.elapsed().as_secs()
+    );
+    Ok(())
+}
+
+/// Prints the throughput with the logging, as a share of that before and afterwards.
+pub fn measure(plugin: &Plugin<'_>, pod: &Client<'_>) -> Result<()> {
+    let rate = |flags: &str| -> Result<f64> {
+        let output = pod.run(
+            200,
+            &format!(
+                "{BIN}/kafka-producer-perf-test.sh --bootstrap-server {ADDRESS} --topic load --throughput -1 {flags}"
+            ),
+        )?;
+        let last = output.lines().last().and_then(|line| line.split(", ").nth(1));
+        let number = last.and_then(|rate| rate.split(' ').next()).context(output.clone())?;
+        Ok(number.parse()?)
+    };
+    let rates = || -> Result<[f64; 2]> {
+        let single = rate("--num-records 8000 --record-size 100 --command-property batch.size=0")?;
+        let batched = rate("--num-records 400000 --record-size 100 --command-property linger.ms=5")?;
+        Ok([single, batched])
+    };
+    let log_until = |time: &str, logs: bool| {
+        plugin.sh(&format!(
+            "kubectl -n {NAMESPACE} annotate --overwrite {CLUSTER} productionkafka.dev/audit-until={time}"
+        ))?;
+        wait_for_logging(plugin, logs)
+    };
+
+    // The first round warms the brokers up.
+    rates()?;
+    let before = rates()?;
+    log_until("2100-01-01T00:00:00Z", true)?;
+    let during = rates()?;
+    log_until("2000-01-01T00:00:00Z", false)?;
+    let after = rates()?;
+
+    let loads = ["one record in each request", "batches of 16 KiB"];
+    for (((load, before), during), after) in loads.iter().zip(before).zip(during).zip(after) {
+        let share = during / f64::midpoint(before, after);
+        println!("          {load}: {share:.2} ({before:.0}, {during:.0} and {after:.0} records a second)");
+    }
+    Ok(())
+}
