@@ -3,11 +3,14 @@
 mod access;
 mod applications;
 mod backup;
+mod balance;
+mod capacity;
 mod certificates;
 mod chaos;
 mod connect;
 mod connectors;
 mod disaster;
+mod hardening;
 mod incidents;
 mod ledger;
 mod local_cluster;
@@ -74,6 +77,8 @@ pub const ALL: &[Suite] = &[
     rolling_updates::SUITE,
     quorum::SUITE,
     incidents::SUITE,
+    capacity::SUITE,
+    balance::SUITE,
     chaos::SUITE,
     plugin::SUITE,
     mirror::SUITE,
@@ -81,6 +86,7 @@ pub const ALL: &[Suite] = &[
     networks::SUITE,
     teams::SUITE,
     strimzi::SUITE,
+    hardening::SUITE,
     applications::SUITE,
     connect::SUITE,
     connectors::SUITE,

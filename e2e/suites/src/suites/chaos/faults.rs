@@ -37,6 +37,18 @@ impl<'c, 'a> Faults<'c, 'a> {
                     &json!({"nodePools/1/resources/limits/memory": if memory == "3Gi" { "2900Mi" } else { "3Gi" }}),
                 )
             }
+            Event::ToggleCapacity => {
+                let is_on = cluster.field("pk/orders", ".spec.capacity.protectDisks")? == "true";
+                set_capacity(cluster, !is_on)
+            }
+            Event::NearlyFillAllBrokers => {
+                for broker in BROKERS {
+                    self.ballast.push(format!("{}/most", cluster.volume_path(broker, 0)?));
+                    let bytes = "$(df -B1 --output=avail,size . | awk 'NR == 2 { printf \"%d\", $1 - $2 / 50 }')";
+                    cluster.in_volume(broker, 0, &format!("rm -f most; fallocate -l {bytes} most"))?;
+                }
+                Ok(())
+            }
             Event::Kill(broker) => cluster.process(broker)?.kill(),
             Event::KillAllBrokers => {
                 let mut running: Vec<Processes<'_>> =
@@ -85,4 +97,11 @@ impl<'c, 'a> Faults<'c, 'a> {
         }
         Ok(())
     }
+}
+
+pub fn set_capacity(cluster: &TestCluster<'_>, is_on: bool) -> Result<()> {
+    cluster.edit(&json!({
+        "capacity": {"protectDisks": is_on, "rebalance": if is_on { "Continuous" } else { "OnRequest" }},
+        "nodePools/1/storage/volumes/0/maxSize": if is_on { "1536Mi" } else { "1Gi" },
+    }))
 }

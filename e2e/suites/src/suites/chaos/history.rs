@@ -10,6 +10,8 @@ pub enum Event {
     ToggleScaleOut,
     /// Changes the brokers' memory, or takes that back.
     ToggleMemory,
+    /// Lets the volumes grow, protects them and rebalances continuously, or takes that back.
+    ToggleCapacity,
     Kill(i32),
     KillAllBrokers,
     KillController,
@@ -25,6 +27,8 @@ pub enum Event {
         broker: i32,
         volume: u8,
     },
+    /// The first volume of each broker becomes 98 % full.
+    NearlyFillAllBrokers,
     /// Frozen brokers continue, and full volumes have room again.
     EndFaults,
 }
@@ -46,7 +50,7 @@ pub fn generate(seed: u64) -> Vec<Step> {
         let broker = 100 + i32::from(draw("broker", 3));
         let volume = draw("volume", 2);
 
-        let event = match draw("event", 16) {
+        let event = match draw("event", 19) {
             0..=2 => Event::ToggleScaleOut,
             3 => Event::ToggleMemory,
             4 => Event::KillAllBrokers,
@@ -56,6 +60,8 @@ pub fn generate(seed: u64) -> Vec<Step> {
             9 => Event::Drain(broker),
             10 => Event::FillVolume { broker, volume },
             11 => Event::EndFaults,
+            16 => Event::ToggleCapacity,
+            17..=18 => Event::NearlyFillAllBrokers,
             // Each acknowledged record is on two volumes. With one lost volume, all of them must survive.
             12..=14 if !has_lost_volume => {
                 has_lost_volume = true;

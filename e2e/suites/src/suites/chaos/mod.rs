@@ -53,6 +53,7 @@ fn run(context: &Context) -> Result<Report> {
     cluster.create_topic(ARCHIVE, &["100:101:102,101:102:100,102:100:101"; 4].join(","), 2)?;
     cluster.create_topic(UNREPLICATED, "100,101,102,100,101,102", 1)?;
     cluster.write(ARCHIVE, ARCHIVE_RECORDS)?;
+    faults::set_capacity(&cluster, true)?;
 
     let deadline = Instant::now() + Duration::from_mins(setting("CHAOS_MINUTES", 10)?);
     for seed in setting("CHAOS_SEED", 1)?.. {

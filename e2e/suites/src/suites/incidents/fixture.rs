@@ -43,6 +43,15 @@ pub fn broker_pool(name: &str, replicas: i32, sizes: &[&str]) -> Value {
 impl<'a> TestCluster<'a> {
     /// Replaces the cluster of the last test.
     pub fn start(context: &'a Context, brokers: i32, sizes: &[&str]) -> Result<Self> {
+        Self::start_with_jvm(
+            context,
+            brokers,
+            sizes,
+            &["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"],
+        )
+    }
+
+    pub fn start_with_jvm(context: &'a Context, brokers: i32, sizes: &[&str], options: &[&str]) -> Result<Self> {
         let manifest = json!({
             "apiVersion": "productionkafka.dev/v1alpha1",
             "kind": "ProductionKafka",
@@ -52,7 +61,7 @@ impl<'a> TestCluster<'a> {
                 "highAvailability": {"replicationFactor": brokers, "minInSyncReplicas": brokers.min(2)},
                 "maintenance": {"singleReplicaPartitions": "Restart"},
                 "listeners": [{"name": "scram", "port": 9094, "authentication": {"type": "ScramSha512"}}],
-                "tuning": {"jvm": {"options": ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]}},
+                "tuning": {"jvm": {"options": options}},
             },
         });
         resources::clean(context, NAMESPACE)?;
