@@ -38,6 +38,10 @@ impl FromStr for Archive {
 }
 
 impl Archive {
+    pub fn sha512(&self) -> &str {
+        &self.sha512
+    }
+
     pub fn file_name(&self) -> &str {
         let path = self.url.split(['?', '#']).next().unwrap_or_default();
         path.rsplit('/').next().unwrap_or_default()
@@ -72,18 +76,18 @@ impl Archive {
             to.write_all(&chunk)?;
         }
 
-        let found: String = digest
-            .finish()
-            .as_ref()
-            .iter()
-            .map(|byte| format!("{byte:02x}"))
-            .collect();
+        let found = hex(digest);
         if found == self.sha512 {
             Ok(())
         } else {
             Err(Problem::Checksum(found))
         }
     }
+}
+
+pub fn hex(digest: Context) -> String {
+    let checksum = digest.finish();
+    checksum.as_ref().iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 fn failed(error: reqwest::Error) -> Problem {

@@ -1,4 +1,4 @@
-//! Why a plugin can't be installed. The status of the `KafkaConnect` quotes these messages.
+//! Why a plugin can't be installed. The status of the resource quotes these messages.
 
 use std::io;
 use thiserror::Error;
@@ -28,7 +28,7 @@ impl PluginError {
 
 #[derive(Debug, Error)]
 pub enum Problem {
-    #[error("the download failed: {0}; check the url, and that spec.egress allows it")]
+    #[error("the download failed: {0}; check the url, and that a rule in egress allows it")]
     Download(String),
     #[error("the checksum differs from sha512 in the spec, so nothing was unpacked; the file has {0}")]
     Checksum(String),

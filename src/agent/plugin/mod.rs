@@ -1,5 +1,6 @@
-//! Installs one Connect plugin, in an init container of a worker.
+//! Installs one plugin, in an init container of a Connect worker or of a broker.
 
+mod cache;
 mod download;
 mod error;
 mod installation;
@@ -27,6 +28,9 @@ pub struct Args {
     /// File with the CAs to trust instead of the public ones.
     #[arg(long, env = "SSL_CERT_FILE", value_name = "FILE")]
     ca: Option<PathBuf>,
+    /// Directory that keeps the downloaded files for the next start. Its other files are deleted.
+    #[arg(long, value_name = "DIR")]
+    cache: Option<PathBuf>,
 }
 
 pub fn run(args: &Args) -> Result<(), PluginError> {
@@ -39,10 +43,22 @@ pub fn run(args: &Args) -> Result<(), PluginError> {
         install(args, archive, &mut installation).map_err(PluginError::of(archive.file_name()))?;
     }
 
-    installation.finish().map_err(PluginError::of(args.to.display()))
+    installation.finish().map_err(PluginError::of(args.to.display()))?;
+    if let Some(directory) = &args.cache {
+        cache::keep_only(directory, &args.archives);
+    }
+    Ok(())
 }
 
 fn install(args: &Args, archive: &Archive, installation: &mut Installation<'_>) -> Result<(), Problem> {
+    if let Some(file) = args
+        .cache
+        .as_ref()
+        .and_then(|directory| cache::open(directory, archive))
+    {
+        return unpack::archive(archive.file_name(), file, installation);
+    }
+
     let path = args.to.with_extension("download");
     let mut file = fs::File::options()
         .read(true)
@@ -54,5 +70,8 @@ fn install(args: &Args, archive: &Archive, installation: &mut Installation<'_>) 
     fs::remove_file(&path)?;
 
     archive.download(args.ca.as_deref(), &mut file)?;
+    if let Some(directory) = &args.cache {
+        cache::store(directory, archive, &mut file);
+    }
     unpack::archive(archive.file_name(), file, installation)
 }

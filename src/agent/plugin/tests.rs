@@ -68,7 +68,34 @@ fn download(name: &str, body: &[u8], expected: &[u8], root: &Path) -> Result<(),
         directory: None,
         archives: vec![archive.parse().unwrap()],
         ca: None,
+        cache: root.join("cache").exists().then(|| root.join("cache")),
     })
+}
+
+#[test]
+fn a_kept_archive_is_used_only_while_it_has_its_checksum() {
+    let root = tempfile::tempdir().unwrap();
+    let cache = root.path().join("cache");
+    fs::create_dir(&cache).unwrap();
+    let kept = || -> Vec<PathBuf> {
+        fs::read_dir(&cache)
+            .unwrap()
+            .map(|entry| entry.unwrap().path())
+            .collect()
+    };
+    let first = zip("A.class", Some(b"first"));
+    let second = zip("A.class", Some(b"second"));
+
+    download("a.jar", &first, &first, root.path()).unwrap();
+    download("a.jar", &second, b"a wrong checksum", root.path()).unwrap_err();
+    download("a.jar", b"not what the server had", &first, root.path()).unwrap();
+    assert_eq!(fs::read(root.path().join("plugin/a.jar")).unwrap(), first);
+
+    fs::write(&kept()[0], &second).unwrap();
+    download("a.jar", b"not what the server had", &first, root.path()).unwrap_err();
+
+    download("a.jar", &second, &second, root.path()).unwrap();
+    assert_eq!(kept().len(), 1);
 }
 
 #[test]
