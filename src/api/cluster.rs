@@ -2,7 +2,7 @@
 
 use super::{
     Capacity, ExtraMetadata, HighAvailability, Listener, Logging, Maintenance, Monitoring, NodePool,
-    ProductionKafkaStatus, Quotas, Security, Team, Tuning, Upgrade,
+    ProductionKafkaStatus, Quotas, Security, Team, TieredStorage, Tuning, Upgrade,
 };
 use kube::{CustomResource, KubeSchema};
 use serde::{Deserialize, Serialize};
@@ -88,6 +88,8 @@ pub struct ProductionKafkaSpec {
     pub logging: Logging,
     #[serde(default)]
     pub capacity: Capacity,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tiered_storage: Option<TieredStorage>,
     #[serde(default)]
     pub maintenance: Maintenance,
     #[serde(default)]

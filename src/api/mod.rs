@@ -41,6 +41,7 @@ mod status;
 mod team;
 #[cfg(test)]
 mod tests;
+mod tiered_storage;
 mod topic;
 mod tuning;
 mod user;
@@ -99,6 +100,7 @@ pub use status::{
     SurvivorStatus, TopicShare, UpgradeStatus, VoterStatus, Writes,
 };
 pub use team::{Team, TeamResource};
+pub use tiered_storage::{StoragePlugin, TieredStorage, TieredStorageStatus};
 pub use topic::{DeletionPolicy, KafkaTopic, KafkaTopicSpec, KafkaTopicStatus};
 pub use tuning::{Flush, Jvm, OperatingSystem, PoolJvm, Profile, Tuning};
 pub use user::{

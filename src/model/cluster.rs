@@ -6,7 +6,7 @@ use super::{ClientListener, ClusterNames, ClusterState, KafkaVersion, NodeNames,
 use crate::api::{
     AnonymousAccess, Audit, ExceptionStatus, ExceptionType, ExtraMetadata, Finalize, KeyAlgorithm, LogLevel,
     MaintenanceWindow, NetworkPeer, Profile, Quotas, RebalancePolicy, SingleReplicaPartitions, Team, Thresholds,
-    TlsVersion,
+    TieredStorage, TlsVersion,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -52,6 +52,7 @@ pub struct Cluster {
     pub broker_limits: BrokerLimits,
     pub rebalance: RebalancePolicy,
     pub protects_disks: bool,
+    pub tiered_storage: Option<TieredStorage>,
     pub thresholds: Thresholds,
 }
 
@@ -260,6 +261,11 @@ impl Cluster {
             .iter()
             .filter(move |option| !has_own_collector || !is_collector(option));
         shared.chain(&pool.jvm_options).map(String::as_str)
+    }
+
+    /// Whether topics may be tiered: the spec asks for it, and every node has started with it.
+    pub fn has_tiered_storage(&self, state: &ClusterState) -> bool {
+        self.tiered_storage.is_some() && state.observed.tiered_storage.is_some()
     }
 
     /// Number of brokers in the spec.

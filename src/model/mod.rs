@@ -30,6 +30,7 @@ pub mod remaining_objects;
 pub mod similar_names;
 pub mod start_check;
 pub(crate) mod text;
+pub mod tiered_storage;
 pub mod validate;
 pub mod version;
 pub mod volumes;

@@ -43,6 +43,9 @@ pub struct ObservedState {
     /// Only with `capacity.rebalance`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub automatic_rebalance: Option<AutomaticRebalance>,
+    /// Present once every node has started with tiered storage.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tiered_storage: Option<TieredStorageState>,
 }
 
 impl ObservedState {
@@ -74,6 +77,13 @@ pub struct AutomaticRebalance {
     pub volumes: BTreeMap<i32, usize>,
     /// When the operator last decided to rebalance. It counts like the time in the annotation.
     pub requested: Option<Timestamp>,
+}
+
+/// While there is a tiered topic, no broker starts without tiered storage.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TieredStorageState {
+    /// The first tiered topic by name.
+    pub topic: Option<String>,
 }
 
 /// Writes that are rejected because volumes are nearly full.

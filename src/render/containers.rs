@@ -3,7 +3,7 @@
 
 use super::file_paths::{DELEGATION, DELEGATION_FILE, STARTING};
 use super::input::Input;
-use super::{environment, listener_properties, probes, security_context, startup_config, volumes};
+use super::{environment, listener_properties, probes, security_context, startup_config, tiered_storage, volumes};
 use crate::api::Resources;
 use crate::model::{Node, ports};
 use k8s_openapi::api::core::v1::{
@@ -98,6 +98,13 @@ pub fn check_files(kafka: &mut Container, input: &Input<'_>, node: &Node<'_>, ha
         );
     }
 
+    let config = if tiered_storage::of(input.cluster, node).is_some() {
+        configure.push_str(&tiered_storage::configure_flags());
+        tiered_storage::MERGED_CONFIG
+    } else {
+        MERGED_CONFIG
+    };
+
     // The JVM writes heap dumps to its working directory, and that of the image is read-only.
     let mut mounts = node.pool.template.volume_mounts.iter();
     kafka.working_dir = mounts
@@ -105,7 +112,7 @@ pub fn check_files(kafka: &mut Container, input: &Input<'_>, node: &Node<'_>, ha
         .map(|mount| mount.mount_path.clone());
 
     let export = environment::only_for_server(kafka.env.get_or_insert_default());
-    let start = with_address(input, node, format!("{export} && {START} {MERGED_CONFIG}"));
+    let start = with_address(input, node, format!("{export} && {START} {config}"));
 
     // `configure` waits for as long as the broker must not start. Meanwhile the shell is process 1, which ignores
     // SIGTERM without a trap, and a shell runs a trap only between commands or in `wait`.

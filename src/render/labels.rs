@@ -44,6 +44,8 @@ pub const RECLAIM: &str = "productionkafka.dev/reclaim";
 pub const LISTENER_FILES: &str = "productionkafka.dev/listener-files";
 /// Annotation of a pod: changes with the master key for delegation tokens.
 pub const DELEGATION_KEY: &str = "productionkafka.dev/delegation-key";
+/// Annotation of a pod: its node has started with tiered storage.
+pub const TIERED_STORAGE: &str = "productionkafka.dev/tiered-storage";
 /// Annotation of a pod: serial number of the node certificate that it was started with.
 pub const CERTIFICATE: &str = "productionkafka.dev/certificate";
 /// Annotation of a pod: the principal names by which it knows other nodes. Without it, these are the subjects of their

@@ -32,6 +32,7 @@ mod server_properties;
 mod services;
 pub mod startup_config;
 mod stateful_set;
+mod tiered_storage;
 mod tls_routes;
 mod volumes;
 mod waiting_template;

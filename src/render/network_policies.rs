@@ -8,6 +8,7 @@
 //! | nodes | 9404 | `monitoring.allowedPeers` and the operator; by default every pod of the Kubernetes cluster |
 //! | DNS, ports 9090 and 9091 of own nodes | | nodes; ACL Jobs (9091 only) |
 //! | JWKS endpoints of OAuth listeners at any address, or the proxy to them | | brokers |
+//! | `tieredStorage.egress` | | brokers |
 //!
 //! Client ports are open to the `allowedPeers` of the listener and to the operator, which checks the certificate that
 //! brokers present. Without `allowedPeers`, an internal listener is open to every pod of the namespace, and an exposed
@@ -107,6 +108,13 @@ fn brokers(cluster: &Cluster, operator: &NetworkPolicyPeer) -> DesiredObject {
     if !providers.is_empty() {
         egress.extend(proxies(cluster).into_iter().map(anywhere));
     }
+    egress.extend(
+        cluster
+            .tiered_storage
+            .iter()
+            .flat_map(|storage| &storage.egress)
+            .map(allowed),
+    );
 
     let spec = NetworkPolicySpec {
         pod_selector: Some(labels::matching(labels::role_selector(names, labels::BROKER))),

@@ -5,7 +5,7 @@ use super::containers::PREPARE;
 use super::environment::{FIRST_DAY, JVM, SOLE_VOTER, STORAGE_JVM};
 use super::hashes::hash_of_json;
 use super::input::Input;
-use super::{affinity, config_maps, containers, labels, pod_additions, security_context, volumes};
+use super::{affinity, config_maps, containers, labels, pod_additions, security_context, tiered_storage, volumes};
 use crate::model::Node;
 use k8s_openapi::api::core::v1::{PodSpec, PodTemplateSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
@@ -140,13 +140,17 @@ fn metadata(input: &Input<'_>, node: &Node<'_>) -> ObjectMeta {
 
     let mut annotations = node.pool.template.annotations.clone();
     annotations.insert("kubectl.kubernetes.io/default-container".into(), "kafka".into());
+    let has_plugin_secrets = tiered_storage::of(input.cluster, node).is_some_and(|storage| !storage.secrets.is_empty());
     if let Some(mark) = &input.addresses.listener_files
-        && volumes::has_files(input, node)
+        && (volumes::has_files(input, node) || has_plugin_secrets)
     {
         annotations.insert(labels::LISTENER_FILES.to_owned(), mark.clone());
     }
     if let Some(mark) = &input.addresses.delegation_key {
         annotations.insert(labels::DELEGATION_KEY.to_owned(), mark.clone());
+    }
+    if input.cluster.tiered_storage.is_some() {
+        annotations.insert(labels::TIERED_STORAGE.to_owned(), "true".to_owned());
     }
     let principals = input.state.principals;
     if principals.are_mapped() {
@@ -168,7 +172,7 @@ fn spec(input: &Input<'_>, node: &Node<'_>, config_map: &str) -> PodSpec {
         CONTROLLER_GRACE_SECONDS
     };
 
-    PodSpec {
+    let mut spec = PodSpec {
         init_containers: Some(vec![
             containers::prepare(input.operator_image, &node.pool.resources),
             containers::format(input, node),
@@ -198,5 +202,7 @@ fn spec(input: &Input<'_>, node: &Node<'_>, config_map: &str) -> PodSpec {
         dns_config: pod_additions::resolver(wanted),
         image_pull_secrets: (!wanted.image_pull_secrets.is_empty()).then(|| wanted.image_pull_secrets.clone()),
         ..PodSpec::default()
-    }
+    };
+    tiered_storage::add_to_pod(&mut spec, input.cluster, node);
+    spec
 }

@@ -3,7 +3,7 @@
 
 use super::file_paths::DATA;
 use super::input::Input;
-use super::listener_properties;
+use super::{listener_properties, tiered_storage};
 use crate::api::TlsVersion;
 use crate::api::forbidden_settings::REPLICA_SELECTOR;
 use crate::model::principals::Principals;
@@ -145,6 +145,7 @@ pub fn server_properties(input: &Input<'_>, node: &Node<'_>) -> String {
     replication(&mut all, cluster);
     cleaner(&mut all, node.pool);
     all.extend(metadata_log_limits(cluster, node));
+    tiered_storage::add_settings(&mut all, cluster, node);
 
     if roles.controller {
         extend(&mut all, &CONTROLLERS);

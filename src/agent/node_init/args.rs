@@ -71,6 +71,12 @@ pub struct ConfigureArgs {
     /// `advertised.listeners`. Only used with --node-addresses.
     #[arg(long, env = "PK_ADVERTISED_LISTENERS", default_value = "")]
     pub advertised_listeners: String,
+    /// Directory with the jars of the plugin for tiered storage.
+    #[arg(long)]
+    pub storage_plugin: Option<PathBuf>,
+    /// Directory with a directory for each Secret that the plugin's settings refer to.
+    #[arg(long)]
+    pub storage_secrets: Option<PathBuf>,
     /// Where the configuration goes.
     #[arg(long, default_value = "/tmp/server.properties")]
     pub to: PathBuf,

@@ -6,7 +6,7 @@
 //! such hash, so only harmless ones are accepted: known keys with a number.
 
 use super::args::ConfigureArgs;
-use super::{NodeInitError, node_address};
+use super::{NodeInitError, node_address, storage_plugin};
 use crate::render::{content_hash, is_starting_key};
 use std::collections::BTreeMap;
 use std::fs;
@@ -42,6 +42,10 @@ pub(crate) async fn run(args: &ConfigureArgs) -> Result<(), NodeInitError> {
         whole = format!("{whole}\nadvertised.listeners={listeners}\n");
     }
 
+    if let Some((plugin, secrets)) = args.storage_plugin.as_ref().zip(args.storage_secrets.as_ref()) {
+        whole = format!("{whole}\n{}", storage_plugin::settings(&whole, plugin, secrets)?);
+    }
+
     write(&args.to, &whole).map_err(|source| NodeInitError::WriteConfig {
         path: args.to.clone(),
         source,
@@ -60,11 +64,11 @@ fn files(dir: &Path) -> Result<BTreeMap<String, String>, NodeInitError> {
         .collect()
 }
 
-fn read(path: &Path) -> Result<String, NodeInitError> {
+pub(super) fn read(path: &Path) -> Result<String, NodeInitError> {
     fs::read_to_string(path).map_err(|source| unreadable(path, source))
 }
 
-fn unreadable(path: &Path, source: std::io::Error) -> NodeInitError {
+pub(super) fn unreadable(path: &Path, source: std::io::Error) -> NodeInitError {
     NodeInitError::ReadConfig {
         path: PathBuf::from(path),
         source,
@@ -122,6 +126,8 @@ mod tests {
             delegation: None,
             node_addresses: None,
             advertised_listeners: String::new(),
+            storage_plugin: None,
+            storage_secrets: None,
             to: at("whole.properties"),
         };
         Mounted { dir, args }

@@ -25,6 +25,7 @@ mod properties;
 mod replica_check;
 mod segments;
 mod start;
+mod storage_plugin;
 mod storage_tool;
 #[cfg(test)]
 mod tests;

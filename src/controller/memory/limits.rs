@@ -78,6 +78,7 @@ impl Limited for ProductionKafka {
             bootstrap_aliases: Vec::new(),
             default_user_quotas: None,
             teams: Vec::new(),
+            tiered_storage: None,
             security: api::Security::default(),
             services: api::ExtraMetadata::default(),
             tuning: api::Tuning::default(),

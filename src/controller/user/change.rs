@@ -9,7 +9,7 @@ use crate::api::{KafkaUser, TeamResource};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::error::ReconcileError;
 use crate::kafka::QuotaChange;
-use crate::model::principals::{BACKUP, RESTORE};
+use crate::model::principals::{BACKUP, NODE, RESTORE};
 use crate::planner::acl::batches::PrincipalAcls;
 use crate::planner::quotas as quota;
 use crate::planner::ready_state::ReadyState;
@@ -45,7 +45,9 @@ pub(super) async fn change_kafka(
             .extend(quota::change(entity.clone(), Some(wanted), actual, &BTreeSet::new()));
 
         // A backup has to read what all applications write, so the limit of one would keep it behind for ever.
-        for names in [BACKUP, RESTORE] {
+        // With tiered storage, the brokers are clients of the topic with its metadata.
+        let nodes = handle.cluster.tiered_storage.is_some().then_some(NODE);
+        for names in [BACKUP, RESTORE].into_iter().chain(nodes) {
             for principal in handle.state.principals.of(names) {
                 let user = principal.trim_start_matches("User:");
                 let actual = snapshot.quotas.get(&quota::entity(user));

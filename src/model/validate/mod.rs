@@ -33,6 +33,7 @@ mod security;
 mod sizes;
 mod sysctls;
 mod teams;
+mod tiered_storage;
 mod unsupported_fields;
 mod upgrade;
 mod volumes;
@@ -77,8 +78,10 @@ pub fn validate(resource: &ProductionKafka, facts: &ValidationFacts) -> Result<C
     metadata::of_object(&spec.services, "spec.services", &mut findings);
 
     sysctls::check(&spec.tuning.os, facts, &mut findings);
-    let config = broker_config::check(spec, &pools, &mut findings);
+    let mut config = broker_config::check(spec, &pools, &mut findings);
     buffers::check(&pools, &config, &mut findings);
+    tiered_storage::check(spec, facts, &mut findings);
+    tiered_storage::add_defaults(spec, &mut config);
 
     teams::check(resource, &mut findings);
     logging::check(&spec.logging, &mut findings);
@@ -171,6 +174,7 @@ fn build(resource: &ProductionKafka, facts: &ValidationFacts, parts: Parts) -> C
         broker_limits: parts.broker_limits,
         rebalance: spec.capacity.rebalance.unwrap_or_default(),
         protects_disks: spec.capacity.protect_disks,
+        tiered_storage: spec.tiered_storage.clone(),
         thresholds: spec.monitoring.thresholds.clone(),
     }
 }

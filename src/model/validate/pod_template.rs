@@ -313,7 +313,10 @@ fn secret(volume: &ExtraVolume, path: &str, facts: &ValidationFacts, findings: &
 /// Secrets that the pods of the cluster mount because the user wants them to.
 pub fn secrets(spec: &ProductionKafkaSpec) -> impl Iterator<Item = &str> {
     let volumes = spec.node_pools.iter().flat_map(|pool| &pool.template.volumes);
-    volumes.filter_map(|volume| Some(volume.secret.as_ref()?.secret_name.as_str()))
+    let of_plugin = spec.tiered_storage.iter().flat_map(|storage| &storage.secrets);
+    volumes
+        .filter_map(|volume| Some(volume.secret.as_ref()?.secret_name.as_str()))
+        .chain(of_plugin.map(String::as_str))
 }
 
 fn mounts(template: &PodTemplate, path: &str, findings: &mut Findings) {

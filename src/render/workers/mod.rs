@@ -5,7 +5,7 @@ mod group;
 mod jmx_exporter;
 pub mod mirror_maker;
 mod objects;
-mod plugins;
+pub(super) mod plugins;
 mod pod;
 mod properties;
 

@@ -9,7 +9,15 @@ pub const VOLUME: &str = "connect-plugins";
 pub const DIRECTORY: &str = "/etc/connect/plugins";
 
 pub fn container(plugin: &Plugin, operator_image: &str, resources: &Resources) -> Container {
-    let mut command = containers::command(&[TOOL, "install-plugin", &format!("--to={DIRECTORY}/{}", plugin.name)]);
+    Container {
+        volume_mounts: Some(vec![tools(true), mount(VOLUME, DIRECTORY, false)]),
+        ..installer(plugin, DIRECTORY, operator_image, resources)
+    }
+}
+
+/// A container without mounts, which installs the plugin below `parent`. Archives are downloaded in `default_image`.
+pub fn installer(plugin: &Plugin, parent: &str, default_image: &str, resources: &Resources) -> Container {
+    let mut command = containers::command(&[TOOL, "install-plugin", &format!("--to={parent}/{}", plugin.name)]);
     if let Some(directory) = &plugin.directory {
         command.push(format!("--directory=/{}", directory.trim_start_matches('/')));
     }
@@ -17,11 +25,10 @@ pub fn container(plugin: &Plugin, operator_image: &str, resources: &Resources) -
         command.push(format!("--archive={}={}", archive.sha512, archive.url));
     }
 
-    let image = plugin.image.as_deref().unwrap_or(operator_image);
+    let image = plugin.image.as_deref().unwrap_or(default_image);
     Container {
         // Kubernetes would replace `$(NAME)`.
         command: Some(command.iter().map(|word| word.replace('$', "$$")).collect()),
-        volume_mounts: Some(vec![tools(true), mount(VOLUME, DIRECTORY, false)]),
         ..containers::container(&format!("plugin-{}", plugin.name), image, resources)
     }
 }

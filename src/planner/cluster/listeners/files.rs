@@ -1,7 +1,8 @@
 //! Provides the files that brokers need for client listeners, from Secrets that users create. Users of SASL/PLAIN and
 //! users' own certificates are copied into a Secret, in the format that brokers read. The CA of an OAuth listener and
 //! the Kerberos keys are mounted directly. A running broker can reload certificates (`reload`). It reads everything
-//! else when it starts, so a hash of that is part of what restarts the brokers one by one.
+//! else when it starts, so a hash of that is part of what restarts the brokers one by one. The Secrets of the plugin for
+//! tiered storage are part of that hash, too.
 //!
 //! If a user's Secret is deleted, brokers keep what they have. This module must not put a password, or a hash of one
 //! without salt, anywhere but in a Secret.
@@ -16,7 +17,7 @@ use crate::render::{
 };
 use crate::secret::SecretData;
 use jiff::{SignedDuration, Timestamp};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
 /// How often a user's Secret is read.
@@ -27,6 +28,8 @@ const SALT: &str = "salt";
 const MARK: &str = "mark";
 /// Prefix of the keys with the CA of a listener's own certificate.
 const AUTHORITY: &str = "authority-";
+/// Key with the names of the plugin's Secrets that the hash covers.
+const PLUGIN_SECRETS: &str = "plugin-secrets";
 
 pub struct FilesPlan {
     pub action: SecretAction,
@@ -41,12 +44,16 @@ enum Source<'a> {
     PlainUsers(&'a str),
     Certificate(&'a str),
     Mounted(&'a str, &'static [&'static str]),
+    /// It belongs to no listener, and is mounted with all its keys.
+    Plugin(&'a str),
 }
 
 impl Source<'_> {
     fn secret(&self) -> &str {
         match self {
-            Self::PlainUsers(secret) | Self::Certificate(secret) | Self::Mounted(secret, _) => secret,
+            Self::PlainUsers(secret) | Self::Certificate(secret) | Self::Mounted(secret, _) | Self::Plugin(secret) => {
+                secret
+            }
         }
     }
 }
@@ -82,7 +89,17 @@ fn sources(cluster: &Cluster) -> Vec<(&str, Source<'_>)> {
     }
     // Sorted, because the order of the listeners in the resource has no meaning.
     all.sort_by_key(|(listener, _)| *listener);
+    all.extend(
+        plugin_secrets(cluster)
+            .into_iter()
+            .map(|secret| ("", Source::Plugin(secret))),
+    );
     all
+}
+
+fn plugin_secrets(cluster: &Cluster) -> BTreeSet<&str> {
+    let secrets = cluster.tiered_storage.iter().flat_map(|storage| &storage.secrets);
+    secrets.map(String::as_str).collect()
 }
 
 /// Whether any listener needs files.
@@ -132,7 +149,7 @@ pub fn plan_files(
             let before = before.ok_or_else(|| invalid_secret(source.secret(), "it's gone"))?;
             return Ok(FilesPlan {
                 missing: Some(format!(
-                    "Secret {} of listener {listener} is missing; brokers keep their files",
+                    "Secret {} is missing; brokers keep their files",
                     source.secret()
                 )),
                 ..plan(SecretAction::Write(before))
@@ -140,7 +157,7 @@ pub fn plan_files(
         };
 
         let SecretData(data) = match source {
-            Source::Mounted(..) => SecretData::encoded(&secret.data),
+            Source::Mounted(..) | Source::Plugin(_) => SecretData::encoded(&secret.data),
             Source::PlainUsers(_) | Source::Certificate(_) => SecretData::decoded(&secret.data),
         };
         files.add(listener, &source, &data);
@@ -162,12 +179,18 @@ pub fn plan_files(
 /// Whether the Secret has all files that the pods mount. If not, for example after a listener was added, it's updated
 /// at once.
 fn fits(cluster: &Cluster, SecretData(data): &SecretData) -> bool {
+    // Otherwise the first broker would restart for the edit, and again for the hash.
+    let hashed = data.get(PLUGIN_SECRETS).into_iter().flat_map(|names| names.lines());
+    if !hashed.eq(plugin_secrets(cluster)) {
+        return false;
+    }
+
     sources(cluster).iter().all(|(listener, source)| match source {
         Source::PlainUsers(_) => data
             .get(JAAS)
             .is_some_and(|text| text.contains(&section_header(listener))),
         Source::Certificate(_) => data.contains_key(&certificate_file(listener)),
-        Source::Mounted(..) => true,
+        Source::Mounted(..) | Source::Plugin(_) => true,
     })
 }
 
@@ -214,6 +237,12 @@ impl ListenerFiles {
             Source::Mounted(secret, keys) => {
                 for key in *keys {
                     let _ = writeln!(self.mounted, "{secret} {key} {}", text(key));
+                }
+            }
+            Source::Plugin(secret) => {
+                let _ = writeln!(self.files.entry(PLUGIN_SECRETS.to_owned()).or_default(), "{secret}");
+                for (key, value) in found {
+                    let _ = writeln!(self.mounted, "{secret} {key} {value}");
                 }
             }
         }

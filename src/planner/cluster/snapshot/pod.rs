@@ -34,6 +34,7 @@ pub struct KafkaPod {
     /// Keys that the pod mounts from the Secret with the files of client listeners.
     pub listener_keys: Vec<String>,
     pub delegation_key: Option<String>,
+    pub has_tiered_storage: bool,
     pub created: Option<jiff::Timestamp>,
     /// Somebody has asked for this pod to be replaced.
     pub restart_asked: bool,
@@ -99,6 +100,7 @@ impl KafkaPod {
             listener_files: annotation(labels::LISTENER_FILES),
             listener_keys: spec.map(listener_keys).unwrap_or_default(),
             delegation_key: annotation(labels::DELEGATION_KEY),
+            has_tiered_storage: annotation(labels::TIERED_STORAGE).is_some(),
             created: pod.creation_timestamp().map(|time| time.0),
             restart_asked: super::pod_phase::restart_asked(pod),
             restart_forced: annotation(RESTART).is_some_and(|value| value == FORCE),

@@ -1,0 +1,92 @@
+//! `spec.tieredStorage` and its status.
+
+use super::{Archive, EgressRule, Plugin, settings};
+use kube::KubeSchema;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// Lets topics with `remote.storage.enable` keep older records in a bucket. It needs `monitoring.jmxExporter`. A change of the
+/// plugin, its settings or its Secrets restarts the brokers one at a time.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct TieredStorage {
+    pub plugin: StoragePlugin,
+    /// The plugin's class that implements Kafka's `RemoteStorageManager`.
+    #[schemars(length(min = 1, max = 256), regex(pattern = r"^[A-Za-z_][A-Za-z0-9_.$]*$"))]
+    pub class_name: String,
+    /// Settings of the plugin, without the prefix `rsm.config.`.
+    #[serde(
+        default,
+        deserialize_with = "settings::deserialize",
+        skip_serializing_if = "BTreeMap::is_empty"
+    )]
+    #[schemars(extend("maxProperties" = 128, "additionalProperties" = settings::value_schema()))]
+    pub config: BTreeMap<String, String>,
+    /// Secrets in the same namespace that `config` may use: a value as `${secret:NAME:KEY}`, a file as
+    /// `/etc/kafka/tiered-storage/secrets/NAME/KEY`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(
+        length(max = 8),
+        inner(length(min = 1, max = 253), regex(pattern = r"^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$"))
+    )]
+    pub secrets: Vec<String>,
+    /// Where the brokers may connect to: the bucket, and the server of the plugin's archives.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 16))]
+    pub egress: Vec<EgressRule>,
+    /// ServiceAccount of the brokers, for a cloud's workload identity. The operator's chart must list it in
+    /// `admissionPolicies.serviceAccounts`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 253))]
+    pub service_account_name: Option<String>,
+}
+
+/// The jars of the storage manager. They run in the brokers, with all their permissions.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, KubeSchema)]
+#[x_kube(
+    validation = ("has(self.image) != has(self.archives)", "a plugin needs either archives or image"),
+    validation = ("has(self.image) == has(self.directory)", "directory is required with image, and not allowed without it")
+)]
+#[serde(rename_all = "camelCase")]
+pub struct StoragePlugin {
+    /// Files to download: `.tar.gz`, `.tar` and `.zip` are unpacked, `.jar` is kept as it is. Each broker keeps them on its
+    /// first volume.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(min = 1, max = 100))]
+    pub archives: Vec<Archive>,
+    /// Image from which the plugin is copied, best by digest. It needs no shell.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 512))]
+    pub image: Option<String>,
+    /// Directory of the image with the jars.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 256))]
+    pub directory: Option<String>,
+}
+
+impl From<&StoragePlugin> for Plugin {
+    fn from(plugin: &StoragePlugin) -> Self {
+        Self {
+            name: "tiered-storage".to_owned(),
+            archives: plugin.archives.clone(),
+            image: plugin.image.clone(),
+            directory: plugin.directory.clone(),
+        }
+    }
+}
+
+/// The state of tiered storage. The condition `TieredStorageHealthy` sums it up, and the metrics have the sizes.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct TieredStorageStatus {
+    /// Number of topics with `remote.storage.enable`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub topics: Option<i32>,
+    /// Uploads and reads that fail, at most 10.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub problems: Vec<String>,
+    /// While there are problems: the whole hours until the first volume is full, at the present rate.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub hours_until_full: Option<i32>,
+}

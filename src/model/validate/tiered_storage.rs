@@ -1,0 +1,144 @@
+//! Checks `spec.tieredStorage`, as far as that is possible without the plugin.
+
+use super::facts::ValidationFacts;
+use super::findings::Findings;
+use super::{objects, workers};
+use crate::api::{Plugin, ProductionKafkaSpec, TieredStorage};
+use crate::model::connect::SecretReference;
+use crate::model::tiered_storage::{PLUGIN_PREFIX, VOLUME_PREFIX};
+use std::collections::BTreeMap;
+
+const PATH: &str = "spec.tieredStorage";
+const LONGEST_KEY: usize = 200;
+
+pub fn check(spec: &ProductionKafkaSpec, facts: &ValidationFacts, findings: &mut Findings) {
+    let Some(storage) = &spec.tiered_storage else {
+        return check_removal(facts, findings);
+    };
+
+    if !spec.monitoring.jmx_exporter {
+        findings.add(
+            "spec.monitoring.jmxExporter",
+            "is needed with tieredStorage, because only the brokers' metrics show failed uploads: set it to true",
+        );
+    }
+
+    workers::plugin_source(&Plugin::from(&storage.plugin), &format!("{PATH}.plugin"), findings);
+    objects::selectors(&storage.egress, &format!("{PATH}.egress"), findings);
+    for name in &storage.secrets {
+        workers::mounted_secret(name, &format!("{PATH}.secrets"), facts, findings);
+    }
+
+    for (key, value) in &storage.config {
+        let path = format!("{PATH}.config[{key:.LONGEST_KEY$}]");
+        if let Some(problem) = setting_problem(key, value) {
+            findings.add(&path, problem);
+        }
+        for reference in SecretReference::all(value) {
+            if let Some(problem) = reference_problem(reference, storage, facts) {
+                findings.add(&path, problem);
+            }
+        }
+    }
+
+    for pool in &spec.node_pools {
+        for volume in pool
+            .template
+            .volumes
+            .iter()
+            .filter(|volume| volume.name.starts_with(VOLUME_PREFIX))
+        {
+            findings.add(
+                format!("spec.nodePools[{}].template.volumes[{}]", pool.name, volume.name),
+                "has a name that the operator uses with tieredStorage: choose another",
+            );
+        }
+    }
+}
+
+/// After Kafka's default of 500 ms, a read from the bucket ends with neither records nor an error.
+pub fn add_defaults(spec: &ProductionKafkaSpec, config: &mut BTreeMap<String, String>) {
+    if spec.tiered_storage.is_some() {
+        config
+            .entry("remote.fetch.max.wait.ms".to_owned())
+            .or_insert_with(|| "5000".to_owned());
+    }
+}
+
+fn check_removal(facts: &ValidationFacts, findings: &mut Findings) {
+    let tiered = facts
+        .state
+        .as_ref()
+        .and_then(|state| state.observed.tiered_storage.as_ref());
+    if let Some(topic) = tiered.and_then(|tiered| tiered.topic.as_ref()) {
+        findings.add(
+            PATH,
+            format!(
+                "is missing, but topic {topic} is tiered, and no broker would start: restore it, and first switch off \
+                 tiering for each topic (docs/tiered-storage.md)"
+            ),
+        );
+    }
+}
+
+fn setting_problem(key: &str, value: &str) -> Option<&'static str> {
+    let is_allowed = |character: char| character.is_ascii_alphanumeric() || "._-".contains(character);
+    if key.is_empty() || key.len() > LONGEST_KEY || !key.chars().all(is_allowed) {
+        return Some("isn't the name of a setting: use up to 200 letters, digits, '.', '_' and '-'");
+    }
+    if key.starts_with(PLUGIN_PREFIX) {
+        return Some("begins with rsm.config., which the operator adds: remove that prefix");
+    }
+
+    let references = SecretReference::all(value).count();
+    if value.matches("${").count() > references {
+        return Some("names a config provider that the brokers don't have: use ${secret:NAME:KEY}");
+    }
+
+    let is_secret = ["password", "secret", "account.key"]
+        .iter()
+        .any(|word| key.contains(word));
+    let is_harmless = references > 0 || value.starts_with('/') || value.parse::<bool>().is_ok();
+    (is_secret && !is_harmless)
+        .then_some("is a secret, and everyone who can read ConfigMaps would see it: use ${secret:NAME:KEY}")
+}
+
+fn reference_problem(
+    reference: Option<SecretReference<'_>>,
+    storage: &TieredStorage,
+    facts: &ValidationFacts,
+) -> Option<String> {
+    let Some(SecretReference { secret, key }) = reference else {
+        return Some("has an incomplete reference to a Secret: write ${secret:NAME:KEY}".to_owned());
+    };
+    if storage.secrets.iter().all(|listed| listed != secret) {
+        return Some(format!("Secret {secret} isn't in {PATH}.secrets: add it there"));
+    }
+
+    let keys = facts.secrets.as_ref()?.get(secret)?;
+    (!keys.contains(key)).then(|| format!("Secret {secret} has no key {key}: add it"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn settings_that_would_leak_or_not_arrive_are_rejected() {
+        for (key, value, expected) in [
+            ("chunk.size", "4194304", ""),
+            ("storage.aws.secret.access.key", "${secret:tier:key}", ""),
+            ("secret.file", "/etc/kafka/tiered-storage/secrets/tier/key", ""),
+            ("storage.aws.secret.access.key", "hunter2", "is a secret"),
+            ("storage.azure.account.key", "hunter2", "is a secret"),
+            ("bucket", "${env:BUCKET}", "config provider"),
+            ("rsm.config.chunk.size", "1", "remove that prefix"),
+            ("a\nsuper.users", "User:a", "isn't the name"),
+            ("a=b", "c", "isn't the name"),
+        ] {
+            let problem = setting_problem(key, value).unwrap_or_default();
+            assert!(problem.contains(expected), "{key}: {problem}");
+            assert_eq!(problem.is_empty(), expected.is_empty(), "{key}: {problem}");
+        }
+    }
+}
