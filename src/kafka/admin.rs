@@ -11,10 +11,11 @@ use super::errors::{BrokerError, ErrorCode, KafkaError, Outcomes, ResourceConfig
 use super::features::FeatureChange;
 use super::partition::{LogDir, LogEnds, Reassignment, TopicPartition};
 use super::quotas::{QuotaChange, QuotaEntity, QuotaFilter, QuotaValues};
+use super::tiered_topics::{RemoteRead, TieredTopics, Uploads};
 use super::topic_id::TopicId;
 use super::views::{
-    ClusterView, CommittedOffsets, ControllerRegistration, FeaturesView, NewPartitions, NewTopic, PartitionsView,
-    QuorumView, ScramCredential, ScramDeletion, ScramUpsert, VoterEndpoint, VoterKey,
+    ClusterView, CommittedOffsets, ControllerRegistration, FeaturesView, NewPartitions, NewTopic, PartitionState,
+    PartitionsView, QuorumView, ScramCredential, ScramDeletion, ScramUpsert, VoterEndpoint, VoterKey,
 };
 use bytes::Bytes;
 use futures::FutureExt;
@@ -110,6 +111,51 @@ pub trait KafkaAdmin: Send + Sync {
             Ok(by_topic)
         }
         .boxed()
+    }
+
+    /// Those of these topics that are tiered. It fails unless Kafka describes each one that exists.
+    fn tiered_topics(&self, topics: Vec<String>) -> AdminFuture<'_, TieredTopics> {
+        let query = ConfigQuery {
+            keys: Some(Uploads::keys()),
+            synonyms: false,
+        };
+        let described = self.query_configs(topics.into_iter().map(ConfigResource::Topic).collect(), query);
+
+        async move {
+            let mut tiered = TieredTopics::new();
+            for (resource, entries) in described.await? {
+                let ConfigResource::Topic(name) = resource else {
+                    continue;
+                };
+                match entries {
+                    Ok(entries) => tiered.extend(Uploads::of(&entries).map(|uploads| (name, uploads))),
+                    Err(error) if error.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => {}
+                    Err(error) => {
+                        return Err(KafkaError::Broker {
+                            api: "DescribeConfigs",
+                            address: format!("the cluster for topic {name}"),
+                            error,
+                        });
+                    }
+                }
+            }
+            Ok(tiered)
+        }
+        .boxed()
+    }
+
+    /// Whether a broker serves the remote records of these tiered partitions, of which it has replicas.
+    fn remote_read(&self, broker: i32, _partitions: Vec<PartitionState>) -> AdminFuture<'_, RemoteRead> {
+        no_endpoint(broker)
+    }
+
+    /// Moves the start of these partitions to their high watermark. The broker must be their leader.
+    fn delete_all_records(
+        &self,
+        leader: i32,
+        _partitions: Vec<TopicPartition>,
+    ) -> AdminFuture<'_, Outcomes<TopicPartition>> {
+        no_endpoint(leader)
     }
 
     /// Sets and deletes dynamic configuration. Changes of `Broker(id)` go to that broker, which validates the values,

@@ -16,10 +16,11 @@ use super::log::ClusterMetadata;
 use super::partition::{LogDir, LogEnds, Reassignment, TopicPartition};
 use super::quotas::{QuotaChange, QuotaEntity, QuotaFilter, QuotaValues};
 use super::response_memory::ResponseBudget;
+use super::tiered_topics::RemoteRead;
 use super::topic_id::TopicId;
 use super::views::{
-    ClusterView, CommittedOffsets, ControllerRegistration, FeaturesView, NewPartitions, NewTopic, PartitionsView,
-    QuorumView, ScramCredential, ScramDeletion, ScramUpsert, VoterEndpoint, VoterKey,
+    ClusterView, CommittedOffsets, ControllerRegistration, FeaturesView, NewPartitions, NewTopic, PartitionState,
+    PartitionsView, QuorumView, ScramCredential, ScramDeletion, ScramUpsert, VoterEndpoint, VoterKey,
 };
 use super::{sizes, wire};
 use bytes::Bytes;
@@ -173,6 +174,25 @@ impl KafkaAdmin for KafkaClient {
 
     fn query_configs(&self, resources: Vec<ConfigResource>, query: ConfigQuery) -> AdminFuture<'_, ResourceConfigs> {
         self.configs_of(resources, query).boxed()
+    }
+
+    fn remote_read(&self, broker: i32, partitions: Vec<PartitionState>) -> AdminFuture<'_, RemoteRead> {
+        async move { self.try_remote_read(broker, &partitions).await }.boxed()
+    }
+
+    fn delete_all_records(
+        &self,
+        leader: i32,
+        partitions: Vec<TopicPartition>,
+    ) -> AdminFuture<'_, Outcomes<TopicPartition>> {
+        const HIGH_WATERMARK: i64 = -1;
+
+        let before = partitions.into_iter().map(|id| (id, HIGH_WATERMARK)).collect();
+        async move {
+            let starts = self.delete_records(leader, before).await?;
+            Ok(starts.into_iter().map(|(id, start)| (id, start.map(drop))).collect())
+        }
+        .boxed()
     }
 
     fn incremental_alter_configs(

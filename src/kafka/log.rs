@@ -25,6 +25,14 @@ pub struct FetchedPartition {
     pub records: Bytes,
 }
 
+impl FetchedPartition {
+    /// Whether the log has records from this offset on, and the response has none. For the first such partition of a
+    /// response that is otherwise empty so far, a read from remote storage has timed out or was throttled.
+    pub fn withholds(&self, offset: i64) -> bool {
+        self.records.is_empty() && self.diverges.is_none() && offset < self.stable
+    }
+}
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct AbortedTransaction {
     pub producer: i64,

@@ -235,6 +235,12 @@ impl KafkaClient {
         offset.ok_or_else(|| KafkaError::missing("ListOffsets", &log.partition))?
     }
 
+    /// Whether the log has this offset, but only in remote storage.
+    pub async fn is_only_remote(&self, log: &Log, offset: i64) -> Result<bool, KafkaError> {
+        Ok(offset < self.log_offset(Edge::LocalStart, log).await?
+            && offset >= self.log_offset(Edge::Start, log).await?)
+    }
+
     /// The offsets that each of these partitions has, or an error.
     pub async fn log_ranges(&self, leaders: &ByLeader) -> BTreeMap<TopicPartition, Result<LogRange, KafkaError>> {
         let (starts, ends) = futures::future::join(

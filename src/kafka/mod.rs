@@ -31,6 +31,7 @@ pub(crate) mod node_versions;
 pub mod partition;
 pub mod quotas;
 pub mod records;
+mod remote_reads;
 mod replica_logs;
 mod response_memory;
 pub mod sasl;
@@ -41,6 +42,7 @@ pub mod served_certificate;
 mod sizes;
 #[cfg(test)]
 mod tests;
+pub mod tiered_topics;
 pub mod tls;
 pub mod topic_id;
 pub mod views;

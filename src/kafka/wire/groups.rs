@@ -27,6 +27,8 @@ pub enum Edge {
     Stable,
     /// The first offset that the log still has.
     Start,
+    /// The first offset on the broker's own volume. Earlier ones are only in remote storage (KIP-405).
+    LocalStart,
     /// The first record with this time or a later one, in milliseconds since 1970. Its offset is -1 if there's none.
     Time(i64),
 }
@@ -72,6 +74,9 @@ impl GroupType {
 
 /// First version of `OffsetFetch` that accepts several groups (KIP-709).
 pub(super) const FIRST_WITH_GROUPS: i16 = 8;
+
+/// First version of `ListOffsets` whose brokers can have tiered storage.
+const FIRST_WITH_LOCAL_START: i16 = 8;
 
 /// Reads the names of the groups that the broker coordinates.
 pub(crate) struct ListGroups;
@@ -174,10 +179,11 @@ impl Api for LogOffsets {
     type Request = ListOffsetsRequest;
     type Output = BTreeMap<TopicPartition, Result<i64, BrokerError>>;
 
-    fn request(&self, _version: i16) -> Result<ListOffsetsRequest, ProtocolFault> {
+    fn request(&self, version: i16) -> Result<ListOffsetsRequest, ProtocolFault> {
         let timestamp = match self.edge {
             Edge::End | Edge::Stable => -1,
-            Edge::Start => -2,
+            Edge::LocalStart if version >= FIRST_WITH_LOCAL_START => -4,
+            Edge::Start | Edge::LocalStart => -2,
             Edge::Time(time) => time.max(0),
         };
 

@@ -33,6 +33,9 @@ pub(crate) struct ListEnds {
     pub timeout_ms: i32,
 }
 
+/// Like [`LogOffsets`], but followers answer too. Partitions with an error have that error.
+pub(crate) struct ReplicaOffsets(pub LogOffsets);
+
 /// Asks a leader at which offset an earlier epoch ends in its log.
 pub(crate) struct EpochEnds {
     pub epochs: BTreeMap<TopicPartition, i32>,
@@ -80,6 +83,25 @@ impl Api for ListEnds {
         }
 
         Ok(self.partitions.iter().filter_map(|id| ends.remove_entry(id)).collect())
+    }
+
+    fn throttle_ms(response: &ListOffsetsResponse) -> i32 {
+        response.throttle_time_ms
+    }
+}
+
+impl Api for ReplicaOffsets {
+    const NAME: &'static str = LogOffsets::NAME;
+    const REPEAT: Repeat = Repeat::Safe;
+    type Request = ListOffsetsRequest;
+    type Output = <LogOffsets as Api>::Output;
+
+    fn request(&self, version: i16) -> Result<ListOffsetsRequest, ProtocolFault> {
+        Ok(self.0.request(version)?.with_replica_id(DEBUGGING))
+    }
+
+    fn read(&self, response: ListOffsetsResponse) -> Result<Self::Output, Refusal> {
+        self.0.read(response)
     }
 
     fn throttle_ms(response: &ListOffsetsResponse) -> i32 {
