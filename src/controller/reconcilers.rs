@@ -137,7 +137,13 @@ impl Reconcilers {
 
         let mut cache = self.clusters.get(key).unwrap_or_default();
         let users = self.reports.get(key).unwrap_or_default();
-        let result = cluster::reconcile::reconcile(&self.context, &resource, &users, &mut cache).await;
+        let result = Box::pin(cluster::reconcile::reconcile(
+            &self.context,
+            &resource,
+            &users,
+            &mut cache,
+        ))
+        .await;
 
         let serves = cache
             .observed

@@ -49,6 +49,16 @@ pub fn sum(text: &str, name: &str, matches: impl Fn(&str) -> bool) -> Option<f64
     values.reduce(|sum, value| sum + value)
 }
 
+/// The series of a metric whose only label is `topic`.
+pub fn by_topic<'a>(text: &'a str, name: &str) -> impl Iterator<Item = (&'a str, f64)> {
+    text.lines().filter_map(move |line| {
+        let labelled = line.strip_prefix(name)?.strip_prefix(r#"{topic=""#)?;
+        let (topic, value) = labelled.split_once(r#""} "#)?;
+        let value: f64 = value.parse().ok()?;
+        value.is_finite().then_some((topic, value))
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -5,14 +5,14 @@ use crate::api::RolloutPhase;
 use crate::cli::error::{CommandError, CommandResult, exit_code};
 use crate::cli::terminal::Progress;
 use crate::k8s::request::bounded;
-use crate::kafka::{KafkaAdmin as _, Target};
+use crate::kafka::{KafkaAdmin as _, KafkaClient, KafkaError, PartitionState, Target};
 use crate::planner::cluster::cause::Cause;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::planner::disk_replacement::DiskReplacement;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use kube::ResourceExt as _;
 use kube::api::{DeleteParams, Preconditions};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Debug, clap::Args)]
 #[command(
@@ -111,7 +111,12 @@ async fn obstacles(cluster: &SelectedCluster, node: i32) -> Result<Vec<String>, 
         .into_iter()
         .map(|partition| partition.topic)
         .collect();
-    let minima = kafka.min_in_sync_replicas(topics.into_iter().collect()).await?;
+    let topics: Vec<String> = topics.into_iter().collect();
+    let minima = kafka.min_in_sync_replicas(topics.clone()).await?;
+    let bucket_problem = match cluster.resource.spec.tiered_storage {
+        Some(_) => bucket_problem(&kafka, topics, node).await?,
+        None => None,
+    };
     let features = kafka.describe_features(Target::Brokers).await?;
 
     // What changes quickly is read last.
@@ -136,6 +141,7 @@ async fn obstacles(cluster: &SelectedCluster, node: i32) -> Result<Vec<String>, 
     };
 
     let mut obstacles: Vec<String> = replacement.obstacles().iter().map(ToString::to_string).collect();
+    obstacles.extend(bucket_problem);
     let is_voter = quorum.voters.iter().any(|voter| voter.id == node);
     let is_static_quorum = features.finalized.get("kraft.version") < Some(&1);
     if is_voter && is_static_quorum {
@@ -155,6 +161,28 @@ async fn obstacles(cluster: &SelectedCluster, node: i32) -> Result<Vec<String>, 
     }
 
     Ok(obstacles)
+}
+
+/// An empty replica of a tiered partition needs the bucket. The node itself may be down, so other replicas are asked.
+async fn bucket_problem(kafka: &KafkaClient, topics: Vec<String>, node: i32) -> Result<Option<String>, KafkaError> {
+    let tiered = kafka.tiered_topics(topics).await?;
+
+    let mut by_broker: BTreeMap<i32, Vec<PartitionState>> = BTreeMap::new();
+    for partition in kafka.partitions().await?.partitions {
+        let is_affected = tiered.contains_key(&partition.topic) && partition.replicas.contains(&node);
+        if let Some(other) = partition.isr.iter().copied().find(|id| is_affected && *id != node) {
+            by_broker.entry(other).or_default().push(partition);
+        }
+    }
+
+    for (broker, partitions) in by_broker {
+        if let Some(problem) = kafka.remote_read(broker, partitions).await?.problem() {
+            return Ok(Some(format!(
+                "empty replicas of tiered topics need the bucket, and broker {broker} {problem}"
+            )));
+        }
+    }
+    Ok(None)
 }
 
 async fn delete(

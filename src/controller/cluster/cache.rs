@@ -14,6 +14,7 @@ use super::snapshot::high_watermarks::HighWatermarks;
 use super::snapshot::kafka::CachedClient;
 use super::snapshot::pending_resizes::Resizes;
 use super::snapshot::restart_requests::RestartRequests;
+use super::snapshot::tiered_storage::TieredStorageCache;
 use super::state::StateCache;
 use crate::api::ProductionKafkaStatus;
 use crate::kafka::KafkaAdmin;
@@ -57,6 +58,7 @@ pub struct Observations {
     pub consumer_lag: ConsumerLag,
     pub high_watermarks: HighWatermarks,
     pub broker_load: LoadCache,
+    pub tiered_storage: TieredStorageCache,
     /// When the first certificate expires.
     pub certificates_until: Option<Timestamp>,
     /// Pods that take long to become ready, and since when.

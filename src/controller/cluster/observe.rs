@@ -116,7 +116,7 @@ pub async fn pods(context: &Context, input: &mut ClusterInput, last: &mut Observ
     input.now = context.now();
 }
 
-/// Adds disk usage, losses, consumer lag and the load of brokers. Returns the high watermarks
+/// Adds disk usage, losses, consumer lag, the load of brokers and tiered storage. Returns the high watermarks
 /// if they were read just now.
 pub async fn usage(context: &Context, input: &mut ClusterInput, last: &mut Observations) -> Option<LogEnds> {
     let admin = last.admin();
@@ -147,6 +147,9 @@ pub async fn usage(context: &Context, input: &mut ClusterInput, last: &mut Obser
     input.snapshot.volumes.load.clone_from(&last.disk_usage.load);
     input.snapshot.rates = Arc::clone(&last.disk_usage.rates);
     input.snapshot.volumes.days_until_full = last.disk_usage.days;
+
+    last.tiered_storage.observe(admin.as_deref(), input).await;
+    input.snapshot.tiered_storage = last.tiered_storage.snapshot.clone();
     ends
 }
 

@@ -87,7 +87,11 @@ pub async fn reconcile(
     if let Some(ends) = &high_watermarks {
         observe::consumer_lag(context, input, &mut executor.cache.observed, ends).await;
     }
-    executor.cache.observed.broker_load.refresh(context, input).await;
+    let observed = &mut executor.cache.observed;
+    observed.broker_load.refresh(context, input).await;
+    if let Some(admin) = observed.admin() {
+        Box::pin(observed.tiered_storage.check_brokers(context, &*admin, input)).await;
+    }
 
     Ok(requeue_of(&problems, is_ready, again, executor.cache))
 }

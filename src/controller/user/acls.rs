@@ -219,10 +219,10 @@ fn orphaned_acls(
             crate::planner::teams::is_within(principal.trim_start_matches("User:"), &team.user_prefixes)
         });
         let is_managed_otherwise = principal == ANONYMOUS && handle.cluster.security.anonymous.is_some();
-        let protects_disks = principal == EVERYONE && handle.state.observed.denied_writes.is_some();
+        let has_own_denials = handle.state.observed.denied_writes.is_some() || handle.cluster.tiered_storage.is_some();
         reconciliation.prunes(handle)
             && !is_managed_otherwise
-            && !protects_disks
+            && !(principal == EVERYONE && has_own_denials)
             && owners.all(|team| reconciliation.context.stores.knows_all_users(&team.namespace))
     };
     let orphaned = validation::orphaned_acls(users, snapshot, prunes, handle.state.principals);

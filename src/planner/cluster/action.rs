@@ -6,8 +6,8 @@ use super::report::Report;
 use super::snapshot::live::{LiveClaim, Read};
 use super::snapshot::pod::KafkaPod;
 use super::state_change::StateChange;
-use crate::kafka::TopicPartition;
 use crate::kafka::configs::{ConfigChange, ConfigOp};
+use crate::kafka::{AclBinding, TopicPartition};
 use crate::model::observed_state::DeniedWrites;
 use crate::planner::feature_levels::Raise;
 use crate::planner::log_levels::Levels;
@@ -50,6 +50,11 @@ pub enum Action {
     },
     /// Delete the ACLs for these topics, and then the state.
     AllowWrites(BTreeSet<String>),
+    /// Give `__remote_log_metadata` the settings and ACLs that it is missing.
+    ProtectRemoteLogMetadata {
+        settings: Vec<ConfigOp>,
+        acls: BTreeSet<AclBinding>,
+    },
     /// Delete the settings of brokers that have no replicas left, and have them removed.
     ReleaseBrokers(BTreeSet<i32>),
     /// Delete the pods, registrations and objects of such nodes.

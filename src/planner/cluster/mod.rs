@@ -39,6 +39,8 @@ mod spread;
 pub mod state;
 pub mod state_change;
 pub mod status;
+mod tiered_storage;
+mod tiered_storage_guards;
 pub mod unsafe_recovery;
 pub mod volume_growth;
 pub mod volume_reclaim;

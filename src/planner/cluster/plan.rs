@@ -7,8 +7,8 @@ use super::snapshot::objects::WatchedObjects;
 use super::state_change::StateChange;
 use super::{
     adoption, broker_config, certificate_reload, decommission, disk_protection, feature_levels, hibernation,
-    log_levels, observed_state, quorum_bootstrap, reassignment, restarts, unsafe_recovery, volume_growth,
-    volume_reclaim, volumes, voters,
+    log_levels, observed_state, quorum_bootstrap, reassignment, restarts, tiered_storage, unsafe_recovery,
+    volume_growth, volume_reclaim, volumes, voters,
 };
 use crate::api::{ConditionType, ProductionKafka, ProductionKafkaStatus, RESERVE_PRINCIPALS, conditions};
 use crate::model::{Cluster, ClusterState};
@@ -72,6 +72,7 @@ pub fn plan(input: &ClusterInput) -> Plan {
     log_levels::plan(input, &mut plan);
     broker_config::plan(input, &mut plan);
     feature_levels::plan(input, &mut plan);
+    tiered_storage::plan(input, &mut plan);
 
     if input.annotation(RESERVE_PRINCIPALS) == Some("true")
         && let Some(next) = input.state.principals.next()

@@ -172,7 +172,22 @@ fn begin(input: &ClusterInput, planned: &Plan, placement: &PlannerInput, moves: 
         .blocked
         .extend(rejections.map(|rejected| rejected.message.clone()));
 
-    let possible = planned.moves.iter().filter(|next| rejection(next).is_none());
+    let tiered = &input.snapshot.tiered_storage;
+    let bucket_problem = |next: &Move| {
+        let is_tiered = tiered.is_tiered(&next.id.topic);
+        let mut added = next.adding().filter(|_| is_tiered);
+        added.find_map(|id| tiered.obstacle_for_new_replica(id))
+    };
+    let problem = planned.moves.iter().find_map(bucket_problem);
+    moves
+        .progress
+        .blocked
+        .extend(problem.map(|problem| format!("tiered partitions wait, because {problem}")));
+
+    let possible = planned
+        .moves
+        .iter()
+        .filter(|next| rejection(next).is_none() && bucket_problem(next).is_none());
     let admitted = admission::admit(possible, placement, BROKER_LIMITS);
     moves.batch = next_batch(&admitted.plan, placement, CLUSTER_LIMITS)
         .into_iter()

@@ -108,6 +108,7 @@ fn planner_node(input: &ClusterInput, node: &Node<'_>, plan: &mut Plan) -> rolli
         }),
         refused: deleted.map(|claim| deleted_claim_message(claim)).or(rejected),
         other_settings: pod.and_then(|pod| other_settings(node, pod, &plan.report)),
+        remote_read: None,
     }
 }
 

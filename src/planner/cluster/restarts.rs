@@ -6,7 +6,7 @@ use super::cause::{Cause, Notice};
 use super::input::ClusterInput;
 use super::snapshot::live::Read;
 use super::state_change::StateChange;
-use super::{halt, restart_input, rolling_update_events};
+use super::{halt, restart_input, rolling_update_events, tiered_storage_guards};
 use crate::api::RolloutPhase;
 use crate::planner::rolling_update::{self, BlockedReason, Decision, PlannerInput, Restart, State};
 use std::time::Duration;
@@ -40,7 +40,8 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
         return;
     }
 
-    let nodes = restart_input::nodes(input, plan);
+    let mut nodes = restart_input::nodes(input, plan);
+    tiered_storage_guards::add(input, last, &mut nodes, plan);
     let (decision, state) = ask(input, &nodes, rolling_update::plan);
     let rollout = state.status();
     let current: Vec<i32> = rollout

@@ -2,7 +2,9 @@
 
 use crate::model::cluster_state::RecoveryDecision;
 use crate::model::listener_changes::ListenerRecords;
-use crate::model::observed_state::{AutomaticRebalance, DailySamples, DeniedWrites, GrownVolumes, Halt};
+use crate::model::observed_state::{
+    AutomaticRebalance, DailySamples, DeniedWrites, GrownVolumes, Halt, TieredStorageState,
+};
 use crate::model::principals::Principals;
 use crate::model::{Cluster, ClusterState, NodeVolumes};
 use jiff::Timestamp;
@@ -47,6 +49,7 @@ pub enum StateChange {
     /// Saved before the ACLs are created, and removed after they are deleted.
     WritesDenied(Option<DeniedWrites>),
     AutomaticRebalance(Option<AutomaticRebalance>),
+    TieredStorage(Option<TieredStorageState>),
     /// One step towards names that no client can log in under. Each step restarts every node.
     PrincipalsReserved(Principals),
 }
@@ -97,6 +100,7 @@ impl StateChange {
             Self::DailySampleTaken(samples) => state.observed.daily_samples = samples,
             Self::WritesDenied(denied) => state.observed.denied_writes = denied,
             Self::AutomaticRebalance(rebalance) => state.observed.automatic_rebalance = rebalance,
+            Self::TieredStorage(tiered) => state.observed.tiered_storage = tiered,
             Self::PrincipalsReserved(principals) => state.principals = principals,
         }
     }

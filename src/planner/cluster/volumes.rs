@@ -12,6 +12,7 @@ use super::input::ClusterInput;
 use super::restart_input;
 use super::snapshot::live::Read;
 use super::state_change::StateChange;
+use super::tiered_storage_guards::ensure_bucket_is_readable;
 use crate::model::{Node, NodeVolumes};
 use crate::planner::capacity::units::Bytes;
 use crate::planner::rolling_update::Partition;
@@ -96,8 +97,11 @@ fn next(input: &ClusterInput, plan: &mut Plan) -> Option<String> {
     } else if !classes_differ(input, &candidates, plan) {
         "the operator compares the StorageClasses of the PVCs"
     } else if let Some(kafka) = plan.read_kafka(input) {
-        let chosen =
-            by_replicas(&candidates, &kafka.partitions).and_then(|node| ensure_room(input, node, plan).map(|()| node));
+        let chosen = by_replicas(&candidates, &kafka.partitions).and_then(|node| {
+            ensure_room(input, node, plan)?;
+            ensure_bucket_is_readable(input, node.id, plan)?;
+            Ok(node)
+        });
         return Some(match chosen {
             Ok(node) => replace(node, assigned(input, node).replaced(&node.pool.volumes), plan),
             Err(why) => why,

@@ -95,6 +95,10 @@ pub enum BlockedReason {
         node: i32,
         settings: String,
     },
+    RemoteRead {
+        node: i32,
+        message: String,
+    },
     NotCaughtUp {
         node: i32,
     },
@@ -187,6 +191,7 @@ impl BlockedReason {
             Self::StaleMetadata { .. } => "StaleMetadata",
             Self::OutOfSync { .. } => "ReplicasOutOfSync",
             Self::OtherSettings { .. } => "SettingsNotInForce",
+            Self::RemoteRead { .. } => "RemoteRecordsUnreadable",
             Self::NotCaughtUp { .. } => "ControllerNotCaughtUp",
             Self::Soaking { .. } => "CanarySoaking",
             Self::MinIsr { .. } => "WouldBreakMinIsr",
@@ -272,6 +277,7 @@ impl fmt::Display for BlockedReason {
                 write!(out, "broker {node} isn't in sync yet: {partitions}")
             }
             Self::OtherSettings { node, settings } => write!(out, "broker {node} {settings}"),
+            Self::RemoteRead { node, message } => write!(out, "broker {node} {message}"),
             Self::NotCaughtUp { node } => write!(out, "controller {node} isn't a voter that has caught up"),
             Self::Soaking { node, seconds } => {
                 write!(

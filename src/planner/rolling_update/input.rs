@@ -153,6 +153,17 @@ pub struct Node {
     pub refused: Option<String>,
     /// Settings that its broker runs with instead of the wanted ones, as text for the user.
     pub other_settings: Option<String>,
+    /// Only for a broker that has just restarted.
+    pub remote_read: Option<RemoteReadProblem>,
+}
+
+/// Why a broker doesn't serve the records that are only in the bucket.
+#[derive(Clone, Debug)]
+pub struct RemoteReadProblem {
+    /// The rest of a sentence that begins with the broker.
+    pub message: String,
+    /// It has had enough time, and other brokers don't have the problem.
+    pub halts: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

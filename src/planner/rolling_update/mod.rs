@@ -39,7 +39,7 @@ pub use decision::{Decision, PodToRestart, Restart, node_list};
 pub use guards::{MIN_READY_AFTER_RESTART, VIEW_BOUND};
 pub use input::{
     Broker, Disks, KafkaView, Node, Partition, Phase, PlannerInput, Pod, PodRequest, Policy, Quorum, Recovery,
-    RestartReason, SingleReplica, Software, Voter,
+    RemoteReadProblem, RestartReason, SingleReplica, Software, Voter,
 };
 pub use plan::plan;
 pub use restart_reasons::{POD_START_TIMEOUT, reasons as reasons_to_restart};

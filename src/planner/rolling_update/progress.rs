@@ -65,7 +65,9 @@ fn settle(index: &Index<'_>, batch: &Batch, node: &Node, member: &Member, state:
     // A pod that runs but doesn't get healthy must not block the edit or the request that repairs it.
     let is_overdue = index.input.now.duration_since(batch.since) > restart_reasons::POD_START_TIMEOUT;
     let is_repairable = match pod.phase {
-        Phase::Ready { restarts, .. } => is_overdue || restarts > 0 || node.pod_request.is_some(),
+        Phase::Ready { restarts, .. } => {
+            is_overdue || restarts > 0 || node.pod_request.is_some() || halting_read(node).is_some()
+        }
         Phase::Starting { .. } => node.pod_request.is_some(),
         _ => false,
     };
@@ -95,6 +97,10 @@ pub(crate) fn awaited(index: &Index<'_>, node: &Node) -> Vec<BlockedReason> {
     };
 
     let mut reasons: Vec<BlockedReason> = index.health.get(&node.id).cloned().into_iter().collect();
+    reasons.extend(node.remote_read.iter().map(|problem| BlockedReason::RemoteRead {
+        node: node.id,
+        message: problem.message.clone(),
+    }));
 
     let caught_up = |id: i32| {
         kafka
@@ -127,9 +133,14 @@ pub(crate) fn lost(input: &PlannerInput<'_>, batch: &Batch) -> Option<(i32, Stri
             Some(Phase::Failing { why }) => Some((node.id, guards::bounded(why))),
             Some(phase) if is_stuck(input.now, phase) => Some((node.id, stuck_reason(node))),
             None if gone_for_long() => Some((node.id, "its pod isn't created".to_owned())),
-            _ => None,
+            _ => Some((node.id, format!("it {}", halting_read(node)?))),
         }
     })
+}
+
+fn halting_read(node: &Node) -> Option<&str> {
+    let problem = node.remote_read.as_ref().filter(|problem| problem.halts)?;
+    Some(&problem.message)
 }
 
 fn stuck_reason(node: &Node) -> String {

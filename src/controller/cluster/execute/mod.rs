@@ -7,6 +7,7 @@ pub mod disruption;
 pub mod executor;
 mod feature_levels;
 mod reassignment;
+mod tiered_storage;
 
 use crate::error::ReconcileError;
 use crate::planner::cluster::action::Action;
@@ -26,6 +27,7 @@ pub async fn action(executor: &mut Executor<'_>, action: Action) -> Result<(), R
         Action::MoveReplicas(moves) => reassignment::move_replicas(executor, *moves).await,
         Action::DenyWrites { denied, missing } => disk_protection::deny(executor, denied, &missing).await,
         Action::AllowWrites(topics) => disk_protection::allow(executor, &topics).await,
+        Action::ProtectRemoteLogMetadata { settings, acls } => tiered_storage::protect(executor, settings, &acls).await,
         Action::ReleaseBrokers(ids) => decommission::release(executor, ids).await,
         Action::RemoveNodes(ids) => decommission::remove(executor, ids).await,
     }

@@ -6,7 +6,7 @@ use crate::model::{Cluster, ports};
 use crate::planner::capacity::rates::ConsumerRates;
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::snapshot::{BrokerLoad, LoadSample};
-use crate::runtime::scrape::sum;
+use crate::runtime::scrape::{by_topic, sum};
 use jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -122,12 +122,7 @@ pub async fn read(context: &Context, input: &ClusterInput, id: i32, has_topics: 
 
 /// The bytes that consumers have read of each topic since the broker has started.
 pub fn consumed_by_topic(text: &str) -> impl Iterator<Item = (&str, f64)> {
-    text.lines().filter_map(|line| {
-        let labelled = line.strip_prefix(CONSUMED)?.strip_prefix(r#"{topic=""#)?;
-        let (topic, value) = labelled.split_once(r#""} "#)?;
-        let bytes: f64 = value.parse().ok()?;
-        (bytes.is_finite() && bytes > 0.0).then_some((topic, bytes))
-    })
+    by_topic(text, CONSUMED).filter(|(_, bytes)| *bytes > 0.0)
 }
 
 /// Names of the listeners without TLS or login.

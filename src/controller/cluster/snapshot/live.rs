@@ -1,6 +1,6 @@
 //! Reads the live state that the planner asks for.
 
-use super::{partitions, replicas};
+use super::{partitions, replicas, tiered_storage};
 use crate::controller::cluster::problems::Problems;
 use crate::controller::context::Context;
 use crate::controller::internal_acls;
@@ -11,11 +11,12 @@ use crate::k8s::eviction;
 use crate::k8s::request::{self, bounded};
 use crate::kafka::configs::{ConfigEntry, ConfigQuery, ConfigResource};
 use crate::kafka::errors::ResourceConfigs;
+use crate::kafka::tiered_topics::TieredTopics;
 use crate::kafka::{KafkaAdmin, KafkaError};
 use crate::model::principals::EVERYONE;
 use crate::model::{Cluster, dynamic_config};
 use crate::planner::cluster::input::ClusterInput;
-use crate::planner::cluster::snapshot::live::{BrokerSettings, LiveClaim, LivePod, Read};
+use crate::planner::cluster::snapshot::live::{BrokerSettings, LiveClaim, LivePod, LiveState, Read};
 use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::planner::cluster::snapshot::pod_phase;
 use crate::planner::cluster::state::unbound_volumes;
@@ -75,21 +76,7 @@ impl<'a> LiveReader<'a> {
         let namespace = &cluster.names.namespace;
 
         match (read, self.admin.as_deref()) {
-            (Read::LogLevels(nodes), Some(admin)) => {
-                let requests: Vec<_> = nodes
-                    .iter()
-                    .map(|id| admin.describe_loggers(input.target(*id)))
-                    .collect();
-                for (node, answer) in nodes.iter().zip(join_all(requests).await) {
-                    let level = |entry: ConfigEntry| Some((entry.name, entry.value?));
-                    match entries(answer).map(|entries| entries.into_iter().filter_map(level).collect()) {
-                        Ok(levels) => {
-                            input.live.log_levels.insert(*node, levels);
-                        }
-                        Err(problem) => tracing::warn!(node, %problem, "can't read log levels"),
-                    }
-                }
-            }
+            (Read::LogLevels(nodes), Some(admin)) => add_log_levels(admin, nodes, input).await,
             (Read::BrokerSettings(ids), Some(admin)) => {
                 input.live.broker_settings = Some(broker_settings(&cluster, admin, ids).await?);
             }
@@ -119,8 +106,16 @@ impl<'a> LiveReader<'a> {
                     }
                 }
             }
+            (Read::TieredTopics, Some(admin)) => input.live.tiered_topics = Some(tiered_topics(admin).await),
+            (Read::RemoteReads(brokers), Some(admin)) => add_remote_reads(admin, brokers, &mut input.live).await,
             (
-                Read::LogLevels(_) | Read::BrokerSettings(_) | Read::Replicas | Read::AclsOfEveryone | Read::Kafka,
+                Read::LogLevels(_)
+                | Read::BrokerSettings(_)
+                | Read::Replicas
+                | Read::AclsOfEveryone
+                | Read::TieredTopics
+                | Read::RemoteReads(_)
+                | Read::Kafka,
                 None,
             ) => {}
             (Read::Traffic, _) => {
@@ -165,6 +160,40 @@ impl<'a> LiveReader<'a> {
             }
         }
         Ok(())
+    }
+}
+
+async fn add_log_levels(admin: &dyn KafkaAdmin, nodes: &[i32], input: &mut ClusterInput) {
+    let requests: Vec<_> = nodes
+        .iter()
+        .map(|id| admin.describe_loggers(input.target(*id)))
+        .collect();
+
+    for (node, answer) in nodes.iter().zip(join_all(requests).await) {
+        let level = |entry: ConfigEntry| Some((entry.name, entry.value?));
+        match entries(answer).map(|entries| entries.into_iter().filter_map(level).collect()) {
+            Ok(levels) => {
+                input.live.log_levels.insert(*node, levels);
+            }
+            Err(problem) => tracing::warn!(node, %problem, "can't read log levels"),
+        }
+    }
+}
+
+async fn tiered_topics(admin: &dyn KafkaAdmin) -> Result<TieredTopics, String> {
+    let view = admin.partitions().await.map_err(|error| error.explain())?;
+    let topics = tiered_storage::tiered_topics(admin, &view).await;
+    topics.map_err(|error| error.explain())
+}
+
+async fn add_remote_reads(admin: &dyn KafkaAdmin, brokers: &[i32], live: &mut LiveState) {
+    match tiered_storage::remote_reads(admin, brokers).await {
+        Ok(checks) => live
+            .remote_reads
+            .extend(checks.into_iter().map(|(id, check)| (id, Ok(check)))),
+        Err(error) => live
+            .remote_reads
+            .extend(brokers.iter().map(|id| (*id, Err(error.explain())))),
     }
 }
 

@@ -15,6 +15,7 @@ pub(crate) mod pending_resizes;
 pub(crate) mod replicas;
 pub(crate) mod restart_requests;
 mod retentions;
+pub mod tiered_storage;
 pub(crate) mod validation_facts;
 pub(crate) mod volume_claims;
 pub(crate) mod zones;

@@ -244,6 +244,7 @@ impl Forecast {
             | Action::SetLogLevels(_)
             | Action::DenyWrites { .. }
             | Action::AllowWrites(_)
+            | Action::ProtectRemoteLogMetadata { .. }
             | Action::RaiseFeatureLevel { .. }
             | Action::DeleteVolume { .. } => return false,
         }

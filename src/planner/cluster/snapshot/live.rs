@@ -4,6 +4,7 @@
 use super::pod::KafkaPod;
 use crate::kafka::AclBinding;
 use crate::kafka::configs::ConfigEntry;
+use crate::kafka::tiered_topics::{RemoteRead, TieredTopics};
 use crate::planner::broker_config::Brokers;
 use crate::planner::log_levels::Levels;
 use crate::planner::reassignment::{PlannerInput, Throttle};
@@ -22,6 +23,9 @@ pub enum Read {
     /// The operator measures the traffic all the time. A dry run does so only on this request.
     Traffic,
     AclsOfEveryone,
+    TieredTopics,
+    /// A read from the bucket on each of these brokers.
+    RemoteReads(Vec<i32>),
     Claim(String),
     StatefulSet(String),
     Pods,
@@ -39,6 +43,9 @@ pub struct LiveState {
     pub broker_settings: Option<BrokerSettings>,
     pub replicas: Option<Result<ReplicaSnapshot, String>>,
     pub acls_of_everyone: Option<BTreeSet<AclBinding>>,
+    pub tiered_topics: Option<Result<TieredTopics, String>>,
+    /// By broker.
+    pub remote_reads: BTreeMap<i32, Result<RemoteReadCheck, String>>,
     /// By name. `None` if the PVC doesn't exist.
     pub claims: BTreeMap<String, Option<LiveClaim>>,
     pub stateful_sets: BTreeMap<String, Option<StatefulSet>>,
@@ -51,6 +58,13 @@ pub struct LiveState {
     pub kafka_error: Option<String>,
     /// Why Kubernetes would reject the next pod of a node.
     pub replacements: BTreeMap<i32, Option<String>>,
+}
+
+#[derive(Clone)]
+pub struct RemoteReadCheck {
+    pub read: RemoteRead,
+    /// Another broker that reads the partition which this one can't.
+    pub works_on: Option<i32>,
 }
 
 #[derive(Clone)]

@@ -6,6 +6,7 @@ pub mod live;
 pub mod objects;
 pub mod pod;
 pub mod pod_phase;
+pub mod tiered_storage;
 pub mod users;
 
 use super::node_certificates::NodeCertificates;
@@ -21,6 +22,7 @@ use kafka::KafkaSnapshot;
 use pod::KafkaPod;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use tiered_storage::TieredStorageSnapshot;
 use users::UsersReport;
 
 /// What every reconciliation observes.
@@ -47,6 +49,7 @@ pub struct Snapshot {
     pub data_loss: Option<crate::api::DataLossStatus>,
     pub broker_load: BTreeMap<i32, BrokerLoad>,
     pub rates: Arc<PartitionRates>,
+    pub tiered_storage: TieredStorageSnapshot,
     /// Times of `kubectl rollout restart`, by name of the StatefulSet.
     pub restart_requests: BTreeMap<String, Timestamp>,
     /// Topics whose replication factor differs from their KafkaTopic, with the wanted factor.

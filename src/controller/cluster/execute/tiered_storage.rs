@@ -1,0 +1,35 @@
+//! Protects the topic with the metadata of remote segments.
+
+use super::executor::Executor;
+use crate::controller::internal_acls;
+use crate::error::{ReconcileError, in_kafka};
+use crate::kafka::{AclBinding, ConfigChange, ConfigOp, ConfigResource, KafkaError};
+use crate::model::tiered_storage::METADATA_TOPIC;
+use std::collections::BTreeSet;
+
+pub async fn protect(
+    executor: &Executor<'_>,
+    settings: Vec<ConfigOp>,
+    acls: &BTreeSet<AclBinding>,
+) -> Result<(), ReconcileError> {
+    let admin = executor.admin()?;
+    internal_acls::replace(&*admin, &BTreeSet::new(), acls).await?;
+    if settings.is_empty() {
+        return Ok(());
+    }
+
+    let change = ConfigChange {
+        resource: ConfigResource::Topic(METADATA_TOPIC.to_owned()),
+        ops: settings,
+    };
+    let outcomes = admin.incremental_alter_configs(vec![change], false).await;
+    let result = outcomes.and_then(|outcomes| match outcomes.into_values().find_map(Result::err) {
+        Some(error) => Err(KafkaError::Broker {
+            api: "IncrementalAlterConfigs",
+            address: "the cluster".to_owned(),
+            error,
+        }),
+        None => Ok(()),
+    });
+    result.map_err(in_kafka("configure topic __remote_log_metadata"))
+}

@@ -1,0 +1,215 @@
+//! Finds the tiered topics, and checks once a minute that each broker uploads to the bucket and reads from it.
+
+use crate::controller::context::Context;
+use crate::controller::internal_acls;
+use crate::error::{ReconcileError, in_kafka};
+use crate::kafka::tiered_topics::{RemoteRead, TieredTopics};
+use crate::kafka::{ConfigResource, KafkaAdmin, KafkaError, PartitionState, PartitionsView};
+use crate::model::age::is_recent;
+use crate::model::ports;
+use crate::model::principals::EVERYONE;
+use crate::model::tiered_storage::METADATA_TOPIC;
+use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::snapshot::live::RemoteReadCheck;
+use crate::planner::cluster::snapshot::tiered_storage::{
+    BrokerTiering, MetadataTopic, TieredStorageSnapshot, UploadSample,
+};
+use crate::runtime::scrape::by_topic;
+use futures::future::{join, join_all};
+use jiff::{SignedDuration, Timestamp};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+const INTERVAL: SignedDuration = SignedDuration::from_secs(55);
+/// Brokers that one reconciliation checks. The metrics of each may take 1 MiB.
+const MAX_CONCURRENT_CHECKS: usize = 8;
+const METRICS_TIMEOUT: Duration = Duration::from_secs(5);
+
+const UPLOADED: &str = "kafka_server_brokertopicmetrics_remotecopybytes";
+const ERRORS: &str = "kafka_server_brokertopicmetrics_remotecopyerrors";
+const DUE_SEGMENTS: &str = "kafka_server_brokertopicmetrics_remotecopylagsegments";
+
+#[derive(Clone, Default)]
+pub struct TieredStorageCache {
+    pub snapshot: TieredStorageSnapshot,
+    /// When the topics were last read, and how many partitions there were.
+    read_at: Timestamp,
+    partitions: usize,
+}
+
+impl TieredStorageCache {
+    /// Reads the topics if that is due, and forgets the checks of former processes.
+    pub async fn observe(&mut self, admin: Option<&dyn KafkaAdmin>, input: &ClusterInput) {
+        let (Some(admin), Some(view), Some(_)) = (admin, input.partitions(), &input.cluster.tiered_storage) else {
+            self.snapshot.topics = None;
+            self.snapshot.metadata_topic = None;
+            return;
+        };
+
+        self.follow_pods(input);
+        self.snapshot.metadata_topic = None;
+        let is_current = self.partitions == view.partitions.len() && is_recent(self.read_at, INTERVAL, input.now);
+        if is_current && self.snapshot.topics.is_some() {
+            return;
+        }
+
+        self.read_at = input.now;
+        self.partitions = view.partitions.len();
+        let topics = tiered_topics(admin, view).await;
+        let topics =
+            topics.inspect_err(|error| tracing::warn!(error = error.explain(), "can't find the tiered topics"));
+        self.snapshot.topics = topics.ok().map(Arc::new);
+
+        if view
+            .partitions
+            .iter()
+            .any(|partition| partition.topic == METADATA_TOPIC)
+        {
+            match metadata_topic(admin).await {
+                Ok(topic) => self.snapshot.metadata_topic = topic,
+                Err(error) => tracing::warn!(error = %error.chain(), "can't check topic {METADATA_TOPIC}"),
+            }
+        }
+    }
+
+    fn follow_pods(&mut self, input: &ClusterInput) {
+        let mut known = std::mem::take(&mut self.snapshot.brokers);
+        for node in input.nodes().iter().filter(|node| node.roles.broker) {
+            if let Some(pod) = input.pod(node).filter(|pod| pod.ready && !pod.terminating) {
+                let checks = known.remove(&node.id).filter(|checks| checks.process == pod.process);
+                let checks = checks.unwrap_or_else(|| BrokerTiering::new(pod.process.clone()));
+                self.snapshot.brokers.insert(node.id, checks);
+            }
+        }
+    }
+
+    /// Checks the brokers that have waited longest, for the next status. It takes seconds if the bucket hangs.
+    pub async fn check_brokers(&mut self, context: &Context, admin: &dyn KafkaAdmin, input: &ClusterInput) {
+        let (Some(topics), Some(view)) = (self.snapshot.topics.clone(), input.partitions()) else {
+            return;
+        };
+        if topics.is_empty() {
+            return;
+        }
+
+        let now = context.now();
+        let mut due: Vec<_> = self.snapshot.brokers.iter_mut().collect();
+        due.retain(|(_, checks)| checks.checked_at.is_none_or(|at| !is_recent(at, INTERVAL, now)));
+        due.sort_by_key(|(_, checks)| checks.checked_at);
+
+        let mut running = Vec::new();
+        for (id, checks) in due.into_iter().take(MAX_CONCURRENT_CHECKS) {
+            let topics = &topics;
+            running.push(async move {
+                let read = admin.remote_read(*id, in_sync_on(*id, view, topics));
+                let (read, samples) = join(read, upload_samples(context, input, *id)).await;
+
+                checks.checked_at = Some(now);
+                checks.unanswered = if read.is_ok() && samples.is_some() {
+                    0
+                } else {
+                    checks.unanswered.saturating_add(1)
+                };
+                match read {
+                    Ok(read) => checks.record_read(read),
+                    Err(error) => {
+                        tracing::warn!(broker = id, error = error.explain(), "can't try a read from the bucket");
+                    }
+                }
+                if let Some(samples) = samples {
+                    checks.record_uploads(samples, topics, now);
+                }
+            });
+        }
+        join_all(running).await;
+    }
+}
+
+pub async fn tiered_topics(admin: &dyn KafkaAdmin, view: &PartitionsView) -> Result<TieredTopics, KafkaError> {
+    let names: BTreeSet<&String> = view.partitions.iter().map(|partition| &partition.topic).collect();
+    admin.tiered_topics(names.into_iter().cloned().collect()).await
+}
+
+/// Tries a read on each of these brokers now. A partition that one can't read is also tried on its other replicas.
+pub async fn remote_reads(
+    admin: &dyn KafkaAdmin,
+    brokers: &[i32],
+) -> Result<BTreeMap<i32, RemoteReadCheck>, KafkaError> {
+    let view = admin.partitions().await?;
+    let topics = tiered_topics(admin, &view).await?;
+
+    let mut running = Vec::new();
+    for broker in brokers {
+        running.push(remote_read(admin, *broker, in_sync_on(*broker, &view, &topics)));
+    }
+    let checks: Result<Vec<RemoteReadCheck>, KafkaError> = join_all(running).await.into_iter().collect();
+    Ok(brokers.iter().copied().zip(checks?).collect())
+}
+
+async fn remote_read(
+    admin: &dyn KafkaAdmin,
+    broker: i32,
+    partitions: Vec<PartitionState>,
+) -> Result<RemoteReadCheck, KafkaError> {
+    let read = admin.remote_read(broker, partitions.clone()).await?;
+    let failed = partitions
+        .iter()
+        .find(|partition| read.partition() == Some(&partition.id()));
+    let Some(failed) = failed else {
+        return Ok(RemoteReadCheck { read, works_on: None });
+    };
+
+    let others: Vec<i32> = failed.isr.iter().copied().filter(|id| *id != broker).collect();
+    let requests: Vec<_> = others
+        .iter()
+        .map(|id| admin.remote_read(*id, vec![failed.clone()]))
+        .collect();
+    let mut answers = others.into_iter().zip(join_all(requests).await);
+    let works_on = answers.find_map(|(id, answer)| matches!(answer, Ok(RemoteRead::Succeeded)).then_some(id));
+    Ok(RemoteReadCheck { read, works_on })
+}
+
+fn in_sync_on(broker: i32, view: &PartitionsView, topics: &TieredTopics) -> Vec<PartitionState> {
+    let tiered = view
+        .partitions
+        .iter()
+        .filter(|partition| topics.contains_key(&partition.topic));
+    tiered
+        .filter(|partition| partition.isr.contains(&broker))
+        .cloned()
+        .collect()
+}
+
+async fn metadata_topic(admin: &dyn KafkaAdmin) -> Result<Option<MetadataTopic>, ReconcileError> {
+    let described = admin.describe_configs(vec![ConfigResource::Topic(METADATA_TOPIC.to_owned())]);
+    let described = described.await.map_err(in_kafka("read the topics' configuration"))?;
+    let acls = internal_acls::acls_of(admin, EVERYONE.to_owned()).await?;
+
+    // The broker that was asked may not know a new topic yet.
+    let config = described.into_values().find_map(Result::ok);
+    Ok(config.map(|config| MetadataTopic {
+        config,
+        acls_of_everyone: acls.into_iter().collect(),
+    }))
+}
+
+async fn upload_samples(context: &Context, input: &ClusterInput, id: i32) -> Option<BTreeMap<String, UploadSample>> {
+    let address = format!("{}:{}", input.pod(&input.node(id)?)?.host()?, ports::METRICS);
+    // The exporter selects a counter by its name without `_total`.
+    let path = format!("/metrics?name[]={UPLOADED}&name[]={ERRORS}&name[]={DUE_SEGMENTS}");
+    let text = context.connections.metrics(address, path, METRICS_TIMEOUT).await?;
+
+    // Kafka creates each counter when it first has something to count.
+    let mut samples: BTreeMap<String, UploadSample> = BTreeMap::new();
+    for (topic, value) in by_topic(&text, &format!("{UPLOADED}_total")) {
+        samples.entry(topic.to_owned()).or_default().bytes = value;
+    }
+    for (topic, value) in by_topic(&text, &format!("{ERRORS}_total")) {
+        samples.entry(topic.to_owned()).or_default().errors = value;
+    }
+    for (topic, value) in by_topic(&text, DUE_SEGMENTS) {
+        samples.entry(topic.to_owned()).or_default().due_segments = value;
+    }
+    Some(samples)
+}
