@@ -111,6 +111,10 @@ tests:
   - {series: 'productionkafka_cluster_disk_used_percent{namespace="n", name="good"}', values: '86x60'}
   - {series: 'productionkafka_cluster_disk_warning_threshold_percent{namespace="n", name="good"}', values: '90x60'}
   - {series: 'productionkafka_cluster_disk_critical_threshold_percent{namespace="n", name="good"}', values: '95x60'}
+  - {series: 'productionkafka_cluster_tiered_storage_healthy{namespace="n", name="bad"}', values: '0x60'}
+  - {series: 'productionkafka_cluster_tiered_storage_healthy{namespace="n", name="good"}', values: '1x60'}
+  - {series: 'productionkafka_cluster_tiered_storage_hours_until_full{namespace="n", name="bad"}', values: '5x60'}
+  - {series: 'productionkafka_cluster_tiered_storage_hours_until_full{namespace="n", name="good"}', values: '6x60'}
   - {series: 'productionkafka_cluster_writes_denied{namespace="n", name="bad"}', values: '1x60'}
   - {series: 'productionkafka_cluster_writes_denied{namespace="n", name="good"}', values: '0x60'}
   - {series: 'productionkafka_cluster_disk_days_until_full{namespace="n", name="good"}', values: '7x100'}
@@ -132,6 +136,22 @@ tests:
         summary: a volume of n/bad is 86 % full
         description: A full volume takes its log directory offline, on every broker that fills at the same pace.
         runbook_url: RUNBOOKS/disk-full.md
+  - eval_time: 6m
+    alertname: KafkaTieredStorageFailing
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, name: bad}
+      exp_annotations:
+        summary: brokers of n/bad can't upload to their bucket, or read from it
+        description: status.tieredStorage names the brokers, the topics and the hours until a volume is full.
+        runbook_url: RUNBOOKS/tiered-storage.md
+  - eval_time: 6m
+    alertname: KafkaTieredStorageDiskFullSoon
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: n, name: bad}
+      exp_annotations:
+        summary: a volume of n/bad will be full in 5 h, while tiered storage fails
+        description: Kafka keeps every segment that isn't uploaded.
+        runbook_url: RUNBOOKS/tiered-storage.md
   - eval_time: 1m
     alertname: KafkaWritesDenied
     exp_alerts:

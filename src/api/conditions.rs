@@ -20,6 +20,7 @@ pub enum ConditionType {
     CaughtUp,
     Complete,
     SwitchReady,
+    TieredStorageHealthy,
 }
 
 impl ConditionType {
@@ -39,6 +40,7 @@ impl ConditionType {
             Self::CaughtUp => "CaughtUp",
             Self::Complete => "Complete",
             Self::SwitchReady => "SwitchReady",
+            Self::TieredStorageHealthy => "TieredStorageHealthy",
         }
     }
 }

@@ -1,6 +1,6 @@
 //! `status` of a `ProductionKafka`: bounded whatever the size of the cluster, and written only when it differs.
 
-use super::{ExceptionStatus, LoadPercent, NodeStatus};
+use super::{ExceptionStatus, LoadPercent, NodeStatus, TieredStorageStatus};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -54,6 +54,8 @@ pub struct ProductionKafkaStatus {
     pub capacity: Option<CapacityStatus>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rebalance: Option<RebalanceStatus>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tiered_storage: Option<TieredStorageStatus>,
     /// Consumer groups whose lag is above `monitoring.thresholds`, at most 10. The metrics have the exact lag.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub lagging_groups: Vec<LaggingGroup>,

@@ -39,6 +39,9 @@ pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> V
         all.extend(unmet(ConditionType::CertificatesValid, Runbook::CertificateExpiry));
         all.extend(unmet(ConditionType::CapacitySufficient, Runbook::DiskFull));
 
+        if cause != Some(Cause::TieredStorageFailing) {
+            all.extend(unmet(ConditionType::TieredStorageHealthy, Runbook::TieredStorage));
+        }
         if cause != Some(Cause::DataLost) {
             all.extend(
                 status
@@ -144,6 +147,7 @@ fn of_cause(cause: Cause, message: &str) -> Diagnosis {
         C::RolloutHalted | C::RolloutWaiting | C::EvictionBlocked | C::ImageOfAnotherVersion => {
             is(Health::Warning).see(Runbook::Upgrade)
         }
+        C::TieredStorageFailing => is(Health::Warning).see(Runbook::TieredStorage),
         C::UnderReplicated => is(Health::Warning).see(Runbook::UnderReplicatedPartitions),
         C::VolumeDeleted | C::DeletionHeld => is(Health::Warning).see(Runbook::Deletion),
         C::Waiting | C::BrokersUnknown | C::HibernationBlocked | C::SettingsNotInForce => is(Health::Warning),

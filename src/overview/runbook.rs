@@ -21,6 +21,7 @@ pub enum Runbook {
     QuorumLoss,
     SecurityException,
     SlowRequests,
+    TieredStorage,
     TopicsAndUsers,
     UnderReplicatedPartitions,
     Upgrade,

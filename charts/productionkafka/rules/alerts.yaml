@@ -98,6 +98,22 @@ groups:
       summary: "{{ $labels.namespace }}/{{ $labels.name }} rejects writes, because volumes are nearly full"
       description: "status.nextAction names the volumes, their largest topics and the remedy."
       runbook_url: RUNBOOKS/disk-full.md
+  - alert: KafkaTieredStorageFailing
+    expr: productionkafka_cluster_tiered_storage_healthy == 0
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: "brokers of {{ $labels.namespace }}/{{ $labels.name }} can't upload to their bucket, or read from it"
+      description: "status.tieredStorage names the brokers, the topics and the hours until a volume is full."
+      runbook_url: RUNBOOKS/tiered-storage.md
+  - alert: KafkaTieredStorageDiskFullSoon
+    expr: productionkafka_cluster_tiered_storage_hours_until_full < 6
+    for: 5m
+    labels: {severity: critical}
+    annotations:
+      summary: "a volume of {{ $labels.namespace }}/{{ $labels.name }} will be full in {{ $value }} h, while tiered storage fails"
+      description: "Kafka keeps every segment that isn't uploaded."
+      runbook_url: RUNBOOKS/tiered-storage.md
   - alert: KafkaDiskFullSoon
     expr: productionkafka_cluster_disk_days_until_full < 7
     for: 30m

@@ -71,6 +71,11 @@ fn report(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, cache: &Cl
             .capacity
             .as_ref()
             .and_then(|capacity| Some(capacity.writes? == Writes::Denied)),
+        tiered_storage_healthy: known(wanted, ConditionType::TieredStorageHealthy),
+        tiered_storage_hours_until_full: wanted
+            .tiered_storage
+            .as_ref()
+            .and_then(|tiered| unsigned(tiered.hours_until_full?)),
         partitions: replication(|status| status.partitions),
         under_replicated_partitions: replication(|status| status.under_replicated),
         offline_partitions: replication(|status| status.offline),

@@ -128,6 +128,9 @@ pub enum Cause {
     /// The image doesn't have the version of the spec.
     /// Correct [`spec.image`](upgrades.md#images-of-your-own).
     ImageOfAnotherVersion,
+    /// Brokers can't upload to the bucket, or read from it.
+    /// [Check the bucket and its keys](runbooks/tiered-storage.md).
+    TieredStorageFailing,
     /// Replicas aren't in sync.
     /// If it lasts, check the brokers of `replication.worst`.
     UnderReplicated,
@@ -243,7 +246,7 @@ impl Cause {
             | Self::ListenerChanging
             | Self::DeletionHeld => row(WAIT, Effect::None, READY),
             Self::VolumeDeleted | Self::Settled => row(ACT, Effect::None, READY),
-            Self::VolumeFull | Self::DataLost => row(FIX, Effect::None, READY),
+            Self::VolumeFull | Self::DataLost | Self::TieredStorageFailing => row(FIX, Effect::None, READY),
             Self::AclsFailing => row(RETRY, Effect::None, READY),
         }
     }

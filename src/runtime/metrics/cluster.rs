@@ -35,6 +35,9 @@ pub struct ClusterReport {
     pub data_lost: bool,
     /// `protectDisks` rejects writes; `None` without it.
     pub writes_denied: Option<bool>,
+    /// The condition `TieredStorageHealthy`; `None`: unknown, or without tiered storage.
+    pub tiered_storage_healthy: Option<bool>,
+    pub tiered_storage_hours_until_full: Option<u64>,
     /// PVCs that are being deleted.
     pub leaving_volumes: u64,
     /// The condition `CertificatesValid`; `None`: unknown.
@@ -104,7 +107,7 @@ pub struct Thresholds {
 type Read = fn(&ClusterReport) -> Option<u64>;
 
 /// Name after the prefix `productionkafka_`, help text, and source of the value.
-const GAUGES: [(&str, &str, Read); 42] = [
+const GAUGES: [(&str, &str, Read); 44] = [
     (
         "cluster_hibernated",
         "1 if no Kafka pod should run (spec.maintenance.hibernated)",
@@ -165,6 +168,16 @@ const GAUGES: [(&str, &str, Read); 42] = [
         "cluster_writes_denied",
         "1 while protectDisks rejects writes; absent without protectDisks",
         |report| report.writes_denied.map(u64::from),
+    ),
+    (
+        "cluster_tiered_storage_healthy",
+        "1 if no upload to the bucket and no read from it fails (condition TieredStorageHealthy)",
+        |report| report.tiered_storage_healthy.map(u64::from),
+    ),
+    (
+        "cluster_tiered_storage_hours_until_full",
+        "While tiered storage fails: hours until the first volume is full",
+        |report| report.tiered_storage_hours_until_full,
     ),
     ("cluster_partitions", "Partitions of all topics", |report| {
         report.partitions

@@ -156,6 +156,8 @@ fn metrics() -> BTreeSet<String> {
 fn report(some: Option<u64>) -> ClusterReport {
     ClusterReport {
         writes_denied: some.map(|_| false),
+        tiered_storage_healthy: some.map(|_| true),
+        tiered_storage_hours_until_full: some,
         cause: Some("Settled".into()),
         hibernated: false,
         ready: true,

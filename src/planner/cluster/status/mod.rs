@@ -14,6 +14,7 @@ mod quorum;
 mod replication;
 mod security_controls;
 pub mod summary;
+mod tiered_storage;
 mod upgradeable;
 mod verdict;
 
@@ -60,6 +61,7 @@ pub fn status(input: &ClusterInput, mut notices: Vec<Notice>) -> ProductionKafka
     }
     security_controls::secure(input, &status).set(&mut status, ConditionType::Secure);
 
+    notices.extend(tiered_storage::set(input, &mut status));
     notices.extend(causes::of_changes(input));
     if input.snapshot.hibernation.is_resting() {
         status = hibernation::status(input, status, &mut notices);

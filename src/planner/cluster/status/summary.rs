@@ -77,6 +77,7 @@ pub fn forget_kafka(status: &mut ProductionKafkaStatus) {
         ConditionType::QuorumHealthy,
         ConditionType::FullyReplicated,
         ConditionType::CapacitySufficient,
+        ConditionType::TieredStorageHealthy,
     ] {
         if status.conditions.iter().any(|condition| condition.is(kind)) {
             Verdict::not_observed("the operator doesn't observe Kafka until the resource is corrected")

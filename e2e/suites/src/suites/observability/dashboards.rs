@@ -16,7 +16,7 @@ const FILLED: Duration = Duration::from_mins(2);
 const ONLY_OF_COPIES: &str = "productionkafka_mirror_complete_until_timestamp_seconds{";
 
 /// Titles of the dashboards whose resources only other suites have.
-const OF_OTHER_SUITES: [&str; 2] = ["Kafka: backups", "Kafka: Connect"];
+const OF_OTHER_SUITES: [&str; 3] = ["Kafka: backups", "Kafka: Connect", "Kafka: tiered storage"];
 
 pub fn run(context: &Context, prometheus: &Prometheus<'_>, report: &mut Report) {
     report.test("every query of every dashboard returns data", || {
