@@ -29,4 +29,5 @@ pub mod security_controls;
 pub mod teams;
 pub mod topic;
 pub mod topic_config;
+pub mod topic_tiering;
 pub mod unclean_election;

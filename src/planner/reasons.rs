@@ -73,6 +73,15 @@ pub enum TopicReason {
     Deleting,
     /// A `KafkaRestore` writes to the topic, which has temporary settings: wait until it has succeeded.
     Restoring,
+    /// Kafka deletes the topic's records from the bucket, and then the topic: wait. If it lasts, check
+    /// [the bucket](runbooks/tiered-storage.md).
+    DeletingRemoteRecords,
+    /// The topic asks for `remote.storage.enable`: give the cluster [tiered storage](tiered-storage.md), and wait for its
+    /// restart.
+    TieredStorageMissing,
+    /// The edit would delete records in the bucket, and isn't applied: undo it, or
+    /// [say so](tiered-storage.md#switch-it-off).
+    WouldDeleteRemoteRecords,
     /// Kafka can't remove partitions: set `partitions` to at least the current number.
     FewerPartitions,
     /// The topic needs more brokers than the cluster has: lower `replicationFactor`, or [add brokers](scaling.md).

@@ -3,7 +3,7 @@
 
 use super::ready_state::{self, ReadyState};
 use super::reasons::TopicReason;
-use super::topic_config;
+use super::{topic_config, topic_tiering};
 use crate::api::TeamResource;
 use crate::api::settings::LONGEST_VALUE;
 use crate::api::{ConditionType, DeletionPolicy, KafkaTopic, conditions};
@@ -183,6 +183,9 @@ pub fn next_step(
             "Kafka doesn't describe the topic yet",
         ));
     };
+    if let Some(rejected) = topic_tiering::silent_deletion(&topic.spec.config, config, applied) {
+        return Step::Report(rejected);
+    }
     if let Some(change) = topic_config::topic_edits(&name, &topic.spec.config, config, applied) {
         return Step::Configure(change);
     }
@@ -206,7 +209,11 @@ pub fn next_step(
     } else {
         ""
     };
-    let warnings = [high_minimum(found, config), unclean_elections(config)];
+    let warnings = [
+        high_minimum(found, config),
+        unclean_elections(config),
+        topic_tiering::warning(config, cluster),
+    ];
     let warning: String = warnings.into_iter().flatten().collect();
 
     Step::InPlace(ReadyState::ready(&format!(

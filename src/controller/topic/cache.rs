@@ -1,6 +1,7 @@
 //! What is remembered of a cluster's topics between reconciliations. All of it can be lost.
 
 use super::applied::AppliedConfig;
+use super::remote_records::Emptying;
 use super::snapshot::TopicsSnapshot;
 use crate::api::{KafkaTopic, TeamResource};
 use crate::controller::resource::ClusterMissing;
@@ -16,6 +17,8 @@ pub struct TopicsCache {
     pub(crate) cluster_missing: ClusterMissing,
     /// Topics whose deletion Kafka has accepted, until they're gone.
     pub(crate) deleted: HashSet<TopicId>,
+    /// Tiered topics whose records are being deleted.
+    pub(super) emptying: HashMap<TopicId, Emptying>,
     /// Resources by name.
     pub(crate) resources: HashMap<String, CachedTopic>,
 }

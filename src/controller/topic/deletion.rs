@@ -4,6 +4,7 @@
 
 use super::cache::TopicsCache;
 use super::reconciliation::{FINALIZER_WATCH_DELAY, MAX_TOPICS_PER_RECONCILIATION, Reconciliation};
+use super::remote_records;
 use crate::api::{KafkaTopic, ProductionKafka, Team, TeamResource};
 use crate::controller::cluster::deletion_protection;
 use crate::controller::cluster::handle::ClusterHandle;
@@ -79,6 +80,7 @@ pub(crate) async fn delete_topics(
         match end_of(reconciliation, &topic, &claimed) {
             End::Stays => releasable.push(topic),
             End::Wait => reconciliation.requeue.wait(PENDING_REQUEST_INTERVAL),
+            End::Delete(id) if is_being_emptied(reconciliation, id) => reconciliation.requeue.wait(RECHECK_INTERVAL),
             End::Delete(_) if to_delete.len() == MAX_TOPICS_PER_RECONCILIATION => {
                 reconciliation.cache.pending = true;
                 reconciliation.requeue.sooner(Duration::ZERO);
@@ -135,7 +137,13 @@ pub(crate) async fn delete_topics(
     to_delete.retain(|_, topic| live.allows(topic));
     reconciliation.cache.pending = true;
     reconciliation.requeue.wait(PENDING_REQUEST_INTERVAL);
+    Box::pin(remote_records::delete_first(reconciliation, handle, &mut to_delete)).await?;
     delete(reconciliation, handle, to_delete).await
+}
+
+fn is_being_emptied(reconciliation: &Reconciliation<'_>, id: TopicId) -> bool {
+    let emptying = reconciliation.cache.emptying.get(&id);
+    emptying.is_some_and(|emptying| !emptying.is_due(reconciliation.context.now()))
 }
 
 fn end_of(reconciliation: &Reconciliation<'_>, topic: &KafkaTopic, claimed: &HashSet<String>) -> End {
@@ -163,12 +171,13 @@ fn end_of(reconciliation: &Reconciliation<'_>, topic: &KafkaTopic, claimed: &Has
 
 /// Forgets deleted topics that Kafka doesn't list any more.
 fn forget_deleted(cache: &mut TopicsCache) {
-    if cache.deleted.is_empty() {
+    if cache.deleted.is_empty() && cache.emptying.is_empty() {
         return;
     }
 
     let listed: HashSet<TopicId> = cache.snapshot.topics.values().map(|found| found.id).collect();
     cache.deleted.retain(|id| listed.contains(id));
+    cache.emptying.retain(|id, _| listed.contains(id));
 }
 
 async fn delete(

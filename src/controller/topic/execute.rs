@@ -19,6 +19,7 @@ use crate::model::backoff::{backoff, is_waiting};
 use crate::planner::ready_state::ReadyState;
 use crate::planner::reasons::TopicReason;
 use crate::planner::topic::{self, ExistingTopic, Owners, Step};
+use crate::planner::topic_tiering;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
@@ -252,6 +253,11 @@ fn next_step(
     if let Some(restore) = found.and_then(|found| restore_in_progress(reconciliation, found)) {
         let message = format!("wait: KafkaRestore {restore} writes to the topic; spec.config is applied afterwards");
         return Some(Step::Report(ReadyState::waiting(TopicReason::Restoring, &message)));
+    }
+
+    let current = found.and_then(|found| found.config.as_ref());
+    if let Some(missing) = topic_tiering::missing_storage(&topic.spec.config, current, &handle.cluster, &handle.state) {
+        return Some(Step::Report(missing));
     }
 
     let applied = reconciliation.cache.applied(topic).config;

@@ -6,6 +6,7 @@ pub(crate) mod deletion;
 pub(crate) mod execute;
 pub mod reconcile;
 mod reconciliation;
+mod remote_records;
 pub mod snapshot;
 pub(crate) mod status;
 mod teams;
