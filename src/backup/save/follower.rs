@@ -240,9 +240,16 @@ impl Follower {
         while let Some(answer) = answers.next().await {
             poll.needs_metadata |= answer.is_err();
 
+            let mut is_empty_so_far = true;
             for (id, outcome) in answer.unwrap_or_default() {
                 match outcome {
+                    // A remote read that times out would take the whole response again and again.
+                    Ok(fetched) if is_empty_so_far && self.is_withheld(&id, &fetched) => {
+                        is_empty_so_far = false;
+                        self.stop(&id);
+                    }
                     Ok(fetched) if fetched.diverges.is_none() => {
+                        is_empty_so_far &= fetched.records.is_empty();
                         poll.has_records |= !fetched.records.is_empty();
                         poll.has_more |= self.add(&id, &fetched, begun);
                     }
@@ -252,6 +259,11 @@ impl Follower {
             }
         }
         poll
+    }
+
+    fn is_withheld(&self, id: &TopicPartition, fetched: &FetchedPartition) -> bool {
+        let followed = self.partitions.get(id);
+        followed.is_some_and(|followed| fetched.withholds(followed.draft.next().offset))
     }
 
     fn stop(&mut self, id: &TopicPartition) {

@@ -52,6 +52,16 @@ struct Task {
     /// Kafka has confirmed that its log continues where the backup ends.
     is_checked: bool,
     is_replacement: bool,
+    reads: Reads,
+}
+
+/// What the fetches of a round have returned.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Reads {
+    Nothing,
+    /// Nothing, although the log has committed records.
+    Withheld,
+    Records,
 }
 
 impl Job<'_> {
@@ -111,6 +121,12 @@ impl Job<'_> {
             let id = &task.log.partition;
             if let Some(error) = &task.error {
                 problems.push(format!("{id} isn't saved: {error}"));
+            } else if task.reads == Reads::Withheld {
+                problems.push(format!(
+                    "{id} isn't saved: Kafka sends none of its records from offset {} on; if the topic is tiered, check \
+                     the cluster's condition TieredStorageHealthy",
+                    task.partition.next
+                ));
             }
             match state.partition_mut(id) {
                 Some(stored) if !task.is_replacement => *stored = task.partition,
@@ -171,7 +187,9 @@ impl Job<'_> {
     /// Writes at most one segment.
     async fn save_segment(&self, client: &KafkaClient, task: &mut Task) -> Result<(), BackupError> {
         let mut draft = task.next_draft();
-        let Task { log, partition, .. } = task;
+        let Task {
+            log, partition, reads, ..
+        } = task;
         let start = partition.position();
 
         let outcome = loop {
@@ -184,6 +202,12 @@ impl Job<'_> {
             };
             if let Err(error) = draft.add(&fetched) {
                 break Err(BackupError::Invalid(error.to_string()));
+            }
+
+            if !fetched.records.is_empty() {
+                *reads = Reads::Records;
+            } else if *reads == Reads::Nothing && fetched.withholds(position.offset) {
+                *reads = Reads::Withheld;
             }
 
             let is_waiting = draft.next == position;
@@ -253,6 +277,7 @@ impl Task {
             error: None,
             is_checked: false,
             is_replacement: false,
+            reads: Reads::Nothing,
         }
     }
 

@@ -2,7 +2,7 @@
 //! Kafka's consumer.
 
 use super::partition::{Partition, QueuedBatch, Step, Storage};
-use super::state::{CopyLimits, SessionContext};
+use super::state::{CopyLimits, SessionContext, State};
 use crate::kafka::records::{Sizes, Unreadable, extract};
 use crate::kafka::{BrokerError, ErrorCode, FetchedPartition, LogPosition, TopicPartition};
 use crate::mirror::resume::{self, Restart};
@@ -40,14 +40,16 @@ pub fn take(
     parts: Vec<(TopicPartition, Result<FetchedPartition, BrokerError>)>,
 ) -> FetchResult {
     let settings = &shared.clients.settings;
-    let mut outcomes = BTreeMap::new();
+    let mut in_order = Vec::new();
     for (id, outcome) in parts {
         if let Some(topic) = settings.copy_of(&id.topic) {
-            outcomes.insert(TopicPartition::new(topic, id.partition), outcome);
+            in_order.push((TopicPartition::new(topic, id.partition), outcome));
         }
     }
 
     let state = &mut *shared.state();
+    let withheld = first_withheld(state, &in_order);
+    let mut outcomes: BTreeMap<_, _> = in_order.into_iter().collect();
     let serial = state.next_serial();
     let mut taken = FetchResult::default();
     let mut is_behind = false;
@@ -79,6 +81,9 @@ pub fn take(
                 if enqueue(partition, &part, sizes, response) {
                     taken.served.insert(id.clone());
                 }
+                if withheld.as_ref() == Some(id) {
+                    make_way(partition, response);
+                }
                 is_behind |= partition.fetched.offset < part.stable && partition.failure.is_none();
             }
         }
@@ -89,6 +94,36 @@ pub fn take(
         shared.wake.writer.notify_one();
     }
     taken
+}
+
+/// The first partition that is behind always gets records, unless they have to come from remote storage.
+fn first_withheld(
+    state: &State,
+    parts: &[(TopicPartition, Result<FetchedPartition, BrokerError>)],
+) -> Option<TopicPartition> {
+    let answered = parts
+        .iter()
+        .filter_map(|(id, outcome)| Some((id, outcome.as_ref().ok()?)));
+    let mut empty = answered.take_while(|(_, part)| part.records.is_empty());
+    let (id, _) = empty.find(|(id, part)| {
+        let partition = state.partitions.get(*id);
+        partition.is_some_and(|partition| part.withholds(partition.fetched.offset))
+    })?;
+    Some(id.clone())
+}
+
+/// Kafka counts a remote read as a full response, even if it times out. So the partition pauses for three times as long
+/// as it has held up the others of its connection.
+fn make_way(partition: &mut Partition, response: &Response) {
+    let cause = format!(
+        "broker {} of the other cluster sends none of its records from offset {} on: if the topic is tiered, check the \
+         bucket there, and remote.fetch.max.wait.ms",
+        response.leader, partition.fetched.offset
+    );
+    partition.fail(Step::Read, cause.into(), true);
+
+    let waited = Timestamp::now().duration_since(response.asked).unsigned_abs();
+    partition.pause_for(waited.saturating_mul(3));
 }
 
 /// What the copy accepts, or less until the records of a rejected batch are passed.
