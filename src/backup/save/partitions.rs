@@ -198,7 +198,7 @@ impl Job<'_> {
                 Ok(Some(fetched)) => fetched,
                 Ok(None) if position == start => return self.reposition(client, log, partition).await,
                 Ok(None) => break Ok(()),
-                Err(error) => break Err(BackupError::Kafka(error)),
+                Err(error) => break Err(error),
             };
             if let Err(error) = draft.add(&fetched) {
                 break Err(BackupError::Invalid(error.to_string()));
@@ -303,7 +303,11 @@ impl Task {
 }
 
 /// `None` if the log doesn't have the position.
-async fn fetch(client: &KafkaClient, log: &Log, position: LogPosition) -> Result<Option<FetchedPartition>, KafkaError> {
+async fn fetch(
+    client: &KafkaClient,
+    log: &Log,
+    position: LogPosition,
+) -> Result<Option<FetchedPartition>, BackupError> {
     let mut from = log.from(position);
     // Volumes that were restored from snapshots have lower epochs than the backup has seen.
     from.leader_epoch = log.leader.epoch;
@@ -326,7 +330,14 @@ async fn fetch(client: &KafkaClient, log: &Log, position: LogPosition) -> Result
     match outcome {
         Ok(fetched) if fetched.diverges.is_some() => Ok(None),
         Ok(fetched) => Ok(Some(fetched)),
-        Err(error) if error.code == ErrorCode::OFFSET_OUT_OF_RANGE => Ok(None),
-        Err(error) => Err(KafkaError::rejected("Fetch", log.leader.id, error)),
+        Err(error) if error.code != ErrorCode::OFFSET_OUT_OF_RANGE => {
+            Err(KafkaError::rejected("Fetch", log.leader.id, error).into())
+        }
+        // Kafka gives the same answer if a remote segment has no metadata. That is no truncation.
+        Err(_) if client.is_only_remote(log, position.offset).await? => Err(BackupError::Invalid(format!(
+            "offset {} is only in tiered storage, and Kafka doesn't find its segment: see docs/runbooks/tiered-storage.md",
+            position.offset
+        ))),
+        Err(_) => Ok(None),
     }
 }

@@ -3,7 +3,7 @@
 use super::partition::{Partition, Side, Storage};
 use super::state::{Part, SessionContext, State, pause};
 use crate::kafka::log_client::{Edge, Log, LogRange, by_leader};
-use crate::kafka::{KafkaError, LogPosition, TopicPartition};
+use crate::kafka::{ErrorCode, KafkaError, LogPosition, TopicPartition};
 use crate::mirror::divergence;
 use crate::mirror::position::{self, StoredPosition};
 use crate::mirror::problems::{Problem, Severity};
@@ -124,6 +124,11 @@ impl Starter {
                 continue;
             }
 
+            if let Err(why) = self.check_remote_position(&candidate, &stored).await {
+                round.wait(&candidate.id, &why);
+                continue;
+            }
+
             self.start(candidate, stored, Origin::Stored, round);
         }
 
@@ -131,6 +136,39 @@ impl Starter {
         self.scan(&new, &inherited).await;
         self.start_new(new, &inherited, round).await;
         Ok(())
+    }
+
+    /// Kafka also answers `OFFSET_OUT_OF_RANGE` inside the log, if a remote segment has no metadata. That is no
+    /// truncation, so the position stays until it can be read.
+    async fn check_remote_position(&mut self, candidate: &Candidate, stored: &StoredPosition) -> Result<(), String> {
+        let log = &candidate.source;
+        let source = &self.shared.clients.source;
+        let offset = stored.next.offset;
+        let is_rejected = self.restarts.get(&candidate.id) == Some(&Restart::OutOfRange) && stored.topic == log.topic;
+        if !is_rejected
+            || !source
+                .is_only_remote(log, offset)
+                .await
+                .map_err(|error| error.explain())?
+        {
+            return Ok(());
+        }
+
+        let parts = source
+            .fetch(log.leader.id, vec![log.from(stored.next)], 1, Duration::ZERO)
+            .await;
+        match parts.map_err(|error| error.explain())?.pop() {
+            Some((_, Ok(_))) => {
+                self.restarts.remove(&candidate.id);
+                Ok(())
+            }
+            // The source was restored.
+            Some((_, Err(error))) if error.code == ErrorCode::UNKNOWN_LEADER_EPOCH => Ok(()),
+            _ => Err(format!(
+                "offset {offset} is only in the other cluster's tiered storage, and Kafka doesn't find its segment: \
+                 repair that there, or leave the records out with spec.skip"
+            )),
+        }
     }
 
     /// How far the other cluster has the records of this one, as positions of a mirror in the opposite direction.

@@ -51,6 +51,7 @@ const UNKNOWN_TOPIC_ID: i16 = 100;
 const OFFSET_OUT_OF_RANGE: i16 = 1;
 /// `timestamp` of a `ListOffsets` request for the first offset.
 const EARLIEST: i64 = -2;
+const EARLIEST_LOCAL: i64 = -4;
 
 pub struct FakeCluster {
     broker: ScriptedBroker,
@@ -437,6 +438,7 @@ fn list_offsets(state: &mut State, request: ListOffsetsRequest) -> Step<ListOffs
             let answer = match state.logs.get(&id) {
                 None => answer.with_error_code(UNKNOWN_TOPIC),
                 Some(log) if partition.timestamp == EARLIEST => answer.with_offset(log.start),
+                Some(log) if partition.timestamp == EARLIEST_LOCAL => answer.with_offset(log.start),
                 Some(log) => answer.with_offset(log.end),
             };
             answers.push((id.topic, answer));
