@@ -32,6 +32,9 @@ pub struct Settings {
     pub exclude_topics: Vec<TopicWildcard>,
     pub groups: Vec<Pattern>,
     pub task: Task,
+    /// Restored topics can be tiered.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_tiered_storage: bool,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -35,6 +35,9 @@ pub struct Settings {
     /// `offsets.retention.minutes` of the cluster that gets the copies, if it isn't Kafka's default.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub offsets_retention_minutes: Option<u32>,
+    /// The cluster that gets the copies can have tiered topics.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_tiered_storage: bool,
     /// With these, MirrorMaker copies the records.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mirror_maker: Option<WorkerSettings>,

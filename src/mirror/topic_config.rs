@@ -2,6 +2,7 @@
 //!
 //! Values are compared as they are in effect, whether the topic or its broker has them.
 
+use crate::kafka::tiered_topics::{COPY_DISABLE, ENABLE, LOCAL_RETENTION, is_true};
 use crate::kafka::{ConfigEntry, ConfigOp, ConfigSource};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -106,7 +107,17 @@ impl Config {
     pub fn cluster_specific(&self) -> BTreeMap<String, String> {
         let mut values = self.values.clone();
         values.retain(|name, _| self.own.contains(name) && belongs_to_cluster(name) && !name.contains("throttled"));
+        values.extend(self.tiering());
         values
+    }
+
+    /// The switch and the local retention of a tiered topic, also if that is its broker's default. Empty for others.
+    pub fn tiering(&self) -> BTreeMap<String, String> {
+        tiering(&self.values)
+    }
+
+    pub fn offloads(&self) -> bool {
+        offloads(&self.values)
     }
 
     pub fn largest_batch(&self) -> Option<usize> {
@@ -145,6 +156,38 @@ pub fn initial(source: &Config) -> BTreeMap<String, String> {
         values.insert(name.to_owned(), value);
     }
     values
+}
+
+/// See [`Config::tiering`].
+pub fn tiering(values: &BTreeMap<String, String>) -> BTreeMap<String, String> {
+    let is_tiered = is_true(values.get(ENABLE).map(String::as_str));
+    let names = LOCAL_RETENTION.into_iter().chain([ENABLE]).filter(|_| is_tiered);
+    names
+        .filter_map(|name| Some((name.to_owned(), values.get(name)?.clone())))
+        .collect()
+}
+
+/// Whether a topic with these settings keeps only a part of its records on the volumes.
+pub fn offloads(values: &BTreeMap<String, String>) -> bool {
+    let value = |name: &str| values.get(name).map(String::as_str);
+    let is_limited = |name: &&str| value(name).is_some_and(|limit| !limit.starts_with('-'));
+    is_true(value(ENABLE)) && !is_true(value(COPY_DISABLE)) && LOCAL_RETENTION.iter().any(is_limited)
+}
+
+impl Plan {
+    /// For a cluster with tiered storage. Tiering is never switched off, because that would delete records.
+    pub fn add_tiering(&mut self, source: &Config, target: &Config) {
+        let mut differing = source.tiering();
+        differing.retain(|name, value| target.get(name) != Some(value.as_str()));
+
+        // Kafka rejects a retention below the local one, so both have to change in one request.
+        let list = if self.essential.is_empty() {
+            &mut self.other
+        } else {
+            &mut self.essential
+        };
+        list.extend(differing.into_iter().map(|(name, value)| ConfigOp::Set { name, value }));
+    }
 }
 
 fn belongs_to_cluster(name: &str) -> bool {
@@ -347,5 +390,24 @@ mod tests {
             (later.essential.len(), later.other.len(), later.originals.len()),
             (2, 1, 1)
         );
+    }
+
+    #[test]
+    fn a_copy_becomes_tiered_like_its_original_and_stays_so() {
+        let tiered = config("!remote.storage.enable=true local.retention.ms=1000 local.retention.bytes=-2");
+        let local = config("remote.storage.enable=false local.retention.ms=5 local.retention.bytes=-2");
+        let changes = |source: &Config, target: &Config| {
+            let mut plan = plan(source, target, &BTreeSet::new(), 0);
+            plan.add_tiering(source, target);
+            differences(target, &[plan.essential, plan.other].concat())
+        };
+
+        assert_eq!(
+            changes(&tiered, &local),
+            "local.retention.ms is 5 here and should be 1000, remote.storage.enable is false here and should be true"
+        );
+        assert_eq!(changes(&local, &tiered), "");
+        assert!(tiered.offloads() && !local.offloads());
+        assert_eq!(tiered.cluster_specific().len(), 3);
     }
 }

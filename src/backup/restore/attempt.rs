@@ -124,7 +124,15 @@ impl Attempt<'_> {
     async fn create_if_missing(&self, name: &str, saved: &Topic) -> Result<(), BackupError> {
         if self.preparation(name) == Preparation::Create {
             let target = self.request.target(name);
-            topics::create(self.clients, &target, saved.partition_count, self.request.dry_run).await?;
+            let tiering = self.preview.borrow().defaults.tiering(saved);
+            topics::create(
+                self.clients,
+                &target,
+                saved.partition_count,
+                tiering,
+                self.request.dry_run,
+            )
+            .await?;
 
             // The values to put back were those of a topic that has since been deleted.
             self.report.borrow_mut().lifted.remove(&target);
@@ -277,6 +285,12 @@ impl Attempt<'_> {
             target: TopicPartition::new(self.request.target(&id.topic), id.partition),
             producer,
             accepts_loss: self.request.accepts_loss(&id.topic),
+            offloads: self
+                .preview
+                .borrow()
+                .topics
+                .get(&id.topic)
+                .is_some_and(|topic| topic.offloads),
             restored: &self.records,
         }
     }

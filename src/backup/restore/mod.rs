@@ -5,6 +5,7 @@
 //! record that it has already, and no consumer sees one twice, whatever its isolation level.
 
 mod attempt;
+mod free_space;
 mod groups;
 mod partition;
 mod preview;

@@ -1,7 +1,7 @@
 //! Writes the records of one partition that Kafka doesn't have yet, and finds the target offsets of groups.
 
-use super::topics;
 use super::translation::Translation;
+use super::{free_space, topics};
 use crate::backup::bucket::Bucket;
 use crate::backup::clients::Clients;
 use crate::backup::error::BackupError;
@@ -15,6 +15,7 @@ use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
+use tokio::time::Instant;
 
 /// Waits after Kafka has failed. A broker that has crashed is replaced after 9 seconds (`broker.session.timeout.ms`).
 const RETRY_INTERVALS_MS: [u64; 6] = [100, 300, 1_000, 2_000, 4_000, 8_000];
@@ -28,6 +29,8 @@ pub struct Writer<'a> {
     pub producer: Producer,
     /// Whether missing and damaged objects are skipped.
     pub accepts_loss: bool,
+    /// Whether it waits while the volumes are nearly full.
+    pub offloads: bool,
     /// Records of all partitions that Kafka has.
     pub restored: &'a Cell<i64>,
 }
@@ -118,6 +121,7 @@ impl Writer<'_> {
 
         let target = self.describe_target(last_topic).await?;
         let mut rest = pieces;
+        let mut space_checked_at: Option<Instant> = None;
         'windows: loop {
             // Only reading an object shows whether an earlier attempt has skipped it.
             if !self.accepts_loss {
@@ -127,6 +131,13 @@ impl Writer<'_> {
             let window = read_ahead::take_window(&mut rest);
             if window.is_empty() {
                 break;
+            }
+
+            if let Some(topic) = last_topic.as_ref().filter(|_| self.offloads)
+                && space_checked_at.is_none_or(|at| at.elapsed() >= free_space::CHECK_INTERVAL)
+            {
+                free_space::wait(self.clients, &topic.metadata, &self.target).await?;
+                space_checked_at = Some(Instant::now());
             }
 
             for Chunk { piece, content } in read_ahead::read(self.bucket, &self.selection.directory, window).await {

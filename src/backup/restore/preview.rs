@@ -13,6 +13,7 @@ use crate::backup::report::{LISTED, RestoreReport, listed};
 use crate::backup::segment::Piece;
 use crate::backup::settings::Request;
 use crate::kafka::{ClusterMetadata, KafkaError, TopicPartition};
+use crate::mirror::topic_config;
 use futures::{StreamExt, stream};
 use jiff::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
@@ -36,6 +37,8 @@ pub struct TopicPreview {
     pub status: RestoredTopic,
     pub obstacles: Vec<String>,
     pub preparation: Preparation,
+    /// Kafka moves its older records to tiered storage while it is restored.
+    pub offloads: bool,
     /// In milliseconds since 1970.
     oldest_timestamp: Option<i64>,
 }
@@ -310,8 +313,14 @@ impl Previewer<'_> {
             topic.status.differences = created.differences;
 
             match topics::describe(self.clients, metadata, &topic.status.name).await {
-                Ok(Some(existing)) => self.compare(saved, &existing, topic),
-                Ok(None) => topic.preparation = Preparation::Create,
+                Ok(Some(existing)) => {
+                    topic.offloads = existing.config.offloads();
+                    self.compare(saved, &existing, topic);
+                }
+                Ok(None) => {
+                    topic.offloads = topic_config::offloads(&preview.defaults.tiering(saved));
+                    topic.preparation = Preparation::Create;
+                }
                 Err(error) => {
                     let name = &topic.status.name;
                     topic
@@ -435,6 +444,11 @@ impl Previewer<'_> {
 
             if needed <= free {
                 free -= needed;
+            } else if topic.offloads {
+                preview.notes.push(format!(
+                    "topic {} fits only with tiered storage, so it's restored no faster than Kafka uploads it",
+                    topic.status.name
+                ));
             } else {
                 topic.obstacles.push(format!(
                     "topic {} needs {} MiB for {replicas} replicas, and the brokers have {} MiB left for it: enlarge \

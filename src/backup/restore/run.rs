@@ -93,7 +93,7 @@ impl Restore<'_> {
             request: self.request,
             report: &report,
         };
-        let defaults = topics::defaults(self.clients, &self.settings.report_topic(0)).await?;
+        let defaults = topics::defaults(self.clients, self.settings).await?;
         let preview = previewer.preview(defaults).await?;
 
         let attempt = Attempt {

@@ -2,7 +2,7 @@
 
 use crate::backup::checkpoint::Topic;
 use crate::backup::settings::UNFINISHED_MARKER;
-use crate::mirror::topic_config::Config;
+use crate::mirror::topic_config::{self, Config};
 use std::collections::BTreeMap;
 
 const RETENTION: &str = "retention.ms";
@@ -37,6 +37,18 @@ const MAX_GRACE_MS: i64 = 24 * 60 * MINUTE_MS;
 pub struct ClusterDefaults {
     pub config: Config,
     pub replication_factor: usize,
+    pub has_tiered_storage: bool,
+}
+
+impl ClusterDefaults {
+    /// The settings with which a created topic is tiered from its first record on, if the saved one was.
+    pub fn tiering(&self, saved: &Topic) -> BTreeMap<String, String> {
+        if self.has_tiered_storage {
+            topic_config::tiering(&saved.cluster_config)
+        } else {
+            BTreeMap::new()
+        }
+    }
 }
 
 #[derive(Debug, Default)]
@@ -72,8 +84,9 @@ pub fn of_created(saved: &Topic, cluster: &ClusterDefaults, oldest_age_ms: Optio
     }
 
     // Without its minimum, the topic would acknowledge records that fewer replicas have.
+    let tiering = cluster.tiering(saved);
     for (setting, value) in &saved.cluster_config {
-        if setting == MIN_IN_SYNC {
+        if setting == MIN_IN_SYNC || tiering.contains_key(setting) {
             values.insert(setting.clone(), value.clone());
         } else {
             differences.push(format!("{setting} was {value}, and isn't set"));

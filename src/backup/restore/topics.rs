@@ -4,6 +4,7 @@
 use super::topic_settings::{ACCEPT_ALL, ClusterDefaults, KEEP_ALL};
 use crate::backup::clients::Clients;
 use crate::backup::error::BackupError;
+use crate::backup::settings::Settings;
 use crate::kafka::log_client::{Edge, by_leader};
 use crate::kafka::views::NewTopic;
 use crate::kafka::{ClusterMetadata, ConfigChange, ConfigResource, KafkaAdmin, KafkaError, TopicPartition};
@@ -35,8 +36,10 @@ pub async fn config(clients: &Clients, topic: &str) -> Result<Config, KafkaError
         .ok_or_else(|| KafkaError::missing("DescribeConfigs", &topic))?
 }
 
-/// `report_topic` was created with the defaults, and the restore may describe it.
-pub async fn defaults(clients: &Clients, report_topic: &str) -> Result<ClusterDefaults, KafkaError> {
+pub async fn defaults(clients: &Clients, settings: &Settings) -> Result<ClusterDefaults, KafkaError> {
+    // This topic was created with the defaults, and the restore may describe it.
+    let report_topic = settings.report_topic(0);
+    let report_topic = report_topic.as_str();
     let metadata = clients.metadata(Some(vec![report_topic.to_owned()])).await?;
     let partition = metadata
         .topics
@@ -47,6 +50,7 @@ pub async fn defaults(clients: &Clients, report_topic: &str) -> Result<ClusterDe
     Ok(ClusterDefaults {
         config: config(clients, report_topic).await?,
         replication_factor: partition.replicas,
+        has_tiered_storage: settings.has_tiered_storage,
     })
 }
 
@@ -76,15 +80,20 @@ pub async fn describe(
 }
 
 /// Creates a topic, or only checks that Kafka would.
-pub async fn create(clients: &Clients, name: &str, partitions: i32, is_dry_run: bool) -> Result<(), BackupError> {
+pub async fn create(
+    clients: &Clients,
+    name: &str,
+    partitions: i32,
+    tiering: BTreeMap<String, String>,
+    is_dry_run: bool,
+) -> Result<(), BackupError> {
     let temporary = ACCEPT_ALL.into_iter().chain(KEEP_ALL);
+    let temporary = temporary.map(|(name, value)| (name.to_owned(), value.to_owned()));
     let topic = NewTopic {
         name: name.to_owned(),
         partitions: Some(partitions),
         replication_factor: None,
-        config: temporary
-            .map(|(name, value)| (name.to_owned(), value.to_owned()))
-            .collect(),
+        config: temporary.chain(tiering).collect(),
     };
 
     let outcomes = clients.admin.create_topics(vec![topic], is_dry_run).await?;

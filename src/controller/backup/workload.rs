@@ -88,6 +88,7 @@ impl<'a> Workload<'a> {
             exclude_topics: spec.exclude_topics.clone(),
             groups: spec.groups.clone(),
             task: Task::Backup(schedule),
+            has_tiered_storage: false,
         };
 
         Self {
@@ -124,6 +125,7 @@ impl<'a> Workload<'a> {
             exclude_topics: spec.exclude_topics.clone(),
             groups: spec.groups.clone(),
             task: Task::Restore(request),
+            has_tiered_storage: false,
         };
 
         Self {
@@ -210,6 +212,8 @@ impl<'a> Workload<'a> {
         let settings = Settings {
             cluster_uid: cluster.uid.clone(),
             bootstrap: cluster.internal_bootstrap(&handle.state),
+            has_tiered_storage: matches!(self.settings.task, Task::Restore(_))
+                && cluster.has_tiered_storage(&handle.state),
             ..self.settings.clone()
         };
         let input = BackupInput {

@@ -20,6 +20,7 @@ pub fn of(mirror: &KafkaMirror, cluster: &Cluster, state: &ClusterState) -> Sett
         mirror_maker: None,
         revision: revision(mirror),
         memory: resources.and_then(|resources| quantities::bytes(resources.limits.get("memory")?)),
+        has_tiered_storage: cluster.has_tiered_storage(state),
         offsets_retention_minutes: retention.and_then(|minutes| minutes.trim().parse().ok()),
     }
 }

@@ -174,11 +174,15 @@ impl Topics {
             let Some(copy) = copies.0.get(name) else {
                 // With this cluster's defaults, a copy could delete records that the source keeps.
                 if let Some(source_config) = source_config {
+                    let mut config = topic_config::initial(&source_config);
+                    if clients.settings.has_tiered_storage {
+                        config.extend(source_config.tiering());
+                    }
                     new.push(NewTopic {
                         name: name.clone(),
                         partitions: Some(count),
                         replication_factor: None,
-                        config: topic_config::initial(&source_config),
+                        config,
                     });
                 }
                 continue;
@@ -260,7 +264,20 @@ impl Topics {
     fn plan(&mut self, name: &str, source_config: &Config, target_config: &Config) -> Plan {
         let lifts = self.current_lifts(name);
         let largest_batch = self.shared.clients.settings.largest_batch();
-        let plan = topic_config::plan(source_config, target_config, &lifts, largest_batch);
+        let mut plan = topic_config::plan(source_config, target_config, &lifts, largest_batch);
+
+        if self.shared.clients.settings.has_tiered_storage {
+            plan.add_tiering(source_config, target_config);
+        } else if source_config.offloads() {
+            let text = format!(
+                "{name} is tiered on the other cluster, and all its records are on the volumes here: give this cluster \
+                 spec.tieredStorage, or volumes for the whole retention"
+            );
+            self.note(
+                name,
+                Problem::new(Severity::Difference, format!("tiering of {name}"), text),
+            );
+        }
 
         for setting in &plan.unknown {
             if self.unknown.insert(setting.clone()) {

@@ -67,6 +67,7 @@ impl Sites {
             revision: Revision::default(),
             memory: None,
             offsets_retention_minutes: None,
+            has_tiered_storage: false,
         };
 
         let clients = Clients::new(settings, self.west_credentials.path(), self.east_credentials.path())
