@@ -66,6 +66,11 @@ pub struct Workload {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 4), regex(pattern = r"^[0-9]{1,3}%$"))]
     pub headroom: Option<String>,
+    /// Part of the written bytes that goes to tiered topics, in percent. It needs `tieredStorage`, and
+    /// `log.local.retention.ms` in `tuning.config`. Default: `0%`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 4), regex(pattern = r"^[0-9]{1,3}%$"))]
+    pub tiered: Option<String>,
 }
 
 /// What one broker can do, in bytes per second.

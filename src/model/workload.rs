@@ -21,6 +21,14 @@ pub struct Workload {
     pub consumer_partition: Option<u64>,
     /// Percentage of the capacity that should stay free.
     pub headroom: u64,
+    pub tiered: Option<TieredShare>,
+}
+
+/// The part of a workload whose older records are only in the bucket.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct TieredShare {
+    pub percent: u64,
+    pub local_retention: Duration,
 }
 
 /// Maximum throughput of one broker in bytes per second; `None`: unknown, so it isn't checked.

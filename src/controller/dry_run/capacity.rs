@@ -70,6 +70,7 @@ mod tests {
             producer_partition: None,
             consumer_partition: None,
             headroom: 20,
+            tiered: None,
         });
 
         let result = change(Some(&before), &after).unwrap();

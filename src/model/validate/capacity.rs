@@ -1,20 +1,20 @@
 //! Checks the workload, the limits of a broker and the thresholds, and converts them to numbers.
 
 use super::findings::Findings;
-use crate::api::{Capacity, Quantity, Thresholds, Workload as Stated};
+use crate::api::{ProductionKafkaSpec, Quantity, Thresholds, Workload as Stated};
 use crate::model::quantities;
-use crate::model::workload::{BrokerLimits, Workload};
+use crate::model::tiered_storage::DEFAULT_LOCAL_RETENTION;
+use crate::model::workload::{BrokerLimits, TieredShare, Workload};
+use std::time::Duration;
 
 /// Default headroom in percent.
 const DEFAULT_HEADROOM: u64 = 20;
 
-pub fn check(
-    capacity: &Capacity,
-    thresholds: &Thresholds,
-    findings: &mut Findings,
-) -> (Option<Workload>, BrokerLimits) {
+pub fn check(spec: &ProductionKafkaSpec, findings: &mut Findings) -> (Option<Workload>, BrokerLimits) {
+    let capacity = &spec.capacity;
     let workload = capacity.workload.as_ref();
-    let workload = workload.and_then(|stated| workload_of(stated, findings));
+    let tiered = workload.and_then(|stated| tiered_share(stated, spec, findings));
+    let workload = workload.and_then(|stated| workload_of(stated, tiered, findings));
 
     let mut rate = |name: &str, quantity: &Option<Quantity>| {
         positive(&format!("spec.capacity.broker.{name}"), quantity.as_ref(), findings)
@@ -24,11 +24,41 @@ pub fn check(
         network: rate("networkThroughput", &capacity.broker.network_throughput),
     };
 
-    check_threshold_order(thresholds, findings);
+    check_threshold_order(&spec.monitoring.thresholds, findings);
     (workload, limits)
 }
 
-fn workload_of(stated: &Stated, findings: &mut Findings) -> Option<Workload> {
+fn tiered_share(stated: &Stated, spec: &ProductionKafkaSpec, findings: &mut Findings) -> Option<TieredShare> {
+    const PATH: &str = "spec.capacity.workload.tiered";
+
+    let Some(percent) = percent(stated.tiered.as_deref()?).filter(|percent| *percent <= 100) else {
+        findings.add(PATH, "isn't a percentage up to 100: write for example 80%");
+        return None;
+    };
+    if percent == 0 {
+        return None;
+    }
+
+    let milliseconds = spec
+        .tuning
+        .config
+        .get(DEFAULT_LOCAL_RETENTION)
+        .filter(|_| spec.tiered_storage.is_some());
+    let Some(milliseconds) = milliseconds.and_then(|text| text.trim().parse().ok()) else {
+        findings.add(
+            PATH,
+            format!("needs spec.tieredStorage, and {DEFAULT_LOCAL_RETENTION} in spec.tuning.config: set both"),
+        );
+        return None;
+    };
+
+    Some(TieredShare {
+        percent,
+        local_retention: Duration::from_millis(milliseconds),
+    })
+}
+
+fn workload_of(stated: &Stated, tiered: Option<TieredShare>, findings: &mut Findings) -> Option<Workload> {
     let path = |name: &str| format!("spec.capacity.workload.{name}");
     let message_bytes = positive(&path("messageBytes"), Some(&stated.message_bytes), findings);
 
@@ -67,6 +97,7 @@ fn workload_of(stated: &Stated, findings: &mut Findings) -> Option<Workload> {
         producer_partition,
         consumer_partition,
         headroom: headroom?,
+        tiered,
     })
 }
 

@@ -85,7 +85,7 @@ pub fn validate(resource: &ProductionKafka, facts: &ValidationFacts) -> Result<C
 
     teams::check(resource, &mut findings);
     logging::check(&spec.logging, &mut findings);
-    let (workload, broker_limits) = capacity::check(&spec.capacity, &spec.monitoring.thresholds, &mut findings);
+    let (workload, broker_limits) = capacity::check(spec, &mut findings);
     let jvm_options = jvm::check(&spec.tuning.jvm.options, &mut findings);
 
     let object_names = cluster_names(resource, facts);

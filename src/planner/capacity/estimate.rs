@@ -2,6 +2,8 @@
 //!
 //! - Disk: rate × retention × copies × (1 + headroom) + open segments. A segment is deleted as a whole, so each
 //!   partition keeps one more.
+//!   Tiered topics keep their local retention and six hours without the bucket, and one segment that waits for its
+//!   upload. Each broker also has a cache for the indexes of remote segments.
 //! - Network of a broker: max(rate × copies, rate × (copies − 1 + readers)) ÷ brokers. A broker receives what it
 //!   stores, and sends to followers and consumers.
 //! - Brokers: enough at 80 % of the capacity of each, with one of them lost (Apache Kafka, "Hardware and OS").
@@ -25,6 +27,10 @@ const SEGMENT_ROLL_TIME: Seconds = Seconds(7 * 86_400);
 const MAX_REPLICAS_PER_BROKER: u64 = 4_000;
 /// Number of files per segment: the records and two indexes.
 const FILES: u64 = 3;
+/// The volumes have room for an outage of the bucket that lasts this long.
+const BUCKET_OUTAGE: Seconds = Seconds(6 * 3_600);
+/// `remote.log.index.file.cache.total.size.bytes`.
+const INDEX_CACHE: Bytes = Bytes(1 << 30);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Unit {
@@ -89,7 +95,7 @@ pub fn estimate(workload: &Workload, supply: &Supply) -> Estimate {
     let figures = [totals.ingress(), totals.partitions(), totals.disk()].into_iter();
     let brokers = totals.brokers();
     let rest = [totals.replicas(), totals.memory(), totals.descriptors(), totals.maps()];
-    Estimate(figures.chain(brokers).chain(rest).collect())
+    Estimate(figures.chain(totals.bucket()).chain(brokers).chain(rest).collect())
 }
 
 /// Values that several numbers use.
@@ -111,8 +117,13 @@ impl<'a> Totals<'a> {
             .partitions
             .unwrap_or_else(|| wanted_partitions(workload, ingress));
         let replicas = partitions.saturating_mul(supply.factor);
-        let retained = ingress * Seconds(workload.retention.as_secs()) * supply.factor;
+        let retained = ingress * time_on_disk(workload) * supply.factor;
         let written = ingress.each_of(partitions) * SEGMENT_ROLL_TIME;
+
+        let mut open = written.min(supply.segment) * replicas;
+        if let Some(tiered) = workload.tiered {
+            open = open.and_percent(tiered.percent) + INDEX_CACHE * supply.brokers;
+        }
 
         Self {
             workload,
@@ -121,7 +132,7 @@ impl<'a> Totals<'a> {
             partitions,
             replicas,
             retained: retained.and_percent(workload.headroom),
-            open: written.min(supply.segment) * replicas,
+            open,
         }
     }
 
@@ -170,7 +181,15 @@ impl<'a> Totals<'a> {
         let Supply {
             brokers, disk, factor, ..
         } = *self.supply;
-        let days = self.workload.retention.as_secs();
+        let Seconds(seconds) = time_on_disk(self.workload);
+        let tiering = self.workload.tiered.map_or_else(String::new, |tiered| {
+            format!(
+                " and in index caches; the time is the average with {} % tiered, which stay {} s + {} s without the bucket",
+                tiered.percent,
+                tiered.local_retention.as_secs(),
+                BUCKET_OUTAGE.0
+            )
+        });
         let headroom = self.workload.headroom;
         let open = self.open;
         let replicas = self.replicas;
@@ -182,11 +201,30 @@ impl<'a> Totals<'a> {
             needed: (self.retained + self.open).0,
             offered: Some((disk * brokers).0),
             arithmetic: format!(
-                "{} B/s × {days} s × {factor} copies + {headroom} % = {} B, and {open} in the open segments of \
-                 {replicas} replicas",
+                "{} B/s × {seconds} s × {factor} copies + {headroom} % = {} B, and {open} in the open segments of \
+                 {replicas} replicas{tiering}",
                 self.ingress.0, self.retained.0
             ),
         }
+    }
+
+    /// What goes to the bucket.
+    fn uploaded(&self) -> Rate {
+        (self.ingress * self.workload.tiered.map_or(0, |tiered| tiered.percent)).each_of(100)
+    }
+
+    fn bucket(&self) -> Option<Figure> {
+        let percent = self.workload.tiered?.percent;
+        let seconds = self.workload.retention.as_secs();
+
+        Some(Figure {
+            name: "bucket",
+            title: "bucket",
+            unit: Unit::Bytes,
+            needed: (self.uploaded() * Seconds(seconds)).0,
+            offered: None,
+            arithmetic: format!("{percent} % of {} B/s × {seconds} s, in one copy", self.ingress.0),
+        })
     }
 
     /// The number of brokers for each limit, then the largest.
@@ -198,6 +236,7 @@ impl<'a> Totals<'a> {
         let by_size = (disk.0 > 0).then(|| (total.0.div_ceil(disk.0.max(1)), format!("{total} ÷ {disk}")));
         let stored = self.ingress * factor;
         let sent = self.ingress * (factor - 1 + self.workload.consumer_groups);
+        let sent = Rate(sent.0.saturating_add(self.uploaded().0));
 
         let limits = [
             ("brokersByDisk", "brokers, by size of disks", by_size),
@@ -306,6 +345,18 @@ impl<'a> Totals<'a> {
             arithmetic: format!("{segments} segments × 2 indexes (vm.max_map_count, 65530 where nobody has raised it)"),
         }
     }
+}
+
+/// How long a record stays on the volumes, on average.
+fn time_on_disk(workload: &Workload) -> Seconds {
+    let whole = workload.retention.as_secs();
+    let Some(tiered) = workload.tiered else {
+        return Seconds(whole);
+    };
+
+    let local = tiered.local_retention.as_secs().saturating_add(BUCKET_OUTAGE.0);
+    let saved = whole.saturating_sub(local).saturating_mul(tiered.percent) / 100;
+    Seconds(whole - saved)
 }
 
 /// The number of brokers that can handle `rate` at [`BUSY`] percent of their `limit`, plus one that may be lost.

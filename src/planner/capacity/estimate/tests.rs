@@ -1,6 +1,7 @@
 //! Cases that were calculated by hand, with their arithmetic.
 
 use super::*;
+use crate::model::workload::TieredShare;
 use std::time::Duration;
 
 const KIB: u64 = 1_024;
@@ -20,6 +21,7 @@ fn checklist() -> Workload {
         producer_partition: None,
         consumer_partition: None,
         headroom: 20,
+        tiered: None,
     }
 }
 
@@ -134,6 +136,10 @@ fn nothing_divides_by_zero_or_overflows() {
         producer_partition: Some(1),
         consumer_partition: Some(1),
         headroom: 999,
+        tiered: Some(TieredShare {
+            percent: 100,
+            local_retention: Duration::MAX,
+        }),
     };
     let empty = Supply {
         brokers: 0,
@@ -169,4 +175,22 @@ fn each_wanted_consumer_gets_a_partition() {
         needed(&workload, &three())("partitions")
     };
     assert_eq!([4, 24].map(partitions), [10, 24]);
+}
+
+#[test]
+fn tiered_topics_need_their_local_retention_on_the_volumes_and_one_copy_in_the_bucket() {
+    let workload = Workload {
+        tiered: Some(TieredShare {
+            percent: 80,
+            local_retention: Duration::from_hours(6),
+        }),
+        ..checklist()
+    };
+    let need = needed(&workload, &three());
+
+    // A fifth stays for 604 800 s and the rest for 43 200 s, which is 155 520 s on average.
+    let retained = 1_024_000 * 155_520 * 3 * 12 / 10;
+    let segments = (3 * GIB * 180).div_ceil(100);
+    assert!(need("disk").abs_diff(retained + segments + 3 * GIB) <= 1);
+    assert_eq!(need("bucket"), 819_200 * 604_800);
 }
