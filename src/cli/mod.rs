@@ -107,7 +107,7 @@ enum Command {
     Mirror(mirror::Args),
     /// Explain the state of the controller quorum, and what to do if there is no active controller.
     Quorum(quorum::Args),
-    /// Check 51 security controls on a running cluster, and show what was found.
+    /// Check 52 security controls on a running cluster, and show what was found.
     Verify(verify::Args),
     /// Print a script for shell completion.
     Completion(completion::Args),

@@ -1,4 +1,4 @@
-//! The 51 controls, in the order and with the numbers that reviews use. The meaning of a number never changes.
+//! The 52 controls, in the order and with the numbers that reviews use. The meaning of a number never changes.
 
 use super::live_objects::LiveObjects;
 use super::verdict::ControlResult;
@@ -25,7 +25,7 @@ const fn by_hand(id: u8, title: &'static str, advice: &'static str) -> Control {
     }
 }
 
-pub const CONTROLS: [Control; 51] = [
+pub const CONTROLS: [Control; 52] = [
     control(
         1,
         "the namespace enforces the restricted profile",
@@ -329,11 +329,17 @@ pub const CONTROLS: [Control; 51] = [
         kafka_configuration::logins,
         "give each application a KafkaUser, and remove the listener: docs/harden-a-cluster.md",
     ),
+    control(
+        52,
+        "the plugin for tiered storage is pinned",
+        resources::storage_plugin,
+        "set spec.tieredStorage.plugin.image to …@sha256:…, because the plugin runs as a super user",
+    ),
 ];
 
 #[derive(Clone, Copy)]
 pub struct Control {
-    /// Stable number, from 1 to 51.
+    /// Stable number, from 1 to 52.
     pub id: u8,
     pub title: &'static str,
     /// `None` if objects can't show the result.

@@ -1,4 +1,4 @@
-//! Checks a running cluster as a security reviewer would: 51 controls, each with what was checked, what was found and
+//! Checks a running cluster as a security reviewer would: 52 controls, each with what was checked, what was found and
 //! what to do. The checks use live objects, never what the operator intended to write. If objects can't show the
 //! result, the control says how to check it by hand; it is never skipped silently. Pure: the caller reads the objects.
 

@@ -24,6 +24,27 @@ fn namespace_fields(schema: &Value, path: &str, found: &mut Vec<String>) {
     }
 }
 
+pub fn storage_plugin(seen: &LiveObjects) -> ControlResult {
+    let Some(plugin) = seen.resource.pointer("/spec/tieredStorage/plugin") else {
+        return (Verdict::NotApplicable, "the cluster has no tiered storage".into());
+    };
+
+    let image = text(plugin, "/image");
+    if !image.is_empty() && !image.contains("@sha256:") {
+        return (Verdict::Fail, format!("the brokers run code of {image}, by tag"));
+    }
+
+    let mut sources: Vec<String> = items(plugin, "/archives")
+        .map(|archive| {
+            // The query of an address may be a signature.
+            let address = text(archive, "/url").split('?').next().unwrap_or_default();
+            format!("{address} with sha512 {}", text(archive, "/sha512"))
+        })
+        .collect();
+    sources.extend((!image.is_empty()).then(|| image.to_owned()));
+    (Verdict::Pass, format!("the brokers run code of {}", sources.join(", ")))
+}
+
 pub fn nothing_in_other_namespaces(seen: &LiveObjects) -> ControlResult {
     seen.definitions.judge(|definitions| {
         let mut problems = Vec::new();

@@ -230,11 +230,11 @@ fn failed(seen: &LiveObjects) -> BTreeSet<u8> {
 fn what_the_operator_writes_passes_and_no_control_is_skipped() {
     let outcomes = judge(&sound());
     let ids: Vec<u8> = outcomes.iter().map(|outcome| outcome.id).collect();
-    assert_eq!(ids, (1..=51).collect::<Vec<u8>>());
+    assert_eq!(ids, (1..=52).collect::<Vec<u8>>());
 
     for outcome in &outcomes {
         let expected = match CONTROLS[usize::from(outcome.id) - 1].check {
-            Some(_) if outcome.id == 5 => Verdict::NotApplicable,
+            Some(_) if [5, 52].contains(&outcome.id) => Verdict::NotApplicable,
             Some(_) => Verdict::Pass,
             None => Verdict::NotChecked,
         };
@@ -480,6 +480,9 @@ const SABOTAGES: &[Sabotage] = &[
                 json!({"otherAcls": ["Allow ClusterAction on Literal Cluster kafka-cluster from *"]})
         },
     ),
+    (52, |seen| {
+        seen.resource["spec"]["tieredStorage"] = json!({"plugin": {"image": "plugin:1"}})
+    }),
     (51, |seen| {
         property(seen, "listener.security.protocol.map", Some("CONTROLLER:SSL,OPEN:SSL"))
     }),

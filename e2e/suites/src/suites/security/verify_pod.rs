@@ -35,7 +35,7 @@ pub fn judged(context: &Context, except: &str) -> Result<(i64, BTreeSet<u64>, BT
     let text = context.kubectl(&["-n", NAMESPACE, "logs", POD])?;
     let output: Value = serde_json::from_str(&text).with_context(|| text.clone())?;
     let controls = output.get("controls").and_then(Value::as_array).context("controls")?;
-    ensure!(controls.len() == 51, "{} controls", controls.len());
+    ensure!(controls.len() == 52, "{} controls", controls.len());
     let of = |verdict: &str| -> BTreeSet<u64> {
         let all = controls.iter().filter(|control| control["verdict"] == verdict);
         all.filter_map(|control| control["id"].as_u64()).collect()
