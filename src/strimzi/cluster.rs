@@ -6,7 +6,7 @@ use super::output::{Draft, Weight};
 use super::replication::Replication;
 use super::selectors::Renamed;
 use super::topics_and_users::{ClusterDefaults, QUOTAS, keep_record_times};
-use super::{listeners, pods, security};
+use super::{listeners, pods, security, tiered_storage};
 use serde_json::{Value, json};
 
 pub const CONFIG: &str = "/spec/kafka/config";
@@ -22,12 +22,14 @@ pub fn convert(
     keep_record_times(kafka, &format!("{CONFIG}/log.message.timestamp.type"));
     note_defaults(kafka);
 
+    let tiered_storage = tiered_storage::convert(kafka);
     let old = kafka.name.clone();
     let pools = node_pools(kafka, pools, Renamed { old: &old, new: name });
     let defaults = ClusterDefaults {
         replication: Replication::of(kafka, count_brokers(&pools)),
         partitions: as_number(kafka.get(&format!("{CONFIG}/num.partitions"))).unwrap_or(1),
         has_authorization: kafka.has("/spec/kafka/authorization"),
+        has_tiered_storage: tiered_storage.is_some(),
     };
 
     let security = security::convert(kafka, name, members, options);
@@ -53,6 +55,7 @@ pub fn convert(
         "bootstrapAliases": aliases,
         "security": security.spec,
         "defaultUserQuotas": quotas,
+        "tieredStorage": tiered_storage,
         "tuning": {"config": kafka.settings(CONFIG)},
     });
     let draft = Draft {

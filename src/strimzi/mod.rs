@@ -19,5 +19,6 @@ mod security;
 mod selectors;
 #[cfg(test)]
 mod tests;
+mod tiered_storage;
 mod topics_and_users;
 mod validation;

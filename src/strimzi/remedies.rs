@@ -84,7 +84,8 @@ const REMEDIES: &[Row] = &[
     row(
         Breaks,
         "tieredStorage",
-        "there is no tiered storage: size the volumes for all records, also the remote ones",
+        "the plugin has no directory of its own in spec.kafka.image: add spec.tieredStorage (docs/tiered-storage.md), or \
+         size the volumes for all records",
     ),
     row(
         Lost,

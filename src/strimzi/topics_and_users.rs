@@ -21,6 +21,7 @@ pub struct ClusterDefaults {
     pub partitions: i64,
     /// Without `authorization`, every client may do everything.
     pub has_authorization: bool,
+    pub has_tiered_storage: bool,
 }
 
 impl Default for ClusterDefaults {
@@ -30,6 +31,7 @@ impl Default for ClusterDefaults {
             replication: Replication::assumed(),
             partitions: 1,
             has_authorization: true,
+            has_tiered_storage: true,
         }
     }
 }
@@ -61,19 +63,20 @@ pub fn topic(source: &mut Source, cluster: &str, defaults: ClusterDefaults) -> O
         return None;
     }
 
-    for (keys, remedy) in [
-        (
-            "message.format.version message.downconversion.enable message.timestamp.difference.max.ms",
-            "Kafka 4 doesn't have this setting: clients must be of Kafka 2.1 or later",
-        ),
-        (
-            "remote.storage.enable local.retention.ms local.retention.bytes",
-            "there is no tiered storage: size the volumes for all records",
-        ),
-    ] {
+    let mut leave_out = |keys: &str, remedy: &str| {
         for key in keys.split(' ') {
             source.leave_out(Weight::Lost, &format!("/spec/config/{key}"), remedy);
         }
+    };
+    leave_out(
+        "message.format.version message.downconversion.enable message.timestamp.difference.max.ms",
+        "Kafka 4 doesn't have this setting: clients must be of Kafka 2.1 or later",
+    );
+    if !defaults.has_tiered_storage {
+        leave_out(
+            "remote.storage.enable local.retention.ms local.retention.bytes",
+            "the new cluster has no tieredStorage: add it and this setting, or size the volumes for all records",
+        );
     }
 
     defaults.replication.keep_spare_replica(source);
