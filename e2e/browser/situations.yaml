@@ -94,6 +94,7 @@ situations:
     disk-full: {cause: VolumeFull, nextAction: "fix: volumes of broker 100 are 85 % full or fuller", capacity: {fullestPercent: 93}}
     disk-full-soon: {conditions: {CapacitySufficient: ["False", VolumeFillsUp, "a volume will be full in 5 days, as it fills now"]}}
     too-small: {conditions: {CapacitySufficient: ["False", WorkloadTooLarge, the stated workload needs more]}}
+    bucket-down: {cause: TieredStorageFailing, nextAction: "fix: broker 100 can't upload segments of topic history; a volume is full in 9 h"}
     network-busy: {brokerLoad: {networkBusy: [100, 101], slowRequests: [100]}}
     slow-requests: {brokerLoad: {slowRequests: [102], unknown: [101]}}
     lag: {laggingGroups: [{group: billing, moreThan: 100000}]}

@@ -7,6 +7,7 @@ mod rebalance;
 
 use super::simulation::{CLUSTER, Simulation};
 use crate::model::principals::EVERYONE;
+use crate::model::tiered_storage::METADATA_TOPIC;
 use serde_json::{Value, json};
 
 const CLAIMS: &str = "persistentvolumeclaims";
@@ -37,7 +38,8 @@ pub fn fill(simulation: &Simulation, brokers: &[i32], percent: i64) {
 pub fn denied_topics(simulation: &Simulation) -> Vec<String> {
     let kafka = simulation.kafka.state();
     let acls = kafka.acls.iter().filter(|acl| acl.principal == EVERYONE);
-    acls.map(|acl| acl.resource_name.clone()).collect()
+    let names = acls.map(|acl| acl.resource_name.clone());
+    names.filter(|name| name != METADATA_TOPIC).collect()
 }
 
 /// What the PVCs of the brokers' first volumes request.

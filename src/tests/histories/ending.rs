@@ -25,6 +25,7 @@ impl World {
         kafka.lagging.clear();
         kafka.copies_stall = false;
         kafka.replication.ballast.clear();
+        kafka.bucket.end_faults();
         drop(kafka);
 
         let mut api = self.simulation.api.state();
@@ -46,6 +47,15 @@ impl World {
             }
             Simulation::pass_time(LONGEST_RETRY);
             self.ticks(1).await?;
+        }
+
+        for attempt in 0.. {
+            match super::tiered_storage::check(&self.simulation) {
+                Ok(()) => break,
+                Err(problem) if attempt == MAX_CLOCK_JUMPS => return Err(problem),
+                Err(_) => Simulation::pass_time(LONGEST_RETRY),
+            }
+            self.ticks(3).await?;
         }
 
         // A ready cluster may still report a new topic, or reload a certificate.

@@ -44,6 +44,7 @@ pub enum Event {
     Backup(super::backup::BackupEvent),
     Records(super::records::RecordEvent),
     Capacity(super::capacity::CapacityEvent),
+    Tiered(super::tiered_storage::TieredEvent),
     Team(super::teams::TeamEvent),
     Trouble(Trouble),
     /// The resource is deleted and created again.

@@ -17,6 +17,7 @@ mod previews;
 pub mod records;
 mod teams;
 mod themes;
+mod tiered_storage;
 mod world;
 
 use super::simulation::on_one_thread;

@@ -42,6 +42,8 @@ pub fn history(number: u64) -> History {
         13
     } else if number % 19 == 15 {
         15
+    } else if number % 23 == 19 {
+        16
     } else if number % 7 == 6 {
         14
     } else {
@@ -83,6 +85,14 @@ pub fn history(number: u64) -> History {
         .boxed(),
         14 => mostly(super::records::events().prop_map(Event::Records).boxed()),
         15 => mostly(super::capacity::events().prop_map(Event::Capacity).boxed()),
+        16 => prop_oneof![
+            6 => super::tiered_storage::events().prop_map(Event::Tiered),
+            1 => broker_counts(),
+            1 => edits("nodePools/1/storage/volumes/0/storageClassName", [json!("fast"), json!("slow")]),
+            1 => hibernation(),
+            2 => troubles(),
+        ]
+        .boxed(),
         _ => everything(),
     };
 

@@ -215,6 +215,7 @@ impl World {
             Event::Backup(event) => super::backup::happen(&self.simulation, event),
             Event::Records(event) => self.with_records(*event).await?,
             Event::Capacity(event) => super::capacity::happen(self, event),
+            Event::Tiered(event) => super::tiered_storage::happen(self, *event),
             Event::Team(event) => super::teams::happen(&self.simulation, *event),
             Event::Trouble(trouble) => self.trouble(trouble).await?,
             Event::Recreate(restore) => self.recreate(*restore).await?,

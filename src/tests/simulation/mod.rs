@@ -5,6 +5,7 @@
 mod apiserver;
 
 pub mod brokers;
+mod bucket;
 pub mod clock;
 mod connect;
 mod driver;

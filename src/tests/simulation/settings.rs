@@ -138,6 +138,7 @@ impl Kafka {
         };
         settings.tell(&state.dynamic_of(id));
         state.settings.insert(id, settings);
+        state.bucket.start_broker(id, pod);
     }
 
     /// Delivers dynamic settings to the running brokers. Reports a broker that serves clients with a lower

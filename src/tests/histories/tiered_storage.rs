@@ -1,0 +1,70 @@
+//! Tiered storage is switched on at some point, and its bucket fails.
+
+use super::world::World;
+use crate::tests::simulation::Simulation;
+use crate::tests::tiered_storage::{TOPIC, health, put_key, put_topic, spec, tiered};
+use proptest::prelude::*;
+
+#[derive(Clone, Copy, Debug)]
+pub enum TieredEvent {
+    PutTopic,
+    DeleteTopic,
+    ChangeKey(u8),
+    BucketDown,
+    Loading(i32),
+    Rejected(i32),
+}
+
+pub fn events() -> impl Strategy<Value = TieredEvent> {
+    prop_oneof![
+        4 => Just(TieredEvent::PutTopic),
+        2 => Just(TieredEvent::DeleteTopic),
+        2 => (0..3_u8).prop_map(TieredEvent::ChangeKey),
+        2 => Just(TieredEvent::BucketDown),
+        1 => (100..103).prop_map(TieredEvent::Loading),
+        1 => (100..103).prop_map(TieredEvent::Rejected),
+    ]
+}
+
+pub fn happen(world: &mut World, event: TieredEvent) {
+    if world.spec["tieredStorage"].is_null() {
+        put_key(&world.simulation, "first");
+        world.edit("tieredStorage", spec());
+        put_topic(&world.simulation, &tiered());
+    }
+
+    let simulation = &world.simulation;
+    let exists = simulation.get("kafkatopics", TOPIC).is_some();
+    match event {
+        TieredEvent::PutTopic if !exists => put_topic(simulation, &tiered()),
+        TieredEvent::DeleteTopic if exists => simulation.delete("kafkatopics", TOPIC),
+        TieredEvent::PutTopic | TieredEvent::DeleteTopic => {}
+        TieredEvent::ChangeKey(key) => put_key(simulation, &key.to_string()),
+        TieredEvent::BucketDown => simulation.kafka.state().bucket.is_down = true,
+        TieredEvent::Loading(broker) => drop(simulation.kafka.state().bucket.loading.insert(broker)),
+        TieredEvent::Rejected(broker) => drop(simulation.kafka.state().bucket.rejected.insert(broker)),
+    }
+    Simulation::pass_time(60);
+}
+
+/// For a cluster whose faults have ended.
+pub fn check(simulation: &Simulation) -> Result<(), String> {
+    let health = health(simulation);
+    if health.is_null() {
+        return Ok(());
+    }
+
+    let resource = simulation.get("kafkatopics", TOPIC);
+    if let Some(topic) = resource
+        .as_ref()
+        .filter(|topic| topic["metadata"]["deletionTimestamp"].is_string())
+    {
+        return Err(format!("the tiered topic isn't deleted: {}", topic["status"]));
+    }
+
+    let expected = if resource.is_some() { "BucketWorks" } else { "NotUsed" };
+    if health["reason"] != expected {
+        return Err(format!("tiered storage should be {expected}: {health}"));
+    }
+    Ok(())
+}
