@@ -31,6 +31,7 @@ pub mod sources;
 pub mod store;
 pub mod streams;
 pub mod system;
+pub mod tiered_storage;
 
 use crate::versions::Kafka;
 use anyhow::{Result, anyhow};

@@ -62,6 +62,13 @@ pub const JARS: ServerPod = ServerPod {
     script: "exec httpd -f -p 8080 -h /file",
 };
 
+/// Serves the files that a test copies to `/data`.
+pub const PLUGINS: ServerPod = ServerPod {
+    name: "plugins",
+    port: 8080,
+    script: "exec httpd -f -p 8080 -h /data",
+};
+
 /// Accepts connections, and never answers.
 pub const SILENT: ServerPod = ServerPod {
     name: "silent",

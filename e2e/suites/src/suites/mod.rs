@@ -29,6 +29,7 @@ mod security;
 mod smoke;
 mod strimzi;
 mod teams;
+mod tiered_storage;
 mod tour;
 
 use crate::harness::suite::Suite;
@@ -78,6 +79,7 @@ pub const ALL: &[Suite] = &[
     quorum::SUITE,
     incidents::SUITE,
     capacity::SUITE,
+    tiered_storage::SUITE,
     balance::SUITE,
     chaos::SUITE,
     plugin::SUITE,

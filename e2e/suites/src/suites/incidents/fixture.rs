@@ -52,7 +52,17 @@ impl<'a> TestCluster<'a> {
     }
 
     pub fn start_with_jvm(context: &'a Context, brokers: i32, sizes: &[&str], options: &[&str]) -> Result<Self> {
-        let manifest = json!({
+        Self::start_with(
+            context,
+            brokers,
+            sizes,
+            &json!({"tuning": {"jvm": {"options": options}}}),
+        )
+    }
+
+    /// `patch` is merged into the spec.
+    pub fn start_with(context: &'a Context, brokers: i32, sizes: &[&str], patch: &Value) -> Result<Self> {
+        let mut manifest = json!({
             "apiVersion": "productionkafka.dev/v1alpha1",
             "kind": "ProductionKafka",
             "metadata": {"name": CLUSTER, "namespace": NAMESPACE},
@@ -61,9 +71,10 @@ impl<'a> TestCluster<'a> {
                 "highAvailability": {"replicationFactor": brokers, "minInSyncReplicas": brokers.min(2)},
                 "maintenance": {"singleReplicaPartitions": "Restart"},
                 "listeners": [{"name": "scram", "port": 9094, "authentication": {"type": "ScramSha512"}}],
-                "tuning": {"jvm": {"options": options}},
             },
         });
+        resources::merge(&mut manifest, &json!({"spec": patch}));
+
         resources::clean(context, NAMESPACE)?;
         resources::start(context, NAMESPACE, (CLUSTER, &manifest.to_string()), 2 * TIMEOUT)?;
 

@@ -1,0 +1,115 @@
+//! Wrong settings, and a bucket that is down.
+
+use super::fixture::{HEALTH, KEYS, TieredCluster, tiered_config};
+use crate::harness::server_pod;
+use crate::suites::incidents::fixture::{CLUSTER, NAMESPACE, TIMEOUT};
+use anyhow::{Result, ensure};
+use serde_json::json;
+use std::time::{Duration, Instant};
+
+/// Makes a mistake, waits until the status has its cause, and corrects it.
+fn stops_at_one_broker(
+    cluster: &TieredCluster<'_>,
+    cause: &str,
+    mistake: impl FnOnce() -> Result<()>,
+    correction: impl FnOnce() -> Result<()>,
+) -> Result<()> {
+    let before = cluster.processes()?;
+    mistake()?;
+
+    let halted = cluster
+        .context
+        .wait_until(&format!("the restart halts for {cause}"), 2 * TIMEOUT, || {
+            let message = cluster.kafka.status("conditions[?(@.type==\"Stalled\")].message")?;
+            ensure!(
+                message.contains(cause),
+                "{message}; {}",
+                cluster.kafka.status("nextAction")?
+            );
+            println!("          {message}");
+            Ok(Some(()))
+        });
+    let restarted = cluster.restarted(&before)?;
+
+    let broken = cluster.processes()?;
+    correction()?;
+    cluster.wait_restarted(&broken, 1)?;
+    halted?;
+
+    ensure!(restarted.len() == 1, "{restarted:?} have restarted");
+    Ok(())
+}
+
+pub fn wrong_key(cluster: &TieredCluster<'_>) -> Result<()> {
+    let patch = json!({"stringData": {"AWS_SECRET_ACCESS_KEY": "wrong"}}).to_string();
+    stops_at_one_broker(
+        cluster,
+        "from the bucket",
+        || {
+            cluster
+                .kafka
+                .kubectl(&["patch", "secret", KEYS, "-p", &patch])
+                .map(drop)
+        },
+        || server_pod::s3_keys(cluster.context, NAMESPACE, KEYS),
+    )
+}
+
+pub fn wrong_plugin(cluster: &TieredCluster<'_>) -> Result<()> {
+    for (cause, edit) in [
+        ("NoSuchManager", json!({"tieredStorage/className": "NoSuchManager"})),
+        (
+            "sha512",
+            json!({"tieredStorage/plugin/archives/0/sha512": "0".repeat(128)}),
+        ),
+    ] {
+        let correction = json!({"tieredStorage": cluster.storage(CLUSTER)});
+        stops_at_one_broker(
+            cluster,
+            cause,
+            || cluster.kafka.edit(&edit),
+            || cluster.kafka.edit(&correction),
+        )?;
+    }
+    Ok(())
+}
+
+pub fn outage(cluster: &TieredCluster<'_>) -> Result<()> {
+    let kafka = &cluster.kafka;
+    cluster.create_topic("live", 1, &tiered_config())?;
+    kafka.wait_status(HEALTH, "True")?;
+    let before = cluster.processes()?;
+
+    let written = cluster.during("steady", "live", || {
+        cluster.without_bucket(|| {
+            let begun = Instant::now();
+            kafka.wait_status("tieredStorage.problems", "can't upload live")?;
+            kafka.wait_status(HEALTH, "False")?;
+            println!(
+                "          reported after {} s: {}",
+                begun.elapsed().as_secs(),
+                kafka.status("nextAction")?
+            );
+
+            if cluster.context.full {
+                std::thread::sleep(Duration::from_mins(10).saturating_sub(begun.elapsed()));
+            }
+            kafka.wait_status("conditions[?(@.type==\"Ready\")].status", "True")?;
+            kafka.wait_status("tieredStorage", "hoursUntilFull")?;
+            cluster
+                .kafka
+                .plugin
+                .expect("replace orders --node 100 --yes", 3, &["bucket"])
+                .map(drop)
+        })?;
+
+        let begun = Instant::now();
+        kafka.wait_status(HEALTH, "True")?;
+        println!("          healthy {} s after its return", begun.elapsed().as_secs());
+        Ok(())
+    })?;
+
+    ensure!(cluster.restarted(&before)?.is_empty(), "a node has restarted");
+    cluster.client("read", "live", written)?;
+    cluster.delete_topic("live")
+}

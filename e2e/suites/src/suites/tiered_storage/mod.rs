@@ -1,0 +1,75 @@
+//! Tiered storage on three brokers with an S3 server. Kafka's own consumer judges what is kept.
+
+mod copies;
+mod deletion;
+mod faults;
+mod fixture;
+mod operations;
+mod setup;
+
+use super::incidents::fixture::NAMESPACE;
+use crate::harness::suite::Suite;
+use crate::harness::{Context, Report, resources};
+use anyhow::Result;
+use fixture::TieredCluster;
+use local_cluster::versions::DEFAULT_KAFKA;
+
+pub const SUITE: Suite = Suite {
+    name: "tiered-storage",
+    about: "records in a bucket through restarts, lost disks, outages, copies and deletion",
+    nodes: 1,
+    kafka: &[fixture::FIRST_KAFKA, DEFAULT_KAFKA],
+    operator: true,
+    namespaces: &[NAMESPACE, copies::NAMESPACE],
+    run,
+    bench: None,
+};
+
+type Test = fn(&TieredCluster<'_>) -> Result<()>;
+
+/// Each leaves the cluster as it has found it, apart from the upgrade and the last.
+const TESTS: [(&str, Test); 12] = [
+    ("no setting or log has the secret key", setup::secret_stays_hidden),
+    (
+        "a lost disk is filled five times as fast as without tiering",
+        operations::lost_disk,
+    ),
+    ("old records stay readable during an upgrade", operations::upgrade),
+    ("a wrong key stops at one broker", faults::wrong_key),
+    ("a bucket that is down is reported, and no write fails", faults::outage),
+    (
+        "a deleted topic leaves no object, despite faults",
+        deletion::delete_topic,
+    ),
+    (
+        "a mirror and a restore copy three times the target's disk",
+        copies::mirror_and_restore,
+    ),
+    ("a wrong class or checksum stops at one broker", faults::wrong_plugin),
+    ("a drain copies only local records", operations::drain),
+    ("hibernation keeps the history", operations::hibernate),
+    ("a new cluster CA keeps the history", operations::replace_ca),
+    ("it is switched off only by edits that say so", deletion::switch_off),
+];
+
+fn run(context: &Context) -> Result<Report> {
+    let mut report = Report::of(context);
+    if !context.is_local() {
+        report.skip("tiered storage", "it needs the images of the local cluster");
+        return Ok(report);
+    }
+
+    let cluster = TieredCluster::start(context)?;
+    let is_set_up = report.setup("it is switched on under load, with one restart of each pod", || {
+        setup::switch_on(&cluster)
+    }) && report.setup("a history with aborted transactions is 90 % remote", || {
+        setup::write_history(&cluster)
+    });
+
+    if is_set_up {
+        for (name, test) in TESTS {
+            report.test(name, || test(&cluster));
+        }
+    }
+    resources::end(context, NAMESPACE, report)
+}
