@@ -1,8 +1,8 @@
 //! Balances bytes on disk, bytes in and bytes out between brokers, and copies as little as it can.
 //!
 //! The search takes the broker that is furthest from its band, and the step with the largest gain for each copied byte.
-//! So leaders change before replicas move. If no single step helps, two brokers exchange something. In the end, it takes
-//! back the moves that later ones have made unnecessary.
+//! So leaders change before replicas move. If no single step helps, two brokers exchange something, or one large replica
+//! is exchanged for many small ones. In the end, it takes back the moves that later ones have made unnecessary.
 //!
 //! A large cluster needs tens of thousands of steps, so each compares only a sample of replicas and brokers.
 
@@ -24,6 +24,11 @@ const MIN_STEP_GAIN: f64 = 1e-10;
 /// Comparisons after which the search ends with what it has, and after which it stops taking moves back.
 const MAX_COMPARISONS: u64 = 30_000_000;
 const MAX_TRIM_COMPARISONS: u64 = 4_000_000;
+/// The same for all attempts to move a large replica first.
+const MAX_ESCAPE_COMPARISONS: u64 = 4_000_000;
+/// Such attempts are made above the score of one broker that is three points outside of its band.
+const MIN_ESCAPE_SCORE: f64 = 9e-4;
+const ESCAPE_ATTEMPTS: usize = 8;
 
 /// Replicas of one broker that a step compares: all of a small cluster, and fewer the more steps it may need.
 const SAMPLE_TIMES_PARTITIONS: usize = 600_000;
@@ -65,6 +70,14 @@ struct Search<'p, 'a> {
     ledger: Ledger<'p, 'a>,
     /// Where the next samples begin.
     cursor: usize,
+    attempt: Option<Attempt>,
+}
+
+/// Steps after one that has made the score worse. They may have to be taken back.
+struct Attempt {
+    /// The partition of the first step. It stays where it is, or the next step would return it.
+    pinned: usize,
+    transfers: Vec<Transfer>,
 }
 
 pub(crate) fn balance(placement: &mut Placement<'_>, input: &PlannerInput, rules: Rules) {
@@ -77,13 +90,15 @@ pub(crate) fn balance(placement: &mut Placement<'_>, input: &PlannerInput, rules
     let mut search = Search {
         ledger: Ledger::new(placement, &loads, rules),
         cursor: 0,
+        attempt: None,
     };
     let before = search.ledger.score();
     if before < MIN_GAIN {
         return;
     }
 
-    search.descend();
+    search.descend(MAX_COMPARISONS);
+    search.escape();
     search.trim();
 
     if before - search.ledger.score() < MIN_GAIN {
@@ -135,12 +150,12 @@ impl Best {
 
 impl Search<'_, '_> {
     /// Takes steps until all brokers are within their bands, or no step helps.
-    fn descend(&mut self) {
+    fn descend(&mut self, limit: u64) {
         let sample = (SAMPLE_TIMES_PARTITIONS / self.ledger.placement.slots.len().max(1)).max(MIN_SAMPLE);
         let mut stuck = BTreeSet::new();
         let mut has_changed = false;
 
-        while self.ledger.score() > 0.0 && self.comparisons() < MAX_COMPARISONS {
+        while self.ledger.score() > 0.0 && self.comparisons() < limit {
             let Some(member) = self.furthest(&stuck) else {
                 // The steps of other brokers may have opened a way for those that were stuck.
                 if !std::mem::take(&mut has_changed) {
@@ -163,6 +178,64 @@ impl Search<'_, '_> {
                 None => drop(stuck.insert(member)),
             }
         }
+    }
+
+    /// A broker with two large replicas is stuck, because either would overload the broker that takes it. So this moves
+    /// one anyway, lets the taker give others away, and keeps the result if it at least halves the score.
+    fn escape(&mut self) {
+        let limit = self.comparisons() + MAX_ESCAPE_COMPARISONS;
+        while self.ledger.score() > MIN_ESCAPE_SCORE {
+            let mut moves = self.largest_moves().into_iter();
+            if !moves.any(|first| self.comparisons() < limit && self.try_first(first, limit)) {
+                return;
+            }
+        }
+    }
+
+    /// The moves that would relieve the furthest broker most.
+    fn largest_moves(&self) -> Vec<Transfer> {
+        let furthest = self.furthest(&BTreeSet::new());
+        let Some((index, member)) = furthest.and_then(|index| Some((index, self.ledger.members.get(index)?))) else {
+            return Vec::new();
+        };
+
+        let distance = member.aim.distance(member.load);
+        let relief = |transfer: &Transfer| distance.dot(member.aim.in_shares(transfer.load));
+        let partners = self.partners(index).into_iter();
+        let mut moves: Vec<Transfer> = partners.flat_map(|partner| self.transfers(index, partner)).collect();
+
+        moves.retain(|transfer| relief(transfer) > 0.0);
+        moves.sort_by(|left, right| relief(right).total_cmp(&relief(left)));
+        moves.truncate(ESCAPE_ATTEMPTS);
+        moves
+    }
+
+    /// Returns whether the result is kept.
+    fn try_first(&mut self, first: Transfer, limit: u64) -> bool {
+        let before = self.ledger.score();
+        self.attempt = Some(Attempt {
+            pinned: first.slot,
+            transfers: Vec::new(),
+        });
+        self.take(&Step {
+            there: first,
+            back: None,
+        });
+        self.descend(limit);
+
+        let transfers = self.attempt.take().map(|attempt| attempt.transfers);
+        if self.ledger.score() <= before / 2.0 {
+            return true;
+        }
+
+        for transfer in transfers.iter().flatten().rev() {
+            self.ledger.apply(&Transfer {
+                giver: transfer.taker,
+                taker: transfer.giver,
+                ..*transfer
+            });
+        }
+        false
     }
 
     /// Takes moves back, or replaces them by smaller ones.
@@ -189,6 +262,9 @@ impl Search<'_, '_> {
         self.cursor += 1;
         for transfer in [&step.there].into_iter().chain(&step.back) {
             self.ledger.apply(transfer);
+            if let Some(attempt) = &mut self.attempt {
+                attempt.transfers.push(*transfer);
+            }
         }
     }
 
@@ -258,7 +334,10 @@ impl Search<'_, '_> {
             .checked_rem(slots.len())
             .unwrap_or_default();
         let (first, rest) = slots.split_at(start);
-        rest.iter().chain(first).copied().take(size)
+
+        let pinned = self.attempt.as_ref().map(|attempt| attempt.pinned);
+        let all = rest.iter().chain(first).copied();
+        all.filter(move |slot| Some(*slot) != pinned).take(size)
     }
 
     fn best_transfer(&self, index: usize, partners: &[usize], sample: usize) -> Option<Step> {
