@@ -32,7 +32,13 @@ async fn with_hot_topic(partitions: usize) -> Simulation {
             .sizes
             .extend(uids.into_iter().map(|uid| (uid, 1 << 50)));
 
-        kafka.put_topic("hot", vec![BROKERS.into(); partitions], BTreeMap::new());
+        let retention = [
+            ("cleanup.policy", "delete"),
+            ("retention.ms", "2592000000"),
+            ("segment.bytes", "1073741824"),
+        ];
+        let retention = retention.map(|(key, value)| (key.to_owned(), value.to_owned()));
+        kafka.put_topic("hot", vec![BROKERS.into(); partitions], retention.into());
         let cold = vec![[vec![101, 102, 100], vec![102, 100, 101]]; partitions];
         kafka.put_topic("cold", cold.concat(), BTreeMap::new());
     }

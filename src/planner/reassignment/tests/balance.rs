@@ -55,12 +55,15 @@ fn brokers_exchange_replicas_if_no_single_move_helps() {
 }
 
 #[test]
-fn no_broker_is_filled_above_four_fifths_for_its_traffic() {
-    let partitions = (0..10).map(|number| busy(partition("t", number, &[0], 100), 5));
-    let mut input = input(brokers(0..2, 0), partitions.collect());
-    input.brokers[0].capacity_bytes = Some(10_000);
-    input.brokers[1].capacity_bytes = Some(240);
+fn no_broker_is_filled_above_its_limit_for_its_traffic() {
+    let hot = (0..20).map(|number| busy(partition("t", number, &[0], 38), 5));
+    let cold = partition("u", 0, &[1], 760);
+    let mut input = input(brokers(0..2, 0), hot.chain([cold]).collect());
+    for broker in &mut input.brokers {
+        broker.capacity_bytes = Some(1_000);
+    }
 
+    // The limit is 5 points above the mean of 76 %, and a second replica would pass it.
     assert_eq!(spread(input).moves.len(), 1);
 }
 
