@@ -12,6 +12,9 @@ use std::collections::BTreeMap;
 /// The longest forecast.
 const MAX_DAYS: i32 = 180;
 
+/// With day and night, the average rate is wrong by up to this part, and so is a limit that follows from it.
+const RATE_ERROR: f64 = 0.25;
+
 /// A replica that retention will stop.
 struct LimitedReplica {
     rate: f64,
@@ -60,7 +63,7 @@ impl Projection {
             }
 
             // If a replica is far beyond its limit, Kafka doesn't delete it: uploads may stall, or timestamps be wrong.
-            if limit.is_finite() && room > -retention.segment(rate) {
+            if limit.is_finite() && room > -retention.segment(rate) - limit * RATE_ERROR {
                 let room = room.max(0.0);
                 projection.limited.push(LimitedReplica { rate, room });
             } else {
