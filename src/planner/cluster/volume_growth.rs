@@ -171,8 +171,10 @@ impl PoolVolume<'_> {
         let grown = parse_bytes(&self.grown()?.size)?;
         let largest = self.claims.iter().max_by_key(|claim| claim.capacity)?;
 
-        let is_allowed = self.max_size().and_then(parse_bytes) >= Some(grown);
-        (!is_allowed && grown == self.bytes() && largest.capacity < grown).then(|| largest.size.capacity.clone())
+        // Kubernetes only lowers a request to a size above the volume's (`ValidatePersistentVolumeClaimUpdate`).
+        let max_size = self.max_size().and_then(parse_bytes).unwrap_or_default();
+        let lowest = max_size.max(largest.capacity.saturating_add(MIB));
+        (lowest < grown && grown == self.bytes()).then(|| quantity(lowest))
     }
 
     /// A PVC whose last step the provider or Kubernetes has refused. No larger request follows.

@@ -48,6 +48,7 @@ fn the_volumes_of_a_pool_grow_together_and_new_ones_get_that_size() {
         simulation.settle().await.unwrap();
         assert_eq!(sizes(&simulation), ["2560Mi"; 4]);
 
+        readings(&mut simulation, 3).await;
         simulation.stay_quiet().await.unwrap();
         simulation.assert_no_violations();
     });
@@ -90,7 +91,7 @@ fn the_status_names_max_size_once_it_is_reached() {
 fn a_refused_step_is_quoted_and_a_lower_max_size_takes_it_back() {
     on_one_thread(async {
         let mut simulation = growing("9Gi").await;
-        simulation.api.state().max_volume_bytes = Some(2 << 30);
+        simulation.api.state().max_volume_bytes = Some(2_100 << 20);
         fill(&simulation, &BROKERS, 75);
         readings(&mut simulation, 4).await;
 
@@ -103,7 +104,7 @@ fn a_refused_step_is_quoted_and_a_lower_max_size_takes_it_back() {
 
         set_volume(&simulation, &json!({"size": "2Gi", "maxSize": "2Gi"}));
         readings(&mut simulation, 2).await;
-        assert_eq!(sizes(&simulation), ["2Gi"; 3]);
+        assert_eq!(sizes(&simulation), ["2049Mi"; 3]);
     });
 }
 
