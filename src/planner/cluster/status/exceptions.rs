@@ -36,6 +36,14 @@ fn connections(input: &ClusterInput, listener: &str) -> Option<i32> {
         return None;
     }
 
+    // A new process, of the operator or of a broker, hasn't been read yet.
+    if brokers.values().any(|load| load.last.is_none() && !load.is_unknown()) {
+        let mut former = input.status().into_iter().flat_map(|status| &status.exceptions);
+        return former
+            .find(|former| former.listener.as_deref() == Some(listener))?
+            .connections;
+    }
+
     let counts = brokers.values().map(|load| load.connections.get(listener).copied());
     counts.sum()
 }
