@@ -287,7 +287,7 @@ fn the_minor_version_stays_if_it_is_supported() {
         ("4.1.0", "4.4.0"),
     ] {
         let text = printed(patched(&[kafka(&json!({"version": given}))]));
-        assert_prints(&text, &[&format!("version: {expected}")], &[]);
+        assert_prints(&text, &[&format!("version: \"{expected}\"")], &[]);
     }
 }
 

@@ -288,7 +288,8 @@ mod tests {
         }
 
         let field = path.trim_end_matches(".name").rsplit('.').next().unwrap();
-        if field.to_lowercase().contains("secret") {
+        // An alias is a copy that the operator makes again.
+        if field.to_lowercase().contains("secret") && field != "secretAlias" {
             expected.insert(path.to_owned());
         }
         json!(path)
