@@ -23,6 +23,7 @@ mod cluster;
 pub(crate) mod conditions;
 mod connect;
 mod connector;
+mod exception_status;
 mod exceptions;
 pub mod forbidden_settings;
 mod listeners;
@@ -31,6 +32,7 @@ mod maintenance;
 pub mod metadata;
 mod mirror;
 pub mod node_status;
+mod plugin;
 mod pod_template;
 mod pools;
 mod quantity;
@@ -42,6 +44,7 @@ mod team;
 #[cfg(test)]
 mod tests;
 mod tiered_storage;
+mod tiered_storage_status;
 mod topic;
 mod tuning;
 mod user;
@@ -57,12 +60,10 @@ pub use cluster::{
 };
 pub use conditions::ConditionType;
 pub(crate) use connect::LEAST_WORKER_GRACE_PERIOD;
-pub use connect::{
-    Archive, EgressRule, InstalledPlugin, KafkaConnect, KafkaConnectSpec, KafkaConnectStatus, MOST_WORKERS, Plugin,
-    WorkerPods,
-};
+pub use connect::{InstalledPlugin, KafkaConnect, KafkaConnectSpec, KafkaConnectStatus, MOST_WORKERS, WorkerPods};
 pub use connector::{ConnectorState, KafkaConnector, KafkaConnectorSpec, KafkaConnectorStatus, TaskState, TaskStatus};
-pub use exceptions::{AnonymousAccess, Exception, ExceptionStatus, ExceptionType};
+pub use exception_status::{ExceptionStatus, ExceptionType};
+pub use exceptions::{AnonymousAccess, Exception};
 /// Another name of [`forbidden_settings`], for programs that use it.
 #[doc(hidden)]
 pub use forbidden_settings as refused;
@@ -82,6 +83,7 @@ pub use mirror::{
     Promotion, PromotionEffect, PromotionLoss, SkippedRecords, TopicBehind,
 };
 pub use node_status::{LoadPercent, NodePhase, NodeStatus, VolumeStatus};
+pub use plugin::{Archive, EgressRule, Plugin};
 pub use pod_template::{
     ConfigMapFiles, CsiFiles, DnsConfig, EmptyDirectory, ExtraMount, ExtraVariable, ExtraVolume, PodTemplate,
     SecretFiles, SecretKey, VariableSource,
@@ -100,7 +102,8 @@ pub use status::{
     SurvivorStatus, TopicShare, UpgradeStatus, VoterStatus, Writes,
 };
 pub use team::{Team, TeamResource};
-pub use tiered_storage::{StoragePlugin, TieredStorage, TieredStorageStatus};
+pub use tiered_storage::{StoragePlugin, TieredStorage};
+pub use tiered_storage_status::TieredStorageStatus;
 pub use topic::{DeletionPolicy, KafkaTopic, KafkaTopicSpec, KafkaTopicStatus};
 pub use tuning::{Flush, Jvm, OperatingSystem, PoolJvm, Profile, Tuning};
 pub use user::{

@@ -1,4 +1,4 @@
-//! `spec.tieredStorage` and its status.
+//! `spec.tieredStorage`.
 
 use super::{Archive, EgressRule, Plugin, settings};
 use kube::KubeSchema;
@@ -74,19 +74,4 @@ impl From<&StoragePlugin> for Plugin {
             directory: plugin.directory.clone(),
         }
     }
-}
-
-/// The state of tiered storage. The condition `TieredStorageHealthy` sums it up, and the metrics have the sizes.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase")]
-pub struct TieredStorageStatus {
-    /// Number of topics with `remote.storage.enable`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub topics: Option<i32>,
-    /// Uploads and reads that fail, at most 10.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub problems: Vec<String>,
-    /// While there are problems: the whole hours until the first volume is full, at the present rate.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub hours_until_full: Option<i32>,
 }

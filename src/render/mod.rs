@@ -32,6 +32,7 @@ mod server_properties;
 mod services;
 pub mod startup_config;
 mod stateful_set;
+mod storage_plugin;
 mod tiered_storage;
 mod tls_routes;
 mod volumes;

@@ -5,7 +5,9 @@ use super::containers::PREPARE;
 use super::environment::{FIRST_DAY, JVM, SOLE_VOTER, STORAGE_JVM};
 use super::hashes::hash_of_json;
 use super::input::Input;
-use super::{affinity, config_maps, containers, labels, pod_additions, security_context, tiered_storage, volumes};
+use super::{
+    affinity, config_maps, containers, labels, pod_additions, security_context, storage_plugin, tiered_storage, volumes,
+};
 use crate::model::Node;
 use k8s_openapi::api::core::v1::{PodSpec, PodTemplateSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
@@ -203,6 +205,6 @@ fn spec(input: &Input<'_>, node: &Node<'_>, config_map: &str) -> PodSpec {
         image_pull_secrets: (!wanted.image_pull_secrets.is_empty()).then(|| wanted.image_pull_secrets.clone()),
         ..PodSpec::default()
     };
-    tiered_storage::add_to_pod(&mut spec, input.cluster, node);
+    storage_plugin::add_to_pod(&mut spec, input.cluster, node);
     spec
 }

@@ -1,15 +1,14 @@
 //! Converts a `Kafka` with its `KafkaNodePool`s.
 
-use super::fields::{Source, as_number, merged};
+use super::fields::{CONFIG, Source, as_number, merged};
 use super::options::Options;
-use super::output::{Draft, Weight};
+use super::output::Draft;
 use super::replication::Replication;
-use super::selectors::Renamed;
+use super::selectors::{Renamed, short_pool_name};
 use super::topics_and_users::{ClusterDefaults, QUOTAS, keep_record_times};
+use super::weight::Weight;
 use super::{listeners, pods, security, tiered_storage};
 use serde_json::{Value, json};
-
-pub const CONFIG: &str = "/spec/kafka/config";
 
 /// `members`: its topics and users.
 pub fn convert(
@@ -141,15 +140,6 @@ fn pool_name(source: &mut Source) -> String {
         );
     }
     name
-}
-
-/// Pools usually differ at the end of their names.
-pub fn short_pool_name(name: &str) -> &str {
-    let suffixes = name.match_indices('-').filter_map(|(index, _)| name.get(index + 1..));
-    let mut candidates = std::iter::once(name).chain(suffixes);
-    candidates
-        .find(|short| short.len() <= 20 && short.starts_with(char::is_alphabetic))
-        .unwrap_or(name)
 }
 
 fn pool(source: &mut Source, path: &str, cluster: Renamed<'_>) -> Value {

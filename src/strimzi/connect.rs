@@ -1,8 +1,9 @@
 //! Converts a `KafkaConnect` or a `KafkaConnector`.
 
 use super::fields::{Source, merged};
-use super::output::{Draft, Weight};
+use super::output::Draft;
 use super::pods;
+use super::weight::Weight;
 use crate::model::connect::SecretReference;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;

@@ -2,8 +2,9 @@
 
 use super::fields::{CLUSTER_LABEL, Source};
 use super::options::Options;
-use super::output::{Draft, Import, Part, Weight};
+use super::output::{Draft, Import, Part};
 use super::topics_and_users::ClusterDefaults;
+use super::weight::Weight;
 use super::{cluster, connect, mirrors, topics_and_users};
 use kube::core::DynamicObject;
 use serde_json::Value;

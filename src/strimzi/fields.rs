@@ -1,11 +1,12 @@
 //! A resource whose fields are taken out one by one. Paths are JSON pointers.
 
-use super::output::Weight;
+use super::weight::Weight;
 use kube::ResourceExt as _;
 use kube::core::{DynamicObject, ObjectMeta};
 use serde_json::Value;
 
 pub const CLUSTER_LABEL: &str = "strimzi.io/cluster";
+pub const CONFIG: &str = "/spec/kafka/config";
 
 pub struct Source {
     pub api_version: String,

@@ -2,7 +2,7 @@
 
 use super::fields::{Source, merged};
 use super::options::Options;
-use super::output::Weight;
+use super::weight::Weight;
 use serde_json::{Value, json};
 use std::ops::RangeInclusive;
 

@@ -2,7 +2,8 @@
 
 use super::fields::{CLUSTER_LABEL, Source};
 use super::listeners::LISTENERS;
-use super::output::{CopiedKey, Draft, Origin, SecretCopy, Weight};
+use super::output::{CopiedKey, Draft, Origin, SecretCopy};
+use super::weight::Weight;
 use crate::api::CREDENTIALS_OF;
 use crate::model::text::first_chars;
 use serde_json::{Value, json};

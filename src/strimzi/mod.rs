@@ -22,3 +22,4 @@ mod tests;
 mod tiered_storage;
 mod topics_and_users;
 mod validation;
+mod weight;

@@ -1,6 +1,7 @@
 //! The result of an import.
 
 use super::fields::{CLUSTER_LABEL, FieldNote, Source, without_empty};
+use super::weight::Weight;
 use super::{remedies, validation};
 use crate::api::{GROUP, VERSION};
 use serde_json::{Value, json};
@@ -19,19 +20,6 @@ pub enum Part {
     Mirror,
     /// Connect, its connectors, and the mirrors that replace MirrorMaker.
     Workloads,
-}
-
-/// What happens if nobody acts on a note, the worst first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::Display)]
-pub enum Weight {
-    #[strum(to_string = "not converted")]
-    NotConverted,
-    #[strum(to_string = "applications break")]
-    Breaks,
-    #[strum(to_string = "a setting is lost")]
-    Lost,
-    #[strum(to_string = "for information")]
-    Information,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -1,8 +1,8 @@
 //! What brokers and Connect workers have in common: version, resources, JVM and pod template.
 
 use super::fields::{Source, merged};
-use super::output::Weight;
 use super::selectors::{self, Renamed};
+use super::weight::Weight;
 use crate::api::default_version;
 use crate::model::KafkaVersion;
 use crate::model::version::CATALOGUE;

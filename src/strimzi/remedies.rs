@@ -1,6 +1,6 @@
 //! What it means for applications that a field has no equivalent, and what to do.
 
-use super::output::Weight::{self, Breaks, Information, Lost};
+use super::weight::Weight::{self, Breaks, Information, Lost};
 
 struct Row {
     weight: Weight,

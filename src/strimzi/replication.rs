@@ -1,8 +1,7 @@
 //! Converts the replication settings, so that a broker that is down stops no topic which it didn't stop before.
 
-use super::cluster::CONFIG;
-use super::fields::Source;
-use super::output::Weight;
+use super::fields::{CONFIG, Source};
+use super::weight::Weight;
 use serde_json::{Value, json};
 
 const MINIMUM: &str = "min.insync.replicas";

@@ -1,11 +1,11 @@
 //! Converts the authorisation and the CAs of a `Kafka`. It reads the listeners, so it runs before they are converted.
 
-use super::cluster::CONFIG;
-use super::fields::Source;
+use super::fields::{CONFIG, Source};
 use super::listeners::{self, LISTENERS};
 use super::options::Options;
-use super::output::{CopiedKey, SecretCopy, Weight};
+use super::output::{CopiedKey, SecretCopy};
 use super::topics_and_users::{roles_for_everything, topic_name};
+use super::weight::Weight;
 use crate::model::text::short_list;
 use serde_json::{Value, json};
 

@@ -1,8 +1,7 @@
 //! Converts the rules for scheduling that select a cluster's own pods by Strimzi's labels.
 
-use super::cluster::short_pool_name;
 use super::fields::Source;
-use super::output::Weight;
+use super::weight::Weight;
 use crate::render::labels::{self, Component};
 use serde_json::Value;
 
@@ -151,4 +150,13 @@ fn equivalent(key: &str, value: &str, cluster: Renamed<'_>) -> Option<Label> {
         ("strimzi.io/kind", "Kafka") | ("strimzi.io/component-type" | NAME, "kafka") => label(NAME, "kafka"),
         _ => None,
     }
+}
+
+/// Pools usually differ at the end of their names.
+pub fn short_pool_name(name: &str) -> &str {
+    let suffixes = name.match_indices('-').filter_map(|(index, _)| name.get(index + 1..));
+    let mut candidates = std::iter::once(name).chain(suffixes);
+    candidates
+        .find(|short| short.len() <= 20 && short.starts_with(char::is_alphabetic))
+        .unwrap_or(name)
 }

@@ -1,7 +1,7 @@
 //! Converts `spec.kafka.tieredStorage`. Strimzi has the plugin in its Kafka image, from which the operator copies it.
 
 use super::fields::Source;
-use super::output::Weight;
+use super::weight::Weight;
 use serde_json::{Value, json};
 
 const PATH: &str = "/spec/kafka/tieredStorage";

@@ -2,8 +2,9 @@
 
 use super::fields::Source;
 use super::options::Options;
-use super::output::{CopiedKey, Draft, SecretCopy, Weight};
+use super::output::{CopiedKey, Draft, SecretCopy};
 use super::replication::Replication;
+use super::weight::Weight;
 use crate::api::{IMPORTED_PASSWORD, PASSWORD_OF};
 use serde_json::{Value, json};
 

@@ -2,8 +2,8 @@
 //! note.
 
 use super::fields::Source;
-use super::output::Weight;
 use super::schema::SchemaCheck;
+use super::weight::Weight;
 use crate::api::{KafkaConnect, KafkaConnector, KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka};
 use crate::model::validate::workers;
 use crate::model::{Finding, ValidationFacts, validate};

@@ -6,6 +6,7 @@
 //! such hash, so only harmless ones are accepted: known keys with a number.
 
 use super::args::ConfigureArgs;
+use super::config_files::{read, unreadable};
 use super::{NodeInitError, node_address, storage_plugin};
 use crate::render::{content_hash, is_starting_key};
 use std::collections::BTreeMap;
@@ -13,7 +14,7 @@ use std::fs;
 use std::io::Write as _;
 #[cfg(unix)]
 use std::os::unix::fs::OpenOptionsExt as _;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 /// The file with Kafka's configuration, among the node's own files.
 const PROPERTIES: &str = "server.properties";
@@ -62,17 +63,6 @@ fn files(dir: &Path) -> Result<BTreeMap<String, String>, NodeInitError> {
         .filter(|name| !name.starts_with('.'))
         .map(|name| Ok((name.clone(), read(&dir.join(name))?)))
         .collect()
-}
-
-pub(super) fn read(path: &Path) -> Result<String, NodeInitError> {
-    fs::read_to_string(path).map_err(|source| unreadable(path, source))
-}
-
-pub(super) fn unreadable(path: &Path, source: std::io::Error) -> NodeInitError {
-    NodeInitError::ReadConfig {
-        path: PathBuf::from(path),
-        source,
-    }
 }
 
 /// Keeps the lines with a known key and a number, and prints a warning for each other line.

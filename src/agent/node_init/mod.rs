@@ -10,6 +10,7 @@ use clap::Subcommand;
 pub use error::NodeInitError;
 
 pub(crate) mod args;
+mod config_files;
 mod configure;
 mod dns;
 mod error;

@@ -2,7 +2,7 @@
 //! providers stay off, because they could read any file of the broker.
 
 use super::NodeInitError;
-use super::configure::{read, unreadable};
+use super::config_files::{read, unreadable};
 use crate::model::connect::SecretReference;
 use crate::model::properties::{self, Properties};
 use crate::model::tiered_storage::PLUGIN_PREFIX;

@@ -1,13 +1,22 @@
 //! What is remembered of a cluster's topics between reconciliations. All of it can be lost.
 
 use super::applied::AppliedConfig;
-use super::remote_records::Emptying;
 use super::snapshot::TopicsSnapshot;
 use crate::api::{KafkaTopic, TeamResource};
 use crate::controller::resource::ClusterMissing;
-use crate::kafka::TopicId;
+use crate::kafka::{TopicId, TopicPartition};
 use crate::planner::topic::name_of;
-use std::collections::{HashMap, HashSet};
+use jiff::Timestamp;
+use std::collections::{BTreeMap, HashMap, HashSet};
+
+/// How far the deletion of a topic's remote records is.
+#[derive(Default)]
+pub struct Emptying {
+    pub checked_at: Option<Timestamp>,
+    /// Since when the leaders with these epochs report no remote segment.
+    pub empty_since: Option<Timestamp>,
+    pub epochs: BTreeMap<TopicPartition, i32>,
+}
 
 #[derive(Default)]
 pub struct TopicsCache {

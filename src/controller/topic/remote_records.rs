@@ -4,6 +4,7 @@
 //! metadata wait. An outage would leave them in the bucket for ever. Segments before the log start are deleted in the
 //! background instead, and again after each failure.
 
+use super::cache::Emptying;
 use super::reconciliation::Reconciliation;
 use crate::api::KafkaTopic;
 use crate::controller::cluster::handle::ClusterHandle;
@@ -29,15 +30,6 @@ const METRICS_TIMEOUT: Duration = Duration::from_secs(5);
 const MAX_TOPICS_PER_RECONCILIATION: usize = 10;
 /// Unlike the size, it includes segments whose upload or deletion has only begun.
 const SEGMENTS: &str = "kafka_server_brokertopicmetrics_remotelogmetadatacount";
-
-/// How far a topic is.
-#[derive(Default)]
-pub struct Emptying {
-    checked_at: Option<Timestamp>,
-    /// Since when the leaders with these epochs report no remote segment.
-    empty_since: Option<Timestamp>,
-    epochs: BTreeMap<TopicPartition, i32>,
-}
 
 impl Emptying {
     pub fn is_due(&self, now: Timestamp) -> bool {

@@ -15,7 +15,9 @@ use std::time::Duration;
 const CHARTS: [&str; 3] = ["productionkafka", "productionkafka-crds", "productionkafka-node-tuning"];
 
 /// Differences that break no existing user.
-const HARMLESS: [&str; 11] = [
+const HARMLESS: [&str; 12] = [
+    // Both sides are false for a released listener: the type `None`, `tls` and `exception` are new.
+    "has(self.exception) == (self.authentication.type == 'None' || has(self.tls) && self.tls == 'Disabled')",
     // This rule replaces a released one and accepts more.
     "!has(self.principalName) || self.type != 'Mtls'",
     // The default of `spec.version` only applies to new clusters: existing ones have theirs stored.
