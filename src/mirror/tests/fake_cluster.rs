@@ -79,6 +79,14 @@ pub struct State {
     pub offline: Vec<String>,
     /// Topics that the client may not describe.
     pub hidden: Vec<String>,
+    /// Topics whose records are only in tiered storage, and can't be read from there.
+    pub remote: BTreeMap<String, RemoteFault>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum RemoteFault {
+    Timeout,
+    MissingMetadata,
 }
 
 #[derive(Default)]
@@ -164,6 +172,9 @@ impl State {
             Some(_) if self.offline.contains(&wanted.topic) => data.with_error_code(NOT_LEADER),
             Some(_) if self.hidden.contains(&wanted.topic) => data.with_error_code(NOT_AUTHORIZED),
             None => data.with_error_code(UNKNOWN_TOPIC),
+            Some(_) if self.remote.get(&wanted.topic) == Some(&RemoteFault::MissingMetadata) => {
+                data.with_error_code(OFFSET_OUT_OF_RANGE)
+            }
             Some(log) if from < log.start || from > log.end => data.with_error_code(OFFSET_OUT_OF_RANGE),
             Some(log) => {
                 let later = log.batches.iter().filter(|batch| batch.end > from);
@@ -438,7 +449,9 @@ fn list_offsets(state: &mut State, request: ListOffsetsRequest) -> Step<ListOffs
             let answer = match state.logs.get(&id) {
                 None => answer.with_error_code(UNKNOWN_TOPIC),
                 Some(log) if partition.timestamp == EARLIEST => answer.with_offset(log.start),
-                Some(log) if partition.timestamp == EARLIEST_LOCAL => answer.with_offset(log.start),
+                Some(log) if partition.timestamp == EARLIEST_LOCAL && !state.remote.contains_key(&id.topic) => {
+                    answer.with_offset(log.start)
+                }
                 Some(log) => answer.with_offset(log.end),
             };
             answers.push((id.topic, answer));
@@ -454,30 +467,39 @@ fn list_offsets(state: &mut State, request: ListOffsetsRequest) -> Step<ListOffs
 }
 
 fn fetch(state: &mut State, request: FetchRequest) -> Step<FetchResponse> {
-    let mut answers = Vec::new();
+    let mut topics = Vec::new();
+    // Kafka counts a remote read as a full response, even if it times out.
+    let mut is_full = false;
+
     for topic in request.topics {
         // Newer versions name topics by their ids.
         let found = state.topics.iter().find(|(_, id)| **id == topic.topic_id);
+        is_full |= found.is_some_and(|(name, _)| state.remote.get(name) == Some(&RemoteFault::Timeout));
+
+        let mut answers = Vec::new();
         for partition in topic.partitions {
             let answer = match found {
                 Some((name, _)) => state.fetch(&TopicPartition::new(name, partition.partition), partition.fetch_offset),
                 None => PartitionData::default().with_error_code(UNKNOWN_TOPIC_ID),
             };
-            answers.push((topic.topic_id, answer));
+            answers.push(if is_full {
+                answer.with_records(Some(Bytes::new()))
+            } else {
+                answer
+            });
         }
+        topics.push(
+            FetchableTopicResponse::default()
+                .with_topic_id(topic.topic_id)
+                .with_partitions(answers),
+        );
     }
 
     // Like Kafka, it delays an empty answer, so that the mirror doesn't spin.
-    let is_empty = answers
-        .iter()
-        .all(|(_, data)| data.error_code == 0 && data.records.as_ref().is_none_or(Bytes::is_empty));
+    let mut answers = topics.iter().flat_map(|topic| &topic.partitions);
+    let is_empty = answers.all(|data| data.error_code == 0 && data.records.as_ref().is_none_or(Bytes::is_empty));
     let delay = Duration::from_millis(if is_empty { 20 } else { 0 });
 
-    let topics = by_topic(answers, |id, partitions| {
-        FetchableTopicResponse::default()
-            .with_topic_id(*id)
-            .with_partitions(partitions)
-    });
     Step::ReplyAfter(delay, FetchResponse::default().with_responses(topics))
 }
 

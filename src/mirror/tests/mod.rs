@@ -10,7 +10,7 @@ use super::run::run_until;
 use super::session::QUIET;
 use super::settings::{Revision, Settings, own_name};
 use crate::api::{MirrorPhase, MirrorRole, Promotion, PromotionLoss};
-use fake_cluster::{FakeCluster, State};
+use fake_cluster::{FakeCluster, RemoteFault, State};
 use tempfile::TempDir;
 
 /// Kafka's error codes.
@@ -151,6 +151,53 @@ async fn a_topic_whose_records_are_rejected_holds_up_no_other() {
 
     sites.west.state().rejects.clear();
     sites.mirror(sites.until_copied("large", &["1", "2"])).await;
+}
+
+#[tokio::test]
+async fn a_partition_whose_remote_reads_time_out_is_named_and_holds_up_no_other() {
+    let sites = Sites::start().await;
+    for topic in ["history", "orders"] {
+        sites.east.state().create(topic);
+        sites.east.state().write(topic, &["1"]);
+    }
+    sites.east.state().remote.insert("history".into(), RemoteFault::Timeout);
+
+    let steps = async {
+        sites.until_copied("orders", &["1"]).await;
+        let report = sites.until_reported("the problem", has_problems).await;
+        assert!(
+            report.problems[0].contains("history-0") && report.problems[0].contains("tiered"),
+            "{report:?}"
+        );
+
+        sites.east.state().remote.clear();
+        sites.until_copied("history", &["1"]).await;
+    };
+    Box::pin(sites.mirror(steps)).await;
+}
+
+#[tokio::test]
+async fn a_position_whose_remote_segment_is_missing_is_kept() {
+    let sites = Sites::start().await;
+    sites.east.state().create("history");
+    sites.east.state().write("history", &["1"]);
+    sites.mirror(sites.until_copied("history", &["1"])).await;
+
+    sites.east.state().write("history", &["2"]);
+    sites
+        .east
+        .state()
+        .remote
+        .insert("history".into(), RemoteFault::MissingMetadata);
+
+    let steps = async {
+        let is_named = |report: &Report| report.problems.concat().contains("doesn't find its segment");
+        sites.until_reported("the problem", is_named).await;
+
+        sites.east.state().remote.clear();
+        sites.until_copied("history", &["1", "2"]).await;
+    };
+    Box::pin(sites.mirror(steps)).await;
 }
 
 #[tokio::test]
