@@ -73,7 +73,7 @@ impl LoadCache {
     pub async fn refresh(&mut self, context: &Context, input: &ClusterInput) {
         let now = context.now();
         let mut due: Vec<_> = self.brokers.iter_mut().zip(self.consumers.values_mut()).collect();
-        due.retain(|((_, load), _)| !is_recent(load.tried_at, INTERVAL, now));
+        due.retain(|((_, load), _)| !is_recent(load.tried_at, interval(load), now));
         if due.is_empty() || is_recent(self.read_at, PAUSE, now) {
             return;
         }
@@ -90,7 +90,12 @@ impl LoadCache {
                 load.failures = load.failures.saturating_add(1);
 
                 let text = read(context, input, *id, has_topics).await.unwrap_or_default();
-                match parse(&text, context.now()) {
+                let sample = parse(&text, context.now());
+                if sample.is_none() {
+                    tracing::info!(broker = id, "the JMX exporter hasn't reported the load");
+                }
+
+                match sample {
                     Some(sample) => {
                         load.previous = load.last.replace(sample);
                         load.connections = connections(&text, with_exceptions(&input.cluster));
@@ -109,6 +114,15 @@ impl LoadCache {
             });
         }
         futures::future::join_all(reads).await;
+    }
+}
+
+/// A rate needs two readings, and a rebalance waits for it. So the second follows sooner.
+fn interval(load: &BrokerLoad) -> SignedDuration {
+    if load.last.is_some() && load.previous.is_none() {
+        INTERVAL / 4
+    } else {
+        INTERVAL
     }
 }
 
