@@ -172,6 +172,14 @@ spec:
                         maxLength: 12
                         pattern: ^[1-9][0-9]{0,9}(s|m|h|d|y)$
                         type: string
+                      tiered:
+                        description: |-
+                          Part of the written bytes that goes to tiered topics, in percent. It needs `tieredStorage`, and
+                          `log.local.retention.ms` in `tuning.config`. Default: `0%`.
+                        maxLength: 4
+                        nullable: true
+                        pattern: ^[0-9]{1,3}%$
+                        type: string
                     required:
                     - messageBytes
                     - messagesPerSecond
@@ -2994,6 +3002,235 @@ spec:
                 x-kubernetes-list-map-keys:
                 - namespace
                 x-kubernetes-list-type: map
+              tieredStorage:
+                description: |-
+                  Lets topics with `remote.storage.enable` keep older records in a bucket. It needs `monitoring.jmxExporter`. A change of the
+                  plugin, its settings or its Secrets restarts the brokers one at a time.
+                nullable: true
+                properties:
+                  className:
+                    description: The plugin's class that implements Kafka's `RemoteStorageManager`.
+                    maxLength: 256
+                    minLength: 1
+                    pattern: ^[A-Za-z_][A-Za-z0-9_.$]*$
+                    type: string
+                  config:
+                    additionalProperties:
+                      maxItems: 0
+                      maxLength: 4096
+                      maxProperties: 0
+                      x-kubernetes-preserve-unknown-fields: true
+                    description: Settings of the plugin, without the prefix `rsm.config.`.
+                    maxProperties: 128
+                    type: object
+                  egress:
+                    description: "Where the brokers may connect to: the bucket, and the server of the plugin's archives."
+                    items:
+                      description: TCP connections that a NetworkPolicy allows.
+                      properties:
+                        ports:
+                          description: Ports. For a Service, those of its pods.
+                          items:
+                            format: int32
+                            maximum: 65535.0
+                            minimum: 1.0
+                            type: integer
+                          maxItems: 32
+                          minItems: 1
+                          type: array
+                        to:
+                          description: "Pods or networks. Default: any address."
+                          items:
+                            description: "A NetworkPolicy peer: pods by label, optionally in namespaces by label, or addresses."
+                            properties:
+                              ipBlock:
+                                description: Network of clients outside of this Kubernetes cluster.
+                                nullable: true
+                                properties:
+                                  cidr:
+                                    description: >-
+                                      cidr is a string representing the IPBlock Valid examples are "192.168.1.0/24"
+                                      or "2001:db8::/64"
+                                    type: string
+                                  except:
+                                    description: >-
+                                      except is a slice of CIDRs that should not be included within an IPBlock Valid
+                                      examples are "192.168.1.0/24" or "2001:db8::/64" Except values will be rejected
+                                      if they are outside the cidr range
+                                    items:
+                                      type: string
+                                    type: array
+                                required:
+                                - cidr
+                                type: object
+                              namespaceSelector:
+                                description: "Labels of their namespaces. Default: the same namespace."
+                                nullable: true
+                                properties:
+                                  matchExpressions:
+                                    description: >-
+                                      matchExpressions is a list of label selector requirements. The requirements are
+                                      ANDed.
+                                    items:
+                                      description: >-
+                                        A label selector requirement is a selector that contains values, a key, and an
+                                        operator that relates the key and values.
+                                      properties:
+                                        key:
+                                          description: key is the label key that the selector applies to.
+                                          type: string
+                                        operator:
+                                          description: >-
+                                            operator represents a key's relationship to a set of values. Valid operators
+                                            are In, NotIn, Exists and DoesNotExist.
+                                          type: string
+                                        values:
+                                          description: >-
+                                            values is an array of string values. If the operator is In or NotIn, the values
+                                            array must be non-empty. If the operator is Exists or DoesNotExist, the values
+                                            array must be empty. This array is replaced during a strategic merge patch.
+                                          items:
+                                            type: string
+                                          type: array
+                                      required:
+                                      - key
+                                      - operator
+                                      type: object
+                                    type: array
+                                  matchLabels:
+                                    additionalProperties:
+                                      type: string
+                                    description: >-
+                                      matchLabels is a map of {key,value} pairs. A single {key,value} in the
+                                      matchLabels map is equivalent to an element of matchExpressions, whose key field is
+                                      "key", the operator is "In", and the values array contains only "value". The
+                                      requirements are ANDed.
+                                    type: object
+                                type: object
+                              podSelector:
+                                description: Labels of the pods.
+                                nullable: true
+                                properties:
+                                  matchExpressions:
+                                    description: >-
+                                      matchExpressions is a list of label selector requirements. The requirements are
+                                      ANDed.
+                                    items:
+                                      description: >-
+                                        A label selector requirement is a selector that contains values, a key, and an
+                                        operator that relates the key and values.
+                                      properties:
+                                        key:
+                                          description: key is the label key that the selector applies to.
+                                          type: string
+                                        operator:
+                                          description: >-
+                                            operator represents a key's relationship to a set of values. Valid operators
+                                            are In, NotIn, Exists and DoesNotExist.
+                                          type: string
+                                        values:
+                                          description: >-
+                                            values is an array of string values. If the operator is In or NotIn, the values
+                                            array must be non-empty. If the operator is Exists or DoesNotExist, the values
+                                            array must be empty. This array is replaced during a strategic merge patch.
+                                          items:
+                                            type: string
+                                          type: array
+                                      required:
+                                      - key
+                                      - operator
+                                      type: object
+                                    type: array
+                                  matchLabels:
+                                    additionalProperties:
+                                      type: string
+                                    description: >-
+                                      matchLabels is a map of {key,value} pairs. A single {key,value} in the
+                                      matchLabels map is equivalent to an element of matchExpressions, whose key field is
+                                      "key", the operator is "In", and the values array contains only "value". The
+                                      requirements are ANDed.
+                                    type: object
+                                type: object
+                            type: object
+                          maxItems: 32
+                          minItems: 1
+                          type: array
+                      required:
+                      - ports
+                      type: object
+                    maxItems: 16
+                    type: array
+                  plugin:
+                    description: >-
+                      The jars of the storage manager. They run in the brokers, with all their
+                      permissions.
+                    properties:
+                      archives:
+                        description: |-
+                          Files to download: `.tar.gz`, `.tar` and `.zip` are unpacked, `.jar` is kept as it is. Each broker keeps them on its
+                          first volume.
+                        items:
+                          properties:
+                            sha512:
+                              description: Checksum of the file, as `sha512sum` prints it.
+                              maxLength: 128
+                              minLength: 128
+                              pattern: ^[0-9a-fA-F]+$
+                              type: string
+                            url:
+                              description: Address of the file, `https://…` or `http://…`, without a user or password.
+                              maxLength: 1024
+                              minLength: 8
+                              pattern: ^https?://[^\s/@]+/[^\s]+$
+                              type: string
+                          required:
+                          - sha512
+                          - url
+                          type: object
+                        maxItems: 100
+                        minItems: 1
+                        type: array
+                      directory:
+                        description: Directory of the image with the jars.
+                        maxLength: 256
+                        minLength: 1
+                        nullable: true
+                        type: string
+                      image:
+                        description: Image from which the plugin is copied, best by digest. It needs no shell.
+                        maxLength: 512
+                        minLength: 1
+                        nullable: true
+                        type: string
+                    type: object
+                    x-kubernetes-validations:
+                    - message: a plugin needs either archives or image
+                      rule: has(self.image) != has(self.archives)
+                    - message: directory is required with image, and not allowed without it
+                      rule: has(self.image) == has(self.directory)
+                  secrets:
+                    description: |-
+                      Secrets in the same namespace that `config` may use: a value as `${secret:NAME:KEY}`, a file as
+                      `/etc/kafka/tiered-storage/secrets/NAME/KEY`.
+                    items:
+                      maxLength: 253
+                      minLength: 1
+                      pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
+                      type: string
+                    maxItems: 8
+                    type: array
+                  serviceAccountName:
+                    description: |-
+                      ServiceAccount of the brokers, for a cloud's workload identity. The operator's chart must list it in
+                      `admissionPolicies.serviceAccounts`.
+                    maxLength: 253
+                    minLength: 1
+                    nullable: true
+                    type: string
+                required:
+                - className
+                - plugin
+                type: object
               tuning:
                 default:
                   flush:
@@ -3909,6 +4146,28 @@ spec:
                     type: integer
                 required:
                 - phase
+                type: object
+              tieredStorage:
+                description: >-
+                  The state of tiered storage. The condition `TieredStorageHealthy` sums it up,
+                  and the metrics have the sizes.
+                nullable: true
+                properties:
+                  hoursUntilFull:
+                    description: "While there are problems: the whole hours until the first volume is full, at the present rate."
+                    format: int32
+                    nullable: true
+                    type: integer
+                  problems:
+                    description: Uploads and reads that fail, at most 10.
+                    items:
+                      type: string
+                    type: array
+                  topics:
+                    description: Number of topics with `remote.storage.enable`.
+                    format: int32
+                    nullable: true
+                    type: integer
                 type: object
               upgrade:
                 description: Feature levels that are behind the version of Kafka.
