@@ -73,7 +73,7 @@ pub enum TopicReason {
     Deleting,
     /// A `KafkaRestore` writes to the topic, which has temporary settings: wait until it has succeeded.
     Restoring,
-    /// Kafka deletes the topic's records from the bucket, and then the topic: wait. If it lasts, check
+    /// Kafka deletes the topic's records from the bucket, and then the topic: wait, and if it lasts, check
     /// [the bucket](runbooks/tiered-storage.md).
     DeletingRemoteRecords,
     /// The topic asks for `remote.storage.enable`: give the cluster [tiered storage](tiered-storage.md), and wait for its

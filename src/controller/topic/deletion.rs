@@ -143,7 +143,7 @@ pub(crate) async fn delete_topics(
 
 fn is_being_emptied(reconciliation: &Reconciliation<'_>, id: TopicId) -> bool {
     let emptying = reconciliation.cache.emptying.get(&id);
-    emptying.is_some_and(|emptying| !emptying.is_due(reconciliation.context.now()))
+    emptying.is_some_and(|emptying| !remote_records::is_due(emptying, reconciliation.context.now()))
 }
 
 fn end_of(reconciliation: &Reconciliation<'_>, topic: &KafkaTopic, claimed: &HashSet<String>) -> End {

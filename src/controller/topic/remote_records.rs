@@ -31,10 +31,8 @@ const MAX_TOPICS_PER_RECONCILIATION: usize = 10;
 /// Unlike the size, it includes segments whose upload or deletion has only begun.
 const SEGMENTS: &str = "kafka_server_brokertopicmetrics_remotelogmetadatacount";
 
-impl Emptying {
-    pub fn is_due(&self, now: Timestamp) -> bool {
-        is_older(self.checked_at, CHECK_INTERVAL, now)
-    }
+pub fn is_due(emptying: &Emptying, now: Timestamp) -> bool {
+    is_older(emptying.checked_at, CHECK_INTERVAL, now)
 }
 
 /// Removes the topics from `doomed` that may still have records in the bucket, and has Kafka delete those records.
