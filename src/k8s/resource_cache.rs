@@ -15,7 +15,7 @@ use kube::ResourceExt;
 use kube::core::DeserializeGuard;
 use kube::runtime::watcher::Event;
 use serde::Serialize;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::{Arc, Mutex};
 
 #[cfg(test)]
@@ -45,6 +45,11 @@ pub trait Limited: ResourceExt<DynamicType = ()> + Clone + Serialize {
     /// that.
     fn remembered(&self) -> usize {
         0
+    }
+
+    /// The namespace of its cluster, if that isn't its own.
+    fn other_namespace(&self) -> Option<&str> {
+        None
     }
 }
 
@@ -98,6 +103,8 @@ struct Namespace<K> {
     used: Amount,
     /// Number of rows that aren't current.
     exceptions: usize,
+    /// How many rows name a cluster in each other namespace.
+    named_namespaces: HashMap<String, usize>,
 }
 
 pub struct ResourceCache<K> {
@@ -227,18 +234,23 @@ impl<K: Limited> ResourceCache<K> {
         };
         let mut selection = self.select(&cluster.namespace, names_cluster);
 
-        for namespace in self
-            .namespaces()
-            .iter()
-            .filter(|namespace| **namespace != cluster.namespace)
-        {
-            selection.objects.extend(self.select(namespace, names_cluster).objects);
+        for team in self.teams_of(&cluster.namespace) {
+            selection.objects.extend(self.select(&team, names_cluster).objects);
         }
 
         selection
     }
 
-    pub fn namespaces(&self) -> std::collections::BTreeSet<String> {
+    /// The other namespaces that have a resource for a cluster in this one.
+    fn teams_of(&self, namespace: &str) -> BTreeSet<String> {
+        let all = lock(&self.namespaces);
+        let teams = all
+            .iter()
+            .filter(|(_, team)| team.named_namespaces.contains_key(namespace));
+        teams.map(|(name, _)| name.clone()).collect()
+    }
+
+    pub fn namespaces(&self) -> BTreeSet<String> {
         lock(&self.namespaces).keys().cloned().collect()
     }
 
@@ -344,6 +356,10 @@ impl<K: Limited> Row<K> {
             is_listed: true,
         }
     }
+
+    fn other_namespace(&self) -> Option<&str> {
+        self.kept.as_ref()?.other_namespace()
+    }
 }
 
 impl<K: Limited> Namespace<K> {
@@ -352,6 +368,7 @@ impl<K: Limited> Namespace<K> {
             rows: BTreeMap::new(),
             used: Amount::default(),
             exceptions: 0,
+            named_namespaces: HashMap::new(),
         }
     }
 
@@ -359,6 +376,9 @@ impl<K: Limited> Namespace<K> {
         self.used.count += usize::from(row.kept.is_some());
         self.used.bytes += row.bytes;
         self.exceptions += usize::from(row.state != RowState::Current);
+        if let Some(named) = row.other_namespace() {
+            *self.named_namespaces.entry(named.to_owned()).or_default() += 1;
+        }
         self.rows.insert(name, row);
     }
 
@@ -367,6 +387,14 @@ impl<K: Limited> Namespace<K> {
         self.used.count -= usize::from(row.kept.is_some());
         self.used.bytes -= row.bytes;
         self.exceptions -= usize::from(row.state != RowState::Current);
+        if let Some(named) = row.other_namespace()
+            && let Some(count) = self.named_namespaces.get_mut(named)
+        {
+            *count -= 1;
+            if *count == 0 {
+                self.named_namespaces.remove(named);
+            }
+        }
         Some(row)
     }
 

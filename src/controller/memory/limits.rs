@@ -1,6 +1,7 @@
 //! The limit of each kind of resource in one namespace, and what is kept of a resource that exceeds it. A test measures
 //! how much memory resources take (`tests::operator_memory`).
 
+use crate::api::TeamResource as _;
 use crate::api::{
     self, Condition, ConditionType, KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore, KafkaTopic,
     KafkaUser, ProductionKafka, ProductionKafkaSpec, ProductionKafkaStatus,
@@ -129,6 +130,10 @@ impl Limited for KafkaUser {
         self.spec.secret = api::ExtraMetadata::default();
         self.metadata.annotations = None;
     }
+
+    fn other_namespace(&self) -> Option<&str> {
+        self.team().and(self.cluster_namespace())
+    }
 }
 
 impl Limited for KafkaTopic {
@@ -152,6 +157,10 @@ impl Limited for KafkaTopic {
     fn shrink(&mut self) {
         self.spec.config.clear();
         self.metadata.annotations = None;
+    }
+
+    fn other_namespace(&self) -> Option<&str> {
+        self.team().and(self.cluster_namespace())
     }
 }
 

@@ -149,3 +149,26 @@ fn a_selection_says_what_was_missing_when_it_was_taken() {
     assert_eq!((before.objects.len(), before.completeness), (0, Completeness::Unknown));
     assert_eq!((after.objects.len(), after.completeness), (1, Completeness::Complete));
 }
+
+#[test]
+fn only_namespaces_that_name_a_cluster_are_searched_for_it() {
+    let in_team = |team: &str, name: &str, cluster_namespace: &str| -> DeserializeGuard<KafkaTopic> {
+        let spec = json!({"cluster": "orders", "clusterNamespace": cluster_namespace});
+        serde_json::from_value(json!({"metadata": {"name": name, "namespace": team}, "spec": spec})).unwrap()
+    };
+    let objects = ResourceCache::<KafkaTopic>::default();
+    let apply = |object| objects.event(&None, Event::Apply(object));
+    let teams = || Vec::from_iter(objects.teams_of("kafka"));
+
+    apply(in_team("kafka", "own", "kafka"));
+    apply(in_team("shop", "carts", "kafka"));
+    apply(in_team("shop", "orders", "kafka"));
+    apply(in_team("billing", "invoices", "other"));
+    assert_eq!(teams(), ["shop"]);
+
+    objects.event(&None, Event::Delete(in_team("shop", "carts", "kafka")));
+    assert_eq!(teams(), ["shop"]);
+
+    apply(in_team("shop", "orders", "other"));
+    assert_eq!(teams(), [""; 0]);
+}
