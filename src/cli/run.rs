@@ -10,6 +10,7 @@ use crate::controller::{Context, Environment, Settings, start};
 use crate::k8s::access::Kubernetes;
 use crate::k8s::applied_cache::AppliedCache;
 use crate::k8s::client::{self, ClientError, Clients};
+use crate::k8s::definitions;
 use crate::k8s::limits::MemoryLimit;
 use crate::model::quantities;
 use crate::overview::runbook::Manual;
@@ -30,6 +31,8 @@ use std::net::SocketAddr;
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
+
+const CRD_CHECK_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Arguments of `run`; each can be given by its environment variable.
 #[derive(Debug, clap::Args)]
@@ -141,6 +144,11 @@ async fn operate(args: Args) -> Result<(), RunError> {
     let serving = tokio::spawn(server.serve(health, metrics.clone(), shutdown.clone()));
 
     let clients = client::connect().await?;
+    tokio::select! {
+        () = wait_for_crds(&clients.calls, &heartbeat) => {}
+        () = shutdown.requested() => return Ok(()),
+    }
+
     let memory = MemoryLimit(args.memory_limit.or_else(memory_limit::read));
     let stores = Arc::new(WatchCache::new(memory));
     let triggers = WorkQueue::default();
@@ -204,6 +212,27 @@ async fn operate(args: Args) -> Result<(), RunError> {
     match outcome {
         Outcome::Released => Ok(()),
         Outcome::Lost => Err(RunError::Lost),
+    }
+}
+
+/// Waits while the CRDs are older than this version. Meanwhile the pod isn't ready, so the former version keeps running.
+async fn wait_for_crds(client: &kube::Client, heartbeat: &Heartbeat) {
+    let wanted = super::crd::all();
+    loop {
+        let missing = match definitions::missing_fields(client, &wanted).await {
+            Ok(missing) => missing,
+            Err(error) => return tracing::warn!(error = %error.chain(), "can't check whether the CRDs are current"),
+        };
+        let Some(example) = missing.first() else { return };
+
+        tracing::error!(
+            "the CRDs are older than operator {}, so it waits: they lack {example} and {} more fields; upgrade the \
+             chart productionkafka-crds (docs/upgrade-the-operator.md)",
+            VERSION.as_str(),
+            missing.len() - 1
+        );
+        heartbeat.beat();
+        tokio::time::sleep(CRD_CHECK_INTERVAL).await;
     }
 }
 

@@ -7,6 +7,7 @@ pub(crate) mod apply;
 pub mod bulk;
 pub mod client;
 pub(crate) mod compare;
+pub(crate) mod definitions;
 pub(crate) mod eviction;
 pub(crate) mod exact_fields;
 pub(crate) mod finalizers;
