@@ -69,6 +69,7 @@ pub const ALL: &[Suite] = &[
     release::SUITE,
     tour::SUITE,
     tour::UPGRADE,
+    tour::rollback::SUITE,
     ledger::SUITE,
     smoke::SUITE,
     access::SUITE,

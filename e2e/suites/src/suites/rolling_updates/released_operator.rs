@@ -108,12 +108,17 @@ fn name(object: &Value) -> &str {
 }
 
 pub fn upgrade(context: &Context) -> Result<()> {
+    replace_operator(context, "6s", || install::operator(context, ""))
+}
+
+/// Runs `replace` under load, and has the new operator apply an edit. `soak` must differ from the present value.
+pub fn replace_operator(context: &Context, soak: &str, replace: impl Fn() -> Result<()>) -> Result<()> {
     let (before, pods) = (kept(context)?, pod_history::pods(context)?);
     ensure!(before.len() > 12, "too little to keep: {:?}", before.keys());
-    under_load(context, "released", |_| {
-        install::operator(context, "")?;
+    under_load(context, &format!("released-{soak}"), |_| {
+        replace()?;
         // Only the new operator can have observed this generation.
-        let generation = change(context, &json!({"upgrade": {"soak": "6s"}}))?;
+        let generation = change(context, &json!({"upgrade": {"soak": soak}}))?;
         settled(context, generation).map(drop)
     })?;
     let after = kept(context)?;

@@ -6,6 +6,7 @@ mod listeners;
 mod manifests;
 pub(super) mod recovery;
 mod restore;
+pub mod rollback;
 
 use super::certificates::external_ca;
 use super::rolling_updates::fixture::{CLUSTER, NAMESPACE, resource_to_apply, settled};
