@@ -4,6 +4,7 @@ pub(super) mod commands;
 mod json_output;
 mod load;
 pub(super) mod page;
+mod runbooks;
 mod situations;
 
 use super::rolling_updates::fixture::{READY, resource_to_apply};
@@ -43,6 +44,9 @@ fn run(context: &Context) -> Result<Report> {
             "shell writes records only with --admin, and groups shows their lag",
             || commands::shell_and_groups(plugin),
         );
+        report.test("the runbooks' commands for a diagnosis run", || {
+            runbooks::diagnose(plugin)
+        });
         report.test("-o json prints the result, and nothing else", || {
             json_output::of_cluster(plugin).and_then(|()| json_output::of_files(plugin))
         });
