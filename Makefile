@@ -30,8 +30,8 @@ e2e: runner ## run the end-to-end suites on a new local cluster; only one of the
 bench: ## run the benchmarks and print each result as "name value unit"; only one group: make bench SUITE=smoke
 	cargo e2e bench $(SUITE)
 
-crds: ## generate crds/, its copy in the chart, docs/reference.md, docs/reasons.md and docs/commands.md from the Rust types
-	cargo run --quiet --bin productionkafka -- crd --dir crds && cargo run --quiet --bin productionkafka -- crd --reference docs/reference.md
+crds: ## generate crds/, its copy in the chart, docs/reference/, docs/reasons.md and docs/commands.md from the Rust types
+	cargo run --quiet --bin productionkafka -- crd --dir crds && cargo run --quiet --bin productionkafka -- crd --reference-dir docs/reference
 	cargo run --quiet --bin productionkafka -- crd --dir charts/productionkafka-crds/files
 	cargo run --quiet --bin productionkafka -- crd --reasons docs/reasons.md
 	cargo run --quiet --bin productionkafka -- reference > docs/commands.md

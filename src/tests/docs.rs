@@ -21,6 +21,7 @@ fn pages() -> Vec<PathBuf> {
     let mut pages = vec![root().join("README.md")];
     for folder in [
         "docs",
+        "docs/reference",
         "docs/runbooks",
         "charts/productionkafka",
         "charts/productionkafka-crds",

@@ -21,6 +21,9 @@ pub struct Args {
     /// Write every field as a page in Markdown instead.
     #[arg(long, value_name = "FILE", conflicts_with = "dir")]
     reference: Option<PathBuf>,
+    /// Write a page in Markdown for each kind into this folder instead.
+    #[arg(long, value_name = "DIR", conflicts_with_all = ["dir", "reference", "reasons"])]
+    reference_dir: Option<PathBuf>,
     /// Write the reasons of conditions as a page in Markdown instead.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["dir", "reference"])]
     reasons: Option<PathBuf>,
@@ -72,6 +75,15 @@ fn document(crd: &CustomResourceDefinition) -> Result<(String, String), yaml::Ya
 pub fn run(args: &Args) -> Result<(), CrdError> {
     if let Some(path) = &args.reference {
         return write_file(path, &reference());
+    }
+    if let Some(dir) = &args.reference_dir {
+        for definition in all() {
+            write_file(
+                &dir.join(reference::page_name(&definition)),
+                &reference::page(&definition),
+            )?;
+        }
+        return Ok(());
     }
     if let Some(path) = &args.reasons {
         return write_file(path, &reasons::markdown());

@@ -8,10 +8,12 @@ use std::fmt::Write as _;
 const HEAD: &str = "\
 # Reference of all fields
 
-Made from the types by `productionkafka crd --reference docs/reference.md`; `kubectl explain productionkafka.spec` says the same.
+Made from the types by `productionkafka crd --reference`; `kubectl explain productionkafka.spec` says the same.
 `[]` is an entry of a list, `{}` a value of a map. Fields without a default can be left out unless they are required.
 Affinity, tolerations, spread constraints and selectors are [those of Kubernetes](https://kubernetes.io/docs/reference/kubernetes-api/workload-resources/pod-v1/#scheduling).
 ";
+
+const TABLE_HEAD: &str = "| field | type | default | description |\n|---|---|---|---|\n";
 
 const KUBERNETES_FIELDS: [&str; 5] = [
     "affinity",
@@ -21,61 +23,98 @@ const KUBERNETES_FIELDS: [&str; 5] = [
     "namespaceSelector",
 ];
 
-/// The whole page.
+/// One page for all kinds.
 pub fn markdown<'a>(definitions: impl IntoIterator<Item = &'a CustomResourceDefinition>) -> String {
     let mut text = HEAD.to_owned();
     for definition in definitions {
-        let document = serde_json::to_value(definition).unwrap_or_default();
-        let kind = document
-            .pointer("/spec/names/kind")
-            .and_then(Value::as_str)
-            .unwrap_or_default();
-        let schema = document
-            .pointer("/spec/versions/0/schema/openAPIV3Schema")
-            .unwrap_or(&Value::Null);
-
+        let schema = schema_of(definition);
         for part in ["spec", "status"] {
-            let _ = write!(
-                text,
-                "\n## {kind} {part}\n\n| field | type | default | |\n|---|---|---|---|\n"
-            );
-            let root = schema.pointer(&format!("/properties/{part}")).unwrap_or(&Value::Null);
-            fields(root, "", &mut text);
+            let _ = write!(text, "\n## {} {part}\n\n{TABLE_HEAD}", definition.spec.names.kind);
+            fields(property(&schema, part), "", &mut text);
         }
     }
     text
 }
 
-/// Adds one line for each property, followed by the properties below it.
-fn fields(schema: &Value, path: &str, text: &mut String) {
-    let properties = schema.get("properties").and_then(Value::as_object);
-    let required: Vec<&str> = schema
-        .get("required")
-        .and_then(Value::as_array)
+pub fn page_name(definition: &CustomResourceDefinition) -> String {
+    format!("{}.md", definition.spec.names.kind.to_lowercase())
+}
+
+/// The page of one kind. Each field of its spec or status that has fields itself gets a heading.
+pub fn page(definition: &CustomResourceDefinition) -> String {
+    let schema = schema_of(definition);
+    let mut text = format!(
+        "# {}\n\n<!-- `make crds` generates this page from the types in src/api. -->\n\n{}\n\n\
+         The [API reference](../reference.md) explains the notation.\n",
+        definition.spec.names.kind,
+        about(&schema)
+    );
+
+    for part in ["spec", "status"] {
+        let root = property(&schema, part);
+        let _ = write!(text, "\n## {part}\n\n{TABLE_HEAD}");
+
+        let mut sections = String::new();
+        for (name, field) in properties(root) {
+            let mut rows = String::new();
+            below(field, name, &mut rows);
+
+            let mut label = format!("`{name}`");
+            if !rows.is_empty() {
+                label = format!("[{label}](#{part}{})", name.to_lowercase());
+                let _ = write!(sections, "\n### {part}.{name}\n\n{TABLE_HEAD}{rows}");
+            }
+            text.push_str(&row(root, name, &label));
+        }
+        text.push_str(&sections);
+    }
+    text
+}
+
+fn schema_of(definition: &CustomResourceDefinition) -> Value {
+    let mut document = serde_json::to_value(definition).unwrap_or_default();
+    let schema = document.pointer_mut("/spec/versions/0/schema/openAPIV3Schema");
+    schema.map(Value::take).unwrap_or_default()
+}
+
+fn properties(schema: &Value) -> impl Iterator<Item = (&String, &Value)> {
+    schema
+        .get("properties")
+        .and_then(Value::as_object)
         .into_iter()
         .flatten()
-        .filter_map(Value::as_str)
-        .collect();
+}
 
-    for (name, property) in properties.into_iter().flatten() {
+fn property<'a>(schema: &'a Value, name: &str) -> &'a Value {
+    schema.pointer(&format!("/properties/{name}")).unwrap_or(&Value::Null)
+}
+
+/// Adds one line for each property, followed by the properties below it.
+fn fields(schema: &Value, path: &str, text: &mut String) {
+    for (name, field) in properties(schema) {
         let path = if path.is_empty() {
             name.clone()
         } else {
             format!("{path}.{name}")
         };
-        let default = match property.get("default") {
-            Some(default) => code(default),
-            None if required.contains(&name.as_str()) => "required".to_owned(),
-            None => String::new(),
-        };
-        let kind = kind(property);
-        let about = about(property);
-        let _ = writeln!(text, "| `{path}` | {kind} | {default} | {about} |");
+        text.push_str(&row(schema, name, &format!("`{path}`")));
 
         if !KUBERNETES_FIELDS.contains(&name.as_str()) {
-            below(property, &path, text);
+            below(field, &path, text);
         }
     }
+}
+
+fn row(parent: &Value, name: &str, label: &str) -> String {
+    let field = property(parent, name);
+    let mut required = parent.get("required").and_then(Value::as_array).into_iter().flatten();
+
+    let default = match field.get("default") {
+        Some(default) => code(default),
+        None if required.any(|required| required == name) => "required".to_owned(),
+        None => String::new(),
+    };
+    format!("| {label} | {} | {default} | {} |\n", kind(field), about(field))
 }
 
 fn below(schema: &Value, path: &str, text: &mut String) {
@@ -130,21 +169,33 @@ fn about(schema: &Value) -> String {
 
 #[cfg(test)]
 mod tests {
+    use super::super::all;
+    use super::*;
     use std::path::Path;
 
     #[test]
-    fn the_page_in_the_repository_matches_the_types() {
-        let written = std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference.md")).unwrap();
-        assert!(
-            written == super::super::reference(),
-            "docs/reference.md isn't what the types say: run `cargo run -- crd --reference docs/reference.md`"
-        );
-        for line in [
-            "| `nodePools[].replicas` |",
-            "| `tuning.profile` | `Balanced`, `Throughput`,",
-            "| `conditions[].reason` |",
-        ] {
-            assert!(written.contains(line), "{line}");
+    fn the_pages_in_the_repository_match_the_types() {
+        let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference");
+        for definition in all() {
+            let written = std::fs::read_to_string(directory.join(page_name(&definition))).unwrap();
+            assert!(
+                written == page(&definition),
+                "docs/reference isn't what the types say: run `make crds`"
+            );
+        }
+    }
+
+    #[test]
+    fn both_forms_have_nested_fields() {
+        let [cluster, ..] = all();
+        for text in [page(&cluster), markdown([&cluster])] {
+            for line in [
+                "| `nodePools[].replicas` |",
+                "| `tuning.profile` | `Balanced`, `Throughput`,",
+                "| `conditions[].reason` |",
+            ] {
+                assert!(text.contains(line), "{line}");
+            }
         }
     }
 }
