@@ -12,6 +12,7 @@ const MAX_MESSAGE_BYTES: &str = "max.message.bytes";
 const TIMESTAMP_TYPE: &str = "message.timestamp.type";
 const OLDEST_TIMESTAMP: &str = "message.timestamp.before.max.ms";
 const MIN_IN_SYNC: &str = "min.insync.replicas";
+const SEGMENT_BYTES: &str = "segment.bytes";
 const NO_LIMIT: &str = "9223372036854775807";
 
 /// With these, a topic accepts every record unchanged.
@@ -43,11 +44,18 @@ pub struct ClusterDefaults {
 impl ClusterDefaults {
     /// The settings with which a created topic is tiered from its first record on, if the saved one was.
     pub fn tiering(&self, saved: &Topic) -> BTreeMap<String, String> {
-        if self.has_tiered_storage {
-            topic_config::tiering(&saved.cluster_config)
-        } else {
-            BTreeMap::new()
+        if !self.has_tiered_storage {
+            return BTreeMap::new();
         }
+
+        // Kafka uploads only full segments, and those of the default size may not fit the volumes.
+        let mut settings = topic_config::tiering(&saved.cluster_config);
+        if let Some(bytes) = saved_value(saved, SEGMENT_BYTES)
+            && !settings.is_empty()
+        {
+            settings.insert(SEGMENT_BYTES.to_owned(), bytes.to_owned());
+        }
+        settings
     }
 }
 
