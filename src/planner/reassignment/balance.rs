@@ -21,6 +21,8 @@ const ABOVE_MEAN_PERCENT: u128 = 5;
 const MIN_GAIN: f64 = 1e-4;
 /// A step that gains less counts as none.
 const MIN_STEP_GAIN: f64 = 1e-10;
+/// Bytes that a step must save to be taken back.
+const MIN_SAVING: f64 = 1.0;
 /// Comparisons after which the search ends with what it has, and after which it stops taking moves back.
 const MAX_COMPARISONS: u64 = 30_000_000;
 const MAX_TRIM_COMPARISONS: u64 = 4_000_000;
@@ -32,7 +34,9 @@ const ESCAPE_ATTEMPTS: usize = 8;
 
 /// Replicas of one broker that a step compares: all of a small cluster, and fewer the more steps it may need.
 const SAMPLE_TIMES_PARTITIONS: usize = 600_000;
-const MIN_SAMPLE: usize = 6;
+/// With more partitions, each step is so small that a larger sample saves no copies.
+const MANY_PARTITIONS: usize = 50_000;
+const MIN_SAMPLE: usize = 2;
 /// The sample of a step after one with the usual sample has found nothing.
 const WIDE_SAMPLE: usize = 128;
 /// Brokers of the own rack that a step compares, and as many of all racks.
@@ -131,7 +135,7 @@ fn gain_per_byte(ledger: &Ledger<'_, '_>, transfer: &Transfer) -> f64 {
 
 /// The bytes that a step saves without making anything worse.
 fn saving(ledger: &Ledger<'_, '_>, transfer: &Transfer) -> f64 {
-    if transfer.cost > -1.0 || ledger.gain(transfer, |member| &member.band) < 0.0 {
+    if transfer.cost > -MIN_SAVING || ledger.gain(transfer, |member| &member.band) < 0.0 {
         return 0.0;
     }
     -transfer.cost
@@ -151,7 +155,12 @@ impl Best {
 impl Search<'_, '_> {
     /// Takes steps until all brokers are within their bands, or no step helps.
     fn descend(&mut self, limit: u64) {
-        let sample = (SAMPLE_TIMES_PARTITIONS / self.ledger.placement.slots.len().max(1)).max(MIN_SAMPLE);
+        let partitions = self.ledger.placement.slots.len().max(1);
+        let sample = if partitions > MANY_PARTITIONS {
+            MIN_SAMPLE
+        } else {
+            SAMPLE_TIMES_PARTITIONS / partitions
+        };
         let mut stuck = BTreeSet::new();
         let mut has_changed = false;
 
@@ -169,7 +178,7 @@ impl Search<'_, '_> {
             let step = self
                 .best_transfer(member, &partners, sample)
                 .or_else(|| self.best_transfer(member, &self.others(member), sample.max(WIDE_SAMPLE)))
-                .or_else(|| self.best_exchange(member, &partners, gain_per_byte));
+                .or_else(|| self.best_exchange(member, &partners, gain_per_byte, f64::INFINITY));
             match step {
                 Some(step) => {
                     self.take(&step);
@@ -245,7 +254,7 @@ impl Search<'_, '_> {
         while std::mem::take(&mut has_changed) {
             for member in 0..self.ledger.members.len() {
                 while self.comparisons() < limit
-                    && let Some(step) = self.best_exchange(member, &self.sources(member), saving)
+                    && let Some(step) = self.best_exchange(member, &self.sources(member), saving, -MIN_SAVING)
                 {
                     self.take(&step);
                     has_changed = true;
@@ -382,11 +391,16 @@ impl Search<'_, '_> {
         best.step
     }
 
-    fn best_exchange(&self, index: usize, partners: &[usize], judge: Judge) -> Option<Step> {
+    /// `max_cost`: `judge` finds every step that costs more useless, so most of them needn't be compared.
+    fn best_exchange(&self, index: usize, partners: &[usize], judge: Judge, max_cost: f64) -> Option<Step> {
         let mut best = Best::default();
         for partner in partners {
             let backs = self.transfers(*partner, index);
-            for there in self.transfers(index, *partner) {
+            let cheapest_back = backs.iter().map(|back| back.cost).fold(0.0, f64::min);
+
+            let mut outgoing = self.transfers(index, *partner);
+            outgoing.retain(|there| there.cost + cheapest_back <= max_cost);
+            for there in outgoing {
                 let backs = backs.iter().copied().filter(|back| back.slot != there.slot);
                 for back in backs.map(Some).chain([None]) {
                     best.consider(&self.ledger, Step { there, back }, judge);
