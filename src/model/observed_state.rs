@@ -31,6 +31,9 @@ pub struct ObservedState {
     /// Brokers with a PVC that was created again since then, empty or from a snapshot.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub recreated_claims: BTreeSet<i32>,
+    /// Brokers that got such a PVC, until the status says whether their partitions have lost records.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub unchecked_brokers: BTreeSet<i32>,
     /// Brokers that a user has allowed to start although other replicas may lose records.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub loss_accepted: BTreeSet<i32>,

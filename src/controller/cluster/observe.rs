@@ -140,6 +140,10 @@ pub async fn usage(context: &Context, input: &mut ClusterInput, last: &mut Obser
 
     let ends = last.high_watermarks.observe(admin.as_deref(), input).await;
     input.snapshot.data_loss.clone_from(&last.high_watermarks.loss);
+    input
+        .snapshot
+        .checked_brokers
+        .clone_from(&last.high_watermarks.checked_brokers);
 
     input.snapshot.broker_load.clone_from(&last.broker_load.brokers);
     last.certificates_until = input.snapshot.certificates.first_expiry;

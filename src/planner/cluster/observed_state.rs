@@ -34,6 +34,12 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
             .push(Action::SaveState(StateChange::DailySampleTaken(samples)));
     }
 
+    // If the operator ends before the status has a loss, its next process has to check these brokers again.
+    let checked = &input.snapshot.checked_brokers;
+    if !checked.is_empty() && input.snapshot.data_loss.is_none() {
+        plan.save(StateChange::BrokersChecked(checked.clone()));
+    }
+
     let listeners = listeners(input);
     if listeners != before.listeners && listeners.is_changing() {
         plan.again_in(BUSY_INTERVAL);

@@ -40,6 +40,8 @@ pub enum StateChange {
     BrokersRefilled(BTreeSet<i32>),
     /// All objects of these nodes are deleted.
     NodesRemoved(BTreeSet<i32>),
+    /// The status says what these brokers have lost with their former PVCs, if anything.
+    BrokersChecked(BTreeSet<i32>),
     VolumesReplaced(i32, NodeVolumes),
     /// The node's volumes already have the StorageClass that the resource names now.
     StorageClassNamed(i32, NodeVolumes),
@@ -93,6 +95,7 @@ impl StateChange {
                 state.drained = &state.drained - &ids;
             }
             Self::NodesRemoved(ids) => state.drained = &state.drained - &ids,
+            Self::BrokersChecked(ids) => state.observed.unchecked_brokers.retain(|id| !ids.contains(id)),
             Self::VolumesReplaced(id, volumes) | Self::StorageClassNamed(id, volumes) => {
                 state.disks.insert(id, volumes);
             }

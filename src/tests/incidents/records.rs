@@ -93,6 +93,37 @@ fn a_new_operator_process_reports_a_possible_loss() {
 }
 
 #[test]
+fn a_possible_loss_is_reported_also_if_the_broker_is_back_before_the_operator() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        simulation
+            .kafka
+            .state()
+            .put_topic("single", vec![vec![100]], BTreeMap::new());
+        brokers::update(&simulation.kafka);
+        replication::produce(&mut simulation.kafka.state(), "single", 50);
+
+        simulation.replace_disk(BROKERS[0]);
+        simulation.delete("pods", BROKERS[0]);
+        simulation.work_without_operator(20);
+        assert!(simulation.kafka.brokers_up().contains(&100));
+        wait_for(&mut simulation, "may have lost records of single-0").await;
+
+        // A later process doesn't report it again.
+        ticks(&mut simulation, 20).await;
+        annotate(
+            &simulation,
+            crate::api::ACKNOWLEDGE_DATA_LOSS,
+            &clock::now().to_string(),
+        );
+        wait_for(&mut simulation, "nothing to do").await;
+        simulation.kill();
+        ticks(&mut simulation, 20).await;
+        assert_eq!(simulation.gauge("data_lost"), "0");
+    });
+}
+
+#[test]
 fn a_stalled_rebalance_allows_drains_says_why_and_can_be_cancelled() {
     on_one_thread(async {
         let mut simulation = with_records(100).await;

@@ -321,6 +321,15 @@ impl Simulation {
         self.is_kubernetes_late = false;
     }
 
+    /// Runs ticks while the operator is down.
+    pub fn work_without_operator(&mut self, ticks: usize) {
+        self.kill();
+        for _ in 0..ticks {
+            clock::advance(TICK);
+            kube_controllers::step(&self.api, &self.kafka);
+        }
+    }
+
     /// All metrics, as Prometheus reads them.
     pub fn metrics(&self) -> String {
         let context = &self.operator.as_ref().unwrap().reconcilers.context;

@@ -29,10 +29,10 @@ pub struct HighWatermarks {
     /// A recovery of the quorum abandons the newest metadata. At other times, topics vanish because somebody deletes
     /// them.
     has_seen_recovery: bool,
-    /// Brokers whose PVCs were created again, until Kafka has said which partitions depend on them.
-    with_new_claims: BTreeSet<i32>,
-    /// Those of these partitions whose end was never read, until they have a leader.
+    /// Partitions whose end was never read and that depend on a new PVC, until they have a leader.
     unverifiable: BTreeSet<TopicPartition>,
+    /// Those of the state's unchecked brokers that are back, and whose partitions were all read since.
+    pub checked_brokers: BTreeSet<i32>,
     /// Until the status has it.
     pub loss: Option<DataLossStatus>,
 }
@@ -58,7 +58,12 @@ impl HighWatermarks {
                 .is_some_and(|status| status.data_loss.as_ref() == Some(loss))
         });
         self.has_seen_recovery |= input.state.recovery.is_some();
-        self.with_new_claims.extend(&input.state.observed.recreated_claims);
+
+        let observed = &input.state.observed;
+        let returned = &observed.unchecked_brokers - &observed.recreated_claims;
+        self.checked_brokers = &self.checked_brokers & &returned;
+        self.is_incomplete |= self.checked_brokers != returned;
+
         let Some((admin, view)) = admin.zip(input.partitions()) else {
             self.is_incomplete = true;
             return None;
@@ -74,9 +79,14 @@ impl HighWatermarks {
         if view.errors.is_empty() && input.state.recovery.is_none() {
             self.forget_missing_topics(view, &mut lost);
         }
-        self.note_unverifiable(view);
+        self.note_unverifiable(view, &(&observed.unchecked_brokers - &self.checked_brokers));
         let ends = self.read(admin, view, &mut lost).await;
         self.is_incomplete = ends.len() < view.partitions.len();
+
+        if view.errors.is_empty() {
+            let checked = returned.into_iter().filter(|broker| has_read_all(view, &ends, *broker));
+            self.checked_brokers.extend(checked);
+        }
 
         let mut possibly_lost = ShortList::default();
         for id in self.unverifiable.extract_if(.., |id| ends.contains_key(id)) {
@@ -92,8 +102,7 @@ impl HighWatermarks {
         Some(ends)
     }
 
-    fn note_unverifiable(&mut self, view: &PartitionsView) {
-        let brokers = std::mem::take(&mut self.with_new_claims);
+    fn note_unverifiable(&mut self, view: &PartitionsView, brokers: &BTreeSet<i32>) {
         for partition in &view.partitions {
             let depends_on = match partition.replicas.as_slice() {
                 [only] => Some(*only),
@@ -201,6 +210,14 @@ impl HighWatermarks {
         topic.ends.insert(partition.partition, end);
         Some(end)
     }
+}
+
+fn has_read_all(view: &PartitionsView, ends: &LogEnds, broker: i32) -> bool {
+    let mut partitions = view
+        .partitions
+        .iter()
+        .filter(|partition| partition.replicas.contains(&broker));
+    partitions.all(|partition| ends.contains_key(&partition.id()))
 }
 
 fn describe(lost: &ShortList, possibly_lost: &ShortList) -> Option<String> {

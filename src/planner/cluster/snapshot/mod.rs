@@ -47,6 +47,8 @@ pub struct Snapshot {
     pub consumer_lag_problem: Option<String>,
     /// A loss that the status doesn't have yet.
     pub data_loss: Option<crate::api::DataLossStatus>,
+    /// Brokers with a new PVC whose partitions were checked for a loss.
+    pub checked_brokers: BTreeSet<i32>,
     pub broker_load: BTreeMap<i32, BrokerLoad>,
     pub rates: Arc<PartitionRates>,
     pub tiered_storage: TieredStorageSnapshot,

@@ -14,6 +14,7 @@ pub fn follow(cluster: &Cluster, state: &mut ClusterState, watched: &WatchedObje
 
     let mut served = BTreeMap::new();
     let mut recreated = BTreeMap::new();
+    let mut with_new_claims = BTreeSet::new();
     let mut loss_accepted = BTreeSet::new();
     for node in cluster.nodes(state).iter().filter(|node| node.roles.broker) {
         let pod = watched.pod(node).filter(|pod| !pod.terminating);
@@ -22,14 +23,21 @@ pub fn follow(cluster: &Cluster, state: &mut ClusterState, watched: &WatchedObje
         }
 
         let current = current_claims(node, state, &uids);
+        let before = state.observed.served_claims.get(&node.id);
+        if let (Some(before), Some(current)) = (before, &current)
+            && is_recreated(before, current)
+        {
+            with_new_claims.insert(node.id);
+        }
+
         let assigned = node.disks.iter().map(|disk| &disk.claim);
         if pod.is_some_and(|pod| pod.ready && pod.claims.iter().eq(assigned))
             && let Some(current) = current
         {
             served.insert(node.id, current);
-        } else if let Some(before) = state.observed.served_claims.get(&node.id) {
+        } else if let Some(before) = before {
             if let Some(current) = current
-                && is_recreated(before, &current)
+                && with_new_claims.contains(&node.id)
             {
                 recreated.insert(node.id, current);
             }
@@ -40,6 +48,13 @@ pub fn follow(cluster: &Cluster, state: &mut ClusterState, watched: &WatchedObje
     // After a restore of all brokers, none has newer records that the others could wait for.
     if recreated.len() == served.len() {
         served = std::mem::take(&mut recreated);
+    }
+
+    let unchecked = &mut state.observed.unchecked_brokers;
+    if with_new_claims.len() == served.len() {
+        unchecked.clear();
+    } else {
+        unchecked.extend(with_new_claims);
     }
 
     state.observed.served_claims = served;
