@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 const CLEANUP_POLICY: &str = "cleanup.policy";
 const MAX_MESSAGE_BYTES: &str = "max.message.bytes";
+const SEGMENT_BYTES: &str = "segment.bytes";
 const TIMESTAMP_TYPE: &str = "message.timestamp.type";
 const RETENTION: [&str; 2] = ["retention.ms", "retention.bytes"];
 const TIMESTAMP_LIMITS: [&str; 2] = ["message.timestamp.before.max.ms", "message.timestamp.after.max.ms"];
@@ -111,7 +112,8 @@ impl Config {
         values
     }
 
-    /// The switch and the local retention of a tiered topic, also if that is its broker's default. Empty for others.
+    /// The switch, the local retention and the segment size of a tiered topic, also if they are its broker's defaults.
+    /// Empty for others.
     pub fn tiering(&self) -> BTreeMap<String, String> {
         tiering(&self.values)
     }
@@ -160,8 +162,12 @@ pub fn initial(source: &Config) -> BTreeMap<String, String> {
 
 /// See [`Config::tiering`].
 pub fn tiering(values: &BTreeMap<String, String>) -> BTreeMap<String, String> {
-    let is_tiered = is_true(values.get(ENABLE).map(String::as_str));
-    let names = LOCAL_RETENTION.into_iter().chain([ENABLE]).filter(|_| is_tiered);
+    if !is_true(values.get(ENABLE).map(String::as_str)) {
+        return BTreeMap::new();
+    }
+
+    // Kafka uploads only full segments, and those of another cluster's default size may not fit the volumes.
+    let names = LOCAL_RETENTION.into_iter().chain([ENABLE, SEGMENT_BYTES]);
     names
         .filter_map(|name| Some((name.to_owned(), values.get(name)?.clone())))
         .collect()
@@ -179,6 +185,15 @@ impl Plan {
     pub fn add_tiering(&mut self, source: &Config, target: &Config) {
         let mut differing = source.tiering();
         differing.retain(|name, value| target.get(name) != Some(value.as_str()));
+
+        // Kafka rejects a request that names a setting twice, and the source's own segment size follows anyway.
+        if source
+            .own_value(SEGMENT_BYTES)
+            .or(target.own_value(SEGMENT_BYTES))
+            .is_some()
+        {
+            differing.remove(SEGMENT_BYTES);
+        }
 
         // Kafka rejects a retention below the local one, so both have to change in one request.
         let list = if self.essential.is_empty() {
@@ -409,5 +424,21 @@ mod tests {
         assert_eq!(changes(&local, &tiered), "");
         assert!(tiered.offloads() && !local.offloads());
         assert_eq!(tiered.cluster_specific().len(), 3);
+    }
+
+    #[test]
+    fn a_tiered_copy_gets_the_segment_size_of_its_original_once() {
+        for size in ["segment.bytes=1024", "!segment.bytes=1024"] {
+            let source = config(&format!("!remote.storage.enable=true {size}"));
+            let target = config("!remote.storage.enable=true segment.bytes=2048");
+            let mut plan = plan(&source, &target, &BTreeSet::new(), 0);
+            plan.add_tiering(&source, &target);
+
+            assert_eq!(
+                differences(&target, &[plan.essential, plan.other].concat()),
+                "segment.bytes is 2048 here and should be 1024"
+            );
+            assert_eq!(tiering(&source.cluster_specific())[SEGMENT_BYTES], "1024");
+        }
     }
 }

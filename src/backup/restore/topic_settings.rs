@@ -12,7 +12,6 @@ const MAX_MESSAGE_BYTES: &str = "max.message.bytes";
 const TIMESTAMP_TYPE: &str = "message.timestamp.type";
 const OLDEST_TIMESTAMP: &str = "message.timestamp.before.max.ms";
 const MIN_IN_SYNC: &str = "min.insync.replicas";
-const SEGMENT_BYTES: &str = "segment.bytes";
 const NO_LIMIT: &str = "9223372036854775807";
 
 /// With these, a topic accepts every record unchanged.
@@ -44,18 +43,11 @@ pub struct ClusterDefaults {
 impl ClusterDefaults {
     /// The settings with which a created topic is tiered from its first record on, if the saved one was.
     pub fn tiering(&self, saved: &Topic) -> BTreeMap<String, String> {
-        if !self.has_tiered_storage {
-            return BTreeMap::new();
+        if self.has_tiered_storage {
+            topic_config::tiering(&saved.cluster_config)
+        } else {
+            BTreeMap::new()
         }
-
-        // Kafka uploads only full segments, and those of the default size may not fit the volumes.
-        let mut settings = topic_config::tiering(&saved.cluster_config);
-        if let Some(bytes) = saved_value(saved, SEGMENT_BYTES)
-            && !settings.is_empty()
-        {
-            settings.insert(SEGMENT_BYTES.to_owned(), bytes.to_owned());
-        }
-        settings
     }
 }
 
@@ -96,7 +88,7 @@ pub fn of_created(saved: &Topic, cluster: &ClusterDefaults, oldest_age_ms: Optio
     for (setting, value) in &saved.cluster_config {
         if setting == MIN_IN_SYNC || tiering.contains_key(setting) {
             values.insert(setting.clone(), value.clone());
-        } else {
+        } else if !values.contains_key(setting) {
             differences.push(format!("{setting} was {value}, and isn't set"));
         }
     }
