@@ -45,7 +45,8 @@ fn missing_in(document: &Value, wanted: &[CustomResourceDefinition]) -> Vec<Stri
     missing
 }
 
-fn schema_of(definition: &CustomResourceDefinition) -> Value {
+/// The OpenAPI schema of the only version.
+pub fn schema_of(definition: &CustomResourceDefinition) -> Value {
     let version = definition.spec.versions.first();
     let schema = version.and_then(|version| version.schema.as_ref()?.open_api_v3_schema.as_ref());
     serde_json::to_value(schema).unwrap_or_default()

@@ -1,6 +1,7 @@
 //! Generates a Markdown table of all fields of each kind from the definitions, like `kubectl explain --recursive`, but
 //! readable without a cluster.
 
+use crate::k8s::definitions::schema_of;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use serde_json::Value;
 use std::fmt::Write as _;
@@ -69,12 +70,6 @@ pub fn page(definition: &CustomResourceDefinition) -> String {
         text.push_str(&sections);
     }
     text
-}
-
-fn schema_of(definition: &CustomResourceDefinition) -> Value {
-    let mut document = serde_json::to_value(definition).unwrap_or_default();
-    let schema = document.pointer_mut("/spec/versions/0/schema/openAPIV3Schema");
-    schema.map(Value::take).unwrap_or_default()
 }
 
 fn properties(schema: &Value) -> impl Iterator<Item = (&String, &Value)> {
