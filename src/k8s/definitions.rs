@@ -67,6 +67,15 @@ fn compare(wanted: &Value, installed: &Value, path: &str, missing: &mut Vec<Stri
         }
     }
 
+    // A value that the CRD doesn't allow is rejected like an unknown field.
+    if let Some(allowed) = installed.get("enum").and_then(Value::as_array) {
+        let values = wanted.get("enum").and_then(Value::as_array).into_iter().flatten();
+        let lacking = values
+            .filter(|value| !allowed.contains(value))
+            .filter_map(Value::as_str);
+        missing.extend(lacking.map(|value| format!("{path}: {value}")));
+    }
+
     for key in ["items", "additionalProperties"] {
         if let (Some(wanted), Some(installed)) = (wanted.get(key), installed.get(key)) {
             compare(wanted, installed, &format!("{path}[]"), missing);
@@ -93,6 +102,15 @@ mod tests {
     fn newer_crds_and_kinds_that_are_not_installed_lack_nothing() {
         assert_eq!(missing_after(|_| {}), [""; 0]);
         assert_eq!(missing_after(|spec| spec["newer"] = json!({"type": "string"})), [""; 0]);
+    }
+
+    #[test]
+    fn a_value_that_an_older_crd_lacks_is_named() {
+        let missing = missing_after(|spec| {
+            spec["upgrade"]["properties"]["finalize"]["enum"] = json!(["Automatic"]);
+        });
+
+        assert_eq!(missing, ["ProductionKafka spec.upgrade.finalize: Manual"]);
     }
 
     #[test]
