@@ -5,8 +5,6 @@ use crate::harness::plugin::Plugin;
 use crate::harness::suite::Suite;
 use crate::harness::{Context, Report, install, resources};
 use anyhow::{Context as _, Result, ensure};
-use local_cluster::args::Target;
-use local_cluster::cluster::down;
 use local_cluster::exec;
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -30,14 +28,9 @@ fn run(context: &Context) -> Result<Report> {
         report.skip("teams", "it starts a local cluster");
         return Ok(report);
     }
-    local_cluster::build::packages::for_images()?;
-    let target = Target {
-        name: format!("{:.16}-net", context.target().name),
-        ..context.target().clone()
-    };
-    let tested = super::networks::start(&target, "--nodes=1").and_then(|own| tests(&own, &mut report));
-    down::down(&target.name)?;
-    tested.map(|()| report)
+
+    super::networks::on_own_cluster(context, "--nodes=1", |own| tests(own, &mut report))?;
+    Ok(report)
 }
 
 fn tests(context: &Context, report: &mut Report) -> Result<()> {

@@ -11,9 +11,8 @@ use crate::harness::server_pod::{self, S3, SILENT};
 use crate::harness::suite::Suite;
 use crate::harness::{Context, Report, resources};
 use anyhow::Result;
-use local_cluster::args::Target;
-use local_cluster::build::{packages, servers};
-use local_cluster::cluster::{Spec, containerd, down};
+use local_cluster::build::servers;
+use local_cluster::cluster::{Spec, containerd};
 use local_cluster::versions::{DEFAULT_KAFKA, MIRROR_MAKER};
 use pipeline::READY;
 use serde_json::json;
@@ -42,15 +41,9 @@ fn run(context: &Context) -> Result<Report> {
     if Spec::read(&context.target().name)?.network.enforce_policies {
         return tests(context, report);
     }
-    packages::for_images()?;
-    let target = Target {
-        name: format!("{:.16}-con", context.target().name),
-        ..context.target().clone()
-    };
-    let tested = networks::start(&target, &format!("--nodes=1 --kafka {DEFAULT_KAFKA} {MIRROR_MAKER}"))
-        .and_then(|own| tests(&own, report));
-    down::down(&target.name)?;
-    tested
+
+    let flags = format!("--nodes=1 --kafka {DEFAULT_KAFKA} {MIRROR_MAKER}");
+    networks::on_own_cluster(context, &flags, |own| tests(own, report))
 }
 
 fn tests(context: &Context, mut report: Report) -> Result<Report> {

@@ -13,8 +13,6 @@ use crate::harness::suite::Suite;
 use crate::harness::{Context, Report, diagnosis, documented, install};
 use anyhow::{Result, ensure};
 use fixture::{CLUSTER, NAMESPACE, READY, edit_file, exceptions};
-use local_cluster::args::Target;
-use local_cluster::cluster::down;
 use local_cluster::paths;
 use serde_json::{Value, json};
 use shop::Shop;
@@ -42,20 +40,14 @@ fn run(context: &Context) -> Result<Report> {
         return Ok(report);
     }
 
-    local_cluster::build::packages::for_images()?;
-    let target = Target {
-        name: format!("{:.16}-net", context.target().name),
-        ..context.target().clone()
-    };
-    let tested = super::networks::start(&target, "--nodes=1").and_then(|own| {
-        tests(&own, &mut report)?;
+    super::networks::on_own_cluster(context, "--nodes=1", |own| {
+        tests(own, &mut report)?;
         if !report.failed.is_empty() {
-            diagnosis::print(&own, NAMESPACE, install::NAMESPACE);
+            diagnosis::print(own, NAMESPACE, install::NAMESPACE);
         }
         Ok(())
-    });
-    down::down(&target.name)?;
-    tested.map(|()| report)
+    })?;
+    Ok(report)
 }
 
 fn tests(context: &Context, report: &mut Report) -> Result<()> {

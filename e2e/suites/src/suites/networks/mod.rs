@@ -63,24 +63,33 @@ fn run(context: &Context) -> Result<Report> {
         report.skip("other networks", "it starts local clusters");
         return Ok(report);
     }
-    // Packages must not be installed into the copy of /etc.
-    packages::for_images()?;
-    let target = Target {
-        name: format!("{:.16}-net", context.target().name),
-        ..context.target().clone()
-    };
     let is_chosen =
         |variant: &&Variant| context.only.is_empty() || context.only.iter().any(|only| only.starts_with(variant.name));
     for variant in VARIANTS.iter().filter(is_chosen) {
-        let tested = start(&target, variant.flags).and_then(|own| (variant.tests)(&own, &mut report));
-        down::down(&target.name)?;
-        tested?;
+        on_own_cluster(context, variant.flags, |own| (variant.tests)(own, &mut report))?;
     }
     Ok(report)
 }
 
-/// Starts a local cluster that enforces NetworkPolicies.
-pub(super) fn start(target: &Target, flags: &str) -> Result<Context> {
+/// Starts another local cluster, which enforces NetworkPolicies, runs `tests` on it, and removes it.
+pub(super) fn on_own_cluster<T>(
+    context: &Context,
+    flags: &str,
+    tests: impl FnOnce(&Context) -> Result<T>,
+) -> Result<T> {
+    // Packages must not be installed into the copy of /etc.
+    packages::for_images()?;
+
+    let target = Target {
+        name: format!("{:.16}-net", context.target().name),
+        ..context.target().clone()
+    };
+    let tested = start(&target, flags).and_then(|own| tests(&own));
+    down::down(&target.name)?;
+    tested
+}
+
+fn start(target: &Target, flags: &str) -> Result<Context> {
     let mut up = Command::new("unshare");
     up.args(["--mount", "sh", "-c", WITH_SYSTEMD_RESOLVED])
         .arg(std::env::current_exe()?);
