@@ -16,6 +16,7 @@ mod helper_pods;
 mod invariants;
 mod kafka;
 mod kafka_admin;
+mod kafka_changes;
 mod kafka_rules;
 mod kube_controllers;
 mod loggers;
