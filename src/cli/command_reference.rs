@@ -1,5 +1,6 @@
 //! Generates docs/commands.md from the definition of the command line.
 
+use super::examples;
 use clap::{Arg, Command};
 
 const INTRODUCTION: &str = "# Commands
@@ -48,8 +49,9 @@ fn section(command: &Command, parent: &Command, path: &str) -> String {
         after_help += "\n\nExit codes: 0 success; 1 an error.";
     }
 
+    let examples = examples::of(command, path.trim_start()).join("\n$ ");
     format!(
-        "\n##{path}\n\n{}.\n\n| argument | meaning |\n|---|---|\n{rows}\n{}\n",
+        "\n##{path}\n\n{}.\n\n```console\n$ {examples}\n```\n\n| argument | meaning |\n|---|---|\n{rows}\n{}\n",
         command.get_about().unwrap_or_default(),
         after_help.trim()
     )

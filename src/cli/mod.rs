@@ -15,6 +15,7 @@ pub(crate) mod completion;
 mod connector;
 pub(crate) mod crd;
 mod error;
+pub(crate) mod examples;
 mod fields;
 pub(crate) mod flags;
 mod import;
@@ -163,6 +164,7 @@ pub fn main() -> ExitCode {
         _ => command(),
     };
 
+    let definition = examples::added_to_help(definition, "");
     let matches = definition.try_get_matches_from(flags::after_subcommand(words));
     match matches.and_then(|matches| <Cli as clap::FromArgMatches>::from_arg_matches(&matches)) {
         Ok(cli) => dispatch(cli.command),

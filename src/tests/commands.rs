@@ -1,6 +1,6 @@
 //! The definition of the command line, and the pages that use it.
 
-use crate::cli::{command, command_reference, completion};
+use crate::cli::{command, command_reference, completion, examples};
 
 #[test]
 fn the_page_of_commands_is_generated() {
@@ -26,6 +26,21 @@ fn every_command_with_a_result_prints_json() {
             .collect::<Vec<_>>(),
         ["completion", "run"]
     );
+}
+
+/// The tests of the docs parse these examples.
+#[test]
+fn every_command_has_an_example_on_its_page_and_in_its_help() {
+    let page = command_reference::markdown(command());
+    for section in page.split("\n## ").skip(1) {
+        let path = section.lines().next().unwrap();
+        let example = format!("kubectl productionkafka {path} ");
+        let words = ["productionkafka"].into_iter().chain(path.split(' ')).chain(["--help"]);
+        let help = examples::added_to_help(command(), "").try_get_matches_from(words);
+
+        assert!(section.contains(&example), "{path}");
+        assert!(help.unwrap_err().to_string().contains(&example), "{path}");
+    }
 }
 
 #[test]
