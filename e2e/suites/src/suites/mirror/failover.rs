@@ -4,6 +4,7 @@
 use super::fixture::evidence;
 use super::sites::{self, EAST, LOST, Sites, TOO_LARGE, WEST, connect, write};
 use crate::harness::client_pod::BIN;
+use crate::harness::plugin::Plugin;
 use crate::harness::{Report, documented};
 use anyhow::{Context as _, Result, bail, ensure};
 use local_cluster::paths;
@@ -89,6 +90,12 @@ fn fail_over(sites: &Sites<'_>) -> Result<()> {
         sites,
         &format!("productionkafka mirror status east | grep '{announced}'"),
     )?;
+    for command in runbook::<4>("\n## Diagnose\n")? {
+        // `status` exits with 3 if it has found a problem.
+        let printed = output(sites, &format!("{command} || [ $? = 3 ]"))?;
+        ensure!(!printed.is_empty(), "`{command}` has printed nothing");
+    }
+
     let begun = Instant::now();
     let [take_over] = runbook("\n## Fail over\n")?;
     with_json(sites, &take_over, "writes", "Allowed")?;
@@ -174,7 +181,7 @@ fn runbook<const COUNT: usize>(heading: &str) -> Result<[String; COUNT]> {
 /// Runs a command as somebody does who has a context for each of the two clusters, and is at west. Both are namespaces here,
 /// so the contexts name them.
 fn output(sites: &Sites<'_>, command: &str) -> Result<String> {
-    let programs = paths::repository().join("target/e2e/operator-image");
+    let plugin = Plugin::install(sites.context, WEST)?;
     let script = format!(
         r#"set -e
         config=$(mktemp)
@@ -188,7 +195,7 @@ fn output(sites: &Sites<'_>, command: &str) -> Result<String> {
         kubectl config use-context {WEST} >&2
         {}
         rm "$config""#,
-        programs.display(),
+        plugin.folder().display(),
         command.replace("-n kafka ", "")
     );
     sites.context.sh(&script).with_context(|| format!("run {command}"))

@@ -8,7 +8,7 @@ use local_cluster::paths;
 use std::collections::BTreeSet;
 use std::fs;
 
-/// These need more than a cluster.
+/// The suites of these features run them.
 const LEFT_OUT: [&str; 2] = ["mirror.md", "tiered-storage.md"];
 /// The exit code with which a command of the plugin reports a problem of the cluster.
 const PROBLEM_FOUND: i32 = 3;

@@ -1,11 +1,13 @@
 //! Wrong settings, and a bucket that is down.
 
 use super::fixture::{HEALTH, KEYS, TieredCluster, tiered_config};
-use crate::harness::server_pod;
+use crate::harness::{documented, server_pod};
 use crate::suites::incidents::fixture::{CLUSTER, NAMESPACE, TIMEOUT};
 use anyhow::{Result, ensure};
 use serde_json::json;
 use std::time::{Duration, Instant};
+
+const RUNBOOK: &str = include_str!("../../../../../docs/runbooks/tiered-storage.md");
 
 /// Makes a mistake, waits until the status has its cause, and corrects it.
 fn stops_at_one_broker(
@@ -96,6 +98,7 @@ pub fn outage(cluster: &TieredCluster<'_>) -> Result<()> {
             }
             kafka.wait_status("conditions[?(@.type==\"Ready\")].status", "True")?;
             kafka.wait_status("tieredStorage", "hoursUntilFull")?;
+            diagnose(cluster)?;
             cluster
                 .kafka
                 .plugin
@@ -112,4 +115,26 @@ pub fn outage(cluster: &TieredCluster<'_>) -> Result<()> {
     ensure!(cluster.restarted(&before)?.is_empty(), "a node has restarted");
     cluster.client("read", "live", written)?;
     cluster.delete_topic("live")
+}
+
+/// Runs the commands of the runbook while the only partition of `live` can't be uploaded.
+fn diagnose(cluster: &TieredCluster<'_>) -> Result<()> {
+    let mut printed = String::new();
+    for command in documented::commands(RUNBOOK, "\n## Diagnose\n") {
+        // Any broker may lead the partition.
+        for broker in ["100", "101", "102"] {
+            let command = command
+                .replace("-n kafka", &format!("-n {NAMESPACE}"))
+                .replace("100", broker);
+            printed += &cluster.kafka.plugin.sh(&format!("{command} || true"))?;
+        }
+    }
+
+    for part in ["can't upload live", "hoursUntilFull", "RemoteStorageException"] {
+        ensure!(
+            printed.contains(part),
+            "the runbook's commands don't show {part:?}: {printed}"
+        );
+    }
+    Ok(())
 }
