@@ -153,8 +153,13 @@ pub const CASES: &[Case] = &[
     ),
     api(
         "unknown-authentication",
-        &[("/spec/listeners/0/authentication/type", r#""None""#)],
+        &[("/spec/listeners/0/authentication/type", r#""Password""#)],
         &["authentication.type", "Unsupported value"],
+    ),
+    api(
+        "no-login-without-exception",
+        &[("/spec/listeners/0/authentication/type", r#""None""#)],
+        &["listeners[0]", "exception, with reason and until, is required"],
     ),
     api(
         "version-without-patch",
