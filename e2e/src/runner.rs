@@ -5,7 +5,7 @@ use crate::checks::background::Beside;
 use crate::cli::{CheckArgs, Part, TestArgs};
 use anyhow::{Context as _, Result, bail};
 use e2e_suites::harness::suite::Suite;
-use e2e_suites::harness::{Context, Report, existing_cluster, install};
+use e2e_suites::harness::{Context, Report, existing_cluster, install, resources};
 use e2e_suites::suites;
 use local_cluster::args::{Target, UpArgs};
 use local_cluster::build::operator::{self, Purpose};
@@ -63,6 +63,7 @@ pub fn test(target: &Target, arguments: &TestArgs) -> Result<ExitCode> {
             None
         };
 
+        let mut left_behind: &[&str] = &[];
         for suite in &suites {
             if is_shared && suites::ON_SECOND_CLUSTER.contains(&suite.name) {
                 continue;
@@ -77,12 +78,24 @@ pub fn test(target: &Target, arguments: &TestArgs) -> Result<ExitCode> {
                 failures.extend(failed);
             }
 
+            // A failed suite keeps its pods for inspection, and they would take the cores from the next one.
+            for namespace in left_behind {
+                if let Err(error) = resources::discard(context, namespace) {
+                    println!("namespace {namespace} stays: {error:#}");
+                }
+            }
+
             println!("suite {}: {}", suite.name, suite.about);
             let started = Instant::now();
             let report = run_suite(suite, context);
             let line = closing_line(suite, &report, started);
             println!("{line}");
             summary.push(line);
+            left_behind = if report.failed.is_empty() {
+                &[]
+            } else {
+                suite.namespaces
+            };
             failures.extend(report.failed);
         }
         drop(second);
