@@ -218,11 +218,14 @@ async fn operate(args: Args) -> Result<(), RunError> {
 /// Waits while the CRDs are older than this version. Meanwhile the pod isn't ready, so the former version keeps running.
 async fn wait_for_crds(client: &kube::Client, heartbeat: &Heartbeat) {
     let wanted = super::crd::all();
+    let mut missing = Vec::new();
+
     loop {
-        let missing = match definitions::missing_fields(client, &wanted).await {
-            Ok(missing) => missing,
-            Err(error) => return tracing::warn!(error = %error.chain(), "can't check whether the CRDs are current"),
-        };
+        // After a failed read, the last answer still counts.
+        match definitions::missing_fields(client, &wanted).await {
+            Ok(fields) => missing = fields,
+            Err(error) => tracing::warn!(error = %error.chain(), "can't check whether the CRDs are current"),
+        }
         let Some(example) = missing.first() else { return };
 
         tracing::error!(
@@ -337,6 +340,31 @@ mod tests {
         ]);
         let refused = operate(line.unwrap().args).await;
         assert!(matches!(refused, Err(RunError::Unannounced)), "{refused:?}");
+    }
+
+    /// Whether the operator starts within an hour if it can read old CRDs this often, and all later reads fail.
+    async fn starts_after_reading_old_crds(times: usize) -> bool {
+        const OLD: &str = r#"{"components": {"schemas": {"dev.productionkafka.v1alpha1.KafkaTopic": {}}}}"#;
+
+        let mut answers = std::iter::repeat_n(OLD, times);
+        let service = tower::service_fn(move |_: http::Request<kube::client::Body>| {
+            let response = answers
+                .next()
+                .map(|answer| http::Response::new(kube::client::Body::from(answer.as_bytes().to_vec())))
+                .ok_or_else(|| std::io::Error::from(std::io::ErrorKind::ConnectionRefused));
+            std::future::ready(response)
+        });
+        let client = kube::Client::new(service, "default");
+        let heartbeat = Health::default().heartbeat("queue", Duration::from_mins(5));
+
+        let waiting = wait_for_crds(&client, &heartbeat);
+        tokio::time::timeout(Duration::from_hours(1), waiting).await.is_ok()
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_failed_read_does_not_end_the_wait_for_newer_crds() {
+        assert!(!starts_after_reading_old_crds(1).await);
+        assert!(starts_after_reading_old_crds(0).await);
     }
 
     #[tokio::test]
