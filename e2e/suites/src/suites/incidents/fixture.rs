@@ -150,8 +150,12 @@ impl<'a> TestCluster<'a> {
     }
 
     pub fn settle(&self) -> Result<()> {
+        self.settle_within(TIMEOUT)
+    }
+
+    pub fn settle_within(&self, timeout: Duration) -> Result<()> {
         self.context
-            .wait_until("the cluster is settled", TIMEOUT, || self.ensure_settled().map(Some))
+            .wait_until("the cluster is settled", timeout, || self.ensure_settled().map(Some))
     }
 
     /// `assignment` is as for `kafka-topics.sh`: `100:101,101:102` are two partitions with two replicas each.

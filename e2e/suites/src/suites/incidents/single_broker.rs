@@ -3,6 +3,7 @@
 use super::fixture::{CLUSTER, NAMESPACE, TIMEOUT, TestCluster, broker_pool, pod};
 use anyhow::{Result, ensure};
 use serde_json::json;
+use std::time::Duration;
 
 fn exec(cluster: &TestCluster<'_>, line: &str) -> Result<String> {
     cluster.kubectl(&["exec", &pod(100), "-c", "kafka", "--", "sh", "-c", line])
@@ -68,7 +69,8 @@ pub fn unequal_volumes(cluster: &mut TestCluster<'_>) -> Result<()> {
     }
 
     cluster.edit(&json!({"nodePools/1/replicas": 0, "nodePools/-": broker_pool("unequal", 1, &["2Gi", "256Mi"])}))?;
-    cluster.settle()?;
+    // Brokers that share two slow cores copy about 4 MB a second.
+    cluster.settle_within(Duration::from_mins(8))?;
     cluster
         .admin
         .set_bootstrap(format!("{CLUSTER}-unequal-200-0.{CLUSTER}-nodes.{NAMESPACE}.svc:9091"));
