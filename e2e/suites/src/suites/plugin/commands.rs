@@ -28,7 +28,7 @@ pub fn inspect(plugin: &Plugin<'_>, namespace: &str) -> Result<()> {
     plugin.expect("status other", 1, &["nothing is named other"])?;
     plugin.expect("status --context other", 1, &["kubeconfig"])?;
     plugin.expect("quorum orders -o json", 0, &["leaderEpoch"])?;
-    // The restart is held for two minutes after a container has restarted, as happens on a busy machine.
+    // On a busy machine a container may have restarted, and that blocks a rolling restart for two minutes.
     plugin.eventually("restart orders --dry-run", 0, &["not requested", "6 restarts"])?;
     let logs = plugin.expect("logs orders --tail 20 -o json", 0, &["\"node\":0", "\"node\":102"])?;
     let time = |line| {
