@@ -1,5 +1,7 @@
 //! Kafka's configuration: the effective value of a key, the source of the value, and changes to it.
 
+use std::fmt;
+
 /// The broker or topic that a configuration belongs to.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ConfigResource {
@@ -10,6 +12,17 @@ pub enum ConfigResource {
     Topic(String),
     /// Levels of the loggers in one node's process (KIP-412).
     Loggers(i32),
+}
+
+impl fmt::Display for ConfigResource {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Broker(id) => write!(out, "broker {id}"),
+            Self::ClusterDefault => out.write_str("all brokers"),
+            Self::Topic(name) => write!(out, "topic {name}"),
+            Self::Loggers(id) => write!(out, "the loggers of node {id}"),
+        }
+    }
 }
 
 /// The source of an effective value, in Kafka's order of precedence.

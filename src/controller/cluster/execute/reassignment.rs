@@ -4,6 +4,7 @@ use super::executor::Executor;
 use crate::api::RebalanceGoal;
 use crate::error::ReconcileError;
 use crate::kafka::{BrokerError, ErrorCode, KafkaAdmin, KafkaError, Outcomes, TopicPartition};
+use crate::planner::broker_config::key;
 use crate::planner::cluster::action::ReplicaMoves;
 use crate::planner::cluster::report::RejectedMove;
 use crate::planner::reassignment::status;
@@ -41,9 +42,13 @@ async fn send(
     rejected: &mut BTreeMap<TopicPartition, BrokerError>,
 ) -> Result<Vec<String>, KafkaError> {
     for changes in &moves.settings {
-        tracing::info!(?changes, "changing settings of a rebalance");
+        for change in changes {
+            let keys: Vec<&str> = change.ops.iter().map(key).collect();
+            tracing::info!(resource = %change.resource, ?keys, "changing settings of a rebalance");
+        }
+
         let outcomes = admin.incremental_alter_configs(changes.clone(), false).await?;
-        let refusal = |(resource, outcome): (_, Result<(), _>)| Some(format!("{resource:?}: {}", outcome.err()?));
+        let refusal = |(resource, outcome): (_, Result<(), _>)| Some(format!("{resource}: {}", outcome.err()?));
         if outcomes.values().any(Result::is_err) {
             return Ok(outcomes.into_iter().filter_map(refusal).collect());
         }

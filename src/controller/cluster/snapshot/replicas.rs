@@ -56,7 +56,7 @@ pub async fn observe(
             Ok(entries) => settings.extend(entries.into_iter().map(|entry| (resource.clone(), entry))),
             // The topic was deleted a moment ago.
             Err(error) if error.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => {}
-            Err(error) => unknown.push(format!("the configuration of {resource:?} can't be read: {error}")),
+            Err(error) => unknown.push(format!("the configuration of {resource} can't be read: {error}")),
         }
     }
 
