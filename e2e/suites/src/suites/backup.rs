@@ -21,15 +21,18 @@ pub const SUITE: Suite = Suite {
     bench: Some(bench),
 };
 
-/// `folder` gets the binary of the last release.
-fn program(context: &Context, command: &str, folder: &Path, purpose: Purpose) -> Result<Command> {
+fn program(context: &Context, command: &str) -> Result<Command> {
     let mut program = mirror_faults::program(context, command)?;
     program.arg("--s3").arg(go::one("versitygw")?);
+    Ok(program)
+}
 
+/// `folder` gets the binary.
+fn add_last_release(program: &mut Command, folder: &Path, purpose: Purpose) -> Result<()> {
     if let Some(release) = released::operator(versions::LAST_RELEASE, purpose)? {
         program.arg("--released").arg(release.unpack_binary(folder)?);
     }
-    Ok(program)
+    Ok(())
 }
 
 fn run(context: &Context) -> Result<Report> {
@@ -39,7 +42,8 @@ fn run(context: &Context) -> Result<Report> {
         return Ok(report);
     }
     let folder = tempfile::tempdir()?;
-    let mut program = program(context, "test", folder.path(), Purpose::Suites)?;
+    let mut program = program(context, "test")?;
+    add_last_release(&mut program, folder.path(), Purpose::Suites)?;
     program
         .arg("--samples")
         .arg(paths::repository().join("src/tests/released/backups"));
@@ -57,8 +61,13 @@ fn run(context: &Context) -> Result<Report> {
 fn bench(context: &Context) -> Result<Vec<Measurement>> {
     if context.is_local() {
         let folder = tempfile::tempdir()?;
-        let mut program = program(context, "bench-backup", folder.path(), Purpose::Measurement)?;
+        let mut program = program(context, "bench-backup")?;
         program.arg("--delay").arg(go::one("delay")?);
+
+        // The optimised build of the last release takes minutes, and only one case compares with it.
+        if context.only.is_empty() || context.only.iter().any(|only| "small_objects".contains(only)) {
+            add_last_release(&mut program, folder.path(), Purpose::Measurement)?;
+        }
 
         let has_passed = mirror_faults::read_lines(&mut program, |line| println!("{line}"))?;
         ensure!(has_passed, "the benchmark failed; its logs are in target/e2e/mirror");
