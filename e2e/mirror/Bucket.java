@@ -117,7 +117,7 @@ final class Bucket {
                                     options.s3,
                                     KEY,
                                     port,
-                                    certificate == null ? "" : " --cert %1$s.crt --key %1$s.key".formatted(certificate),
+                                    tlsOptions(),
                                     Files.createDirectories(folder.resolve("meta")),
                                     folder);
                     case AZURE -> "env AZURITE_ACCOUNTS=suite:%s %s/.bin/azurite-blob --blobPort %d"
@@ -132,6 +132,11 @@ final class Bucket {
             Child.run(List.of("node", "-e", CREATE_CONTAINER, library, storage().get("endpoint") + "/backups", KEY));
         }
         return this;
+    }
+
+    /** Unlike S3, the server would close each connection, and every request would cost a TLS handshake. */
+    private String tlsOptions() {
+        return certificate == null ? "" : " --cert %1$s.crt --key %1$s.key --keep-alive".formatted(certificate);
     }
 
     double cpuSeconds() {

@@ -224,10 +224,10 @@ pub fn command(module: &Path) -> Command {
 /// Build tag that leaves service discovery out of Prometheus. No other program uses it.
 const TAGS: &str = "remove_all_sd";
 
-/// Flags of the compiler. The linker would strip debug information anyway. Only Kubernetes and etcd run long enough to
-/// pay for the time that optimisation takes.
+/// Flags of the compiler. The linker would strip debug information anyway. Optimisation takes time, so only the
+/// programs whose speed matters get it: Kubernetes, etcd, and the S3 server, which shares the cores with benchmarks.
 fn compiler_flags(module: &Path) -> &'static str {
-    if module.ends_with("kubernetes") {
+    if module.ends_with("kubernetes") || module.ends_with(S3.folder) {
         "-gcflags=all=-dwarf=false"
     } else {
         "-gcflags=all=-dwarf=false -N -l"
