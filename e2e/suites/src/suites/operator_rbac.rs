@@ -71,32 +71,67 @@ const UNSEEN: [(&str, &str); 14] = [
 /// `long`: names of the suites that needn't have run.
 pub fn run(context: &Context, all: &[Suite], long: &[&str]) -> Result<Report> {
     let mut report = Report::of(context);
-    let name = "every right was used and is documented, and no other exists";
     let Some(audit) = &context.audit else {
-        report.skip(name, "no audit log on this cluster");
+        report.skip("the operator's permissions", "no audit log on this cluster");
         return Ok(report);
     };
+
     let mut entries = audit.since(Timestamp::UNIX_EPOCH, install::ACCOUNT)?;
     if let Ok(second) = Spec::read(&context.second_cluster()) {
         entries.extend(Audit::at(&second.audit_log()).since(Timestamp::UNIX_EPOCH, install::ACCOUNT)?);
     }
-    let seen = |namespace: &&str| {
-        let of = |entry: &Entry| {
-            entry
-                .object_ref
-                .as_ref()
-                .is_some_and(|object| object.namespace == **namespace)
-        };
-        entries.iter().any(of)
-    };
-    let mut others = all
-        .iter()
-        .filter(|suite| suite.operator && !suite.namespaces.is_empty() && !long.contains(&suite.name));
-    if let Some(missing) = others.find(|suite| !suite.namespaces.iter().any(&seen)) {
-        report.skip(name, &format!("suite {} hasn't run on this cluster", missing.name));
-        return Ok(report);
+    let used = used(&entries);
+
+    install::operator(context, "")?;
+    let granted = context.wait_until("the permissions are there", Duration::from_secs(20), || {
+        let all = granted(context)?;
+        Ok((!all.is_empty()).then_some(all))
+    })?;
+
+    report.test("the manual lists exactly the granted permissions", || {
+        is_told(&std::fs::read_to_string(paths::repository().join(PAGE))?, &granted)
+    });
+
+    report.test("every request so far is covered by a default installation", || {
+        let beyond: Vec<&String> = used.difference(&granted).collect();
+        ensure!(beyond.is_empty(), "used and not granted: {beyond:?}");
+        Ok(())
+    });
+
+    let is_excused = |right: &&String| UNSEEN.iter().any(|(unseen, _)| unseen == *right);
+    let unused: Vec<&String> = granted.difference(&used).filter(|right| !is_excused(right)).collect();
+    println!(
+        "          {} permissions are granted; not used so far: {unused:?}",
+        granted.len()
+    );
+
+    // Only the suites that haven't run could explain an unused permission.
+    let name = "every permission was used";
+    if !unused.is_empty()
+        && let Some(missing) = first_missing_suite(all, long, &entries)
+    {
+        report.skip(name, &format!("suite {missing} hasn't run on this cluster"));
+    } else {
+        report.test(name, || {
+            ensure!(unused.is_empty(), "granted and never used: {unused:?}");
+            Ok(())
+        });
     }
-    let used: BTreeSet<String> = entries
+    Ok(report)
+}
+
+/// A suite in whose namespaces the operator has sent no request.
+fn first_missing_suite(all: &[Suite], long: &[&str], entries: &[Entry]) -> Option<&'static str> {
+    let namespaces: BTreeSet<&str> = entries.iter().map(Entry::namespace).collect();
+    all.iter()
+        .filter(|suite| suite.operator && !suite.namespaces.is_empty() && !long.contains(&suite.name))
+        .find(|suite| !suite.namespaces.iter().any(|name| namespaces.contains(name)))
+        .map(|suite| suite.name)
+}
+
+/// The permissions that these requests need, as `verb kind`.
+fn used(entries: &[Entry]) -> BTreeSet<String> {
+    entries
         .iter()
         .filter(|entry| entry.object_ref.is_some())
         .flat_map(|entry| {
@@ -104,29 +139,7 @@ pub fn run(context: &Context, all: &[Suite], long: &[&str]) -> Result<Report> {
             let made = entry.is_created().then(|| format!("create {}", entry.right()));
             std::iter::once(format!("{} {}", entry.verb, entry.right())).chain(made)
         })
-        .collect();
-    report.test(name, || {
-        install::operator(context, "")?;
-        let granted = context.wait_until("the rights are there", Duration::from_secs(20), || {
-            let all = granted(context)?;
-            Ok((!all.is_empty()).then_some(all))
-        })?;
-        let is_excused = |right: &&String| UNSEEN.iter().any(|(unseen, _)| unseen == *right);
-        let idle: Vec<&String> = granted.difference(&used).filter(|right| !is_excused(right)).collect();
-        let beyond: Vec<&String> = used.difference(&granted).collect();
-        println!(
-            "          {} rights granted, {} of them used",
-            granted.len(),
-            granted.intersection(&used).count()
-        );
-        ensure!(idle.is_empty(), "granted and never used: {idle:?}");
-        ensure!(
-            beyond.is_empty(),
-            "used and not granted by this installation: {beyond:?}"
-        );
-        is_told(&std::fs::read_to_string(paths::repository().join(PAGE))?, &granted)
-    });
-    Ok(report)
+        .collect()
 }
 
 /// All permissions of the account in its own namespace and in a namespace that it watches, as `verb kind`.
