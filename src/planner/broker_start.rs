@@ -96,7 +96,7 @@ pub fn obstacle(own_id: i32, local: LocalLog, state: &PartitionState, logs: &Rep
 }
 
 #[cfg(test)]
-pub(super) mod tests {
+pub(crate) mod tests {
     use super::*;
     use crate::kafka::{LogEnd, ReplicaLog, TopicId};
 

@@ -65,7 +65,7 @@ pub async fn observe(
         cordoned: &cordoned,
         leaving,
     };
-    let mut input = input(&cluster, &partitions, &ongoing, &dirs, excluded);
+    let mut input = input(&cluster, partitions, &ongoing, &dirs, excluded);
 
     for broker in &mut input.brokers {
         let Some(Ok(dirs)) = dirs.get(&broker.id) else { continue };
@@ -150,7 +150,7 @@ fn replicas_on(dirs: &LogDirs, leaving: &BTreeSet<i32>) -> usize {
 
 fn input(
     cluster: &ClusterView,
-    partitions: &PartitionsView,
+    partitions: PartitionsView,
     ongoing: &BTreeMap<TopicPartition, Reassignment>,
     dirs: &LogDirs,
     ExcludedBrokers { cordoned, leaving }: ExcludedBrokers<'_>,
@@ -184,14 +184,15 @@ fn input(
     }
 }
 
-fn sized(partitions: &PartitionsView, sizes: &BTreeMap<TopicPartition, u64>) -> Vec<Partition> {
-    let with_sizes = partitions.partitions.iter().map(|state| {
-        let id = TopicPartition::new(state.topic.clone(), state.partition);
+/// Takes the names and lists over instead of copying them: this is the moment at which the operator needs most memory.
+fn sized(partitions: PartitionsView, sizes: &BTreeMap<&TopicPartition, u64>) -> Vec<Partition> {
+    let with_sizes = partitions.partitions.into_iter().map(|state| {
+        let id = TopicPartition::new(state.topic, state.partition);
         Partition {
             bytes: sizes.get(&id).copied().unwrap_or_default(),
             id: id.into(),
-            replicas: state.replicas.clone(),
-            isr: state.isr.clone(),
+            replicas: state.replicas,
+            isr: state.isr,
             traffic: Traffic::default(),
         }
     });
@@ -246,7 +247,7 @@ pub fn free_bytes(dir: &LogDir, max_percent: u64) -> Option<u64> {
 }
 
 /// Size of each partition's largest replica: a replica that is still being copied is smaller.
-fn sizes(dirs: &LogDirs) -> BTreeMap<TopicPartition, u64> {
+fn sizes(dirs: &LogDirs) -> BTreeMap<&TopicPartition, u64> {
     let mut sizes = BTreeMap::new();
     let replicas = dirs
         .values()
@@ -254,7 +255,7 @@ fn sizes(dirs: &LogDirs) -> BTreeMap<TopicPartition, u64> {
         .flatten()
         .flat_map(|dir| &dir.replicas);
     for replica in replicas {
-        let size: &mut u64 = sizes.entry(replica.partition.clone()).or_default();
+        let size: &mut u64 = sizes.entry(&replica.partition).or_default();
         *size = (*size).max(bytes(replica.size_bytes));
     }
     sizes
@@ -267,6 +268,39 @@ fn bytes(count: i64) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::kafka::PartitionState;
+    use crate::planner::broker_start::tests::offline;
+
+    #[test]
+    fn partitions_get_their_sizes_without_being_copied() {
+        let states: Vec<PartitionState> = (0..1_000)
+            .map(|partition| PartitionState { partition, ..offline() })
+            .collect();
+        let replica = |state: &PartitionState| LogDirReplica {
+            partition: state.id(),
+            size_bytes: state.partition.into(),
+            offset_lag: 0,
+            future: false,
+        };
+        let dir = LogDir {
+            path: "/data".to_owned(),
+            error: None,
+            total_bytes: None,
+            usable_bytes: None,
+            replicas: states.iter().map(replica).collect(),
+        };
+        let dirs = LogDirs::from([(100, Ok(vec![dir]))]);
+        let view = PartitionsView {
+            partitions: states,
+            errors: BTreeMap::new(),
+        };
+
+        let mut partitions = Vec::new();
+        let used = allocation_counter::measure(|| partitions = sized(view, &sizes(&dirs)));
+
+        assert!(partitions.iter().map(|partition| partition.bytes).eq(0..1_000));
+        assert!(used.count_total < 500, "{} allocations", used.count_total);
+    }
 
     #[test]
     fn a_broker_with_some_cordoned_directories_is_not_cordoned() {
