@@ -65,7 +65,7 @@ fn bench(context: &Context) -> Result<Vec<Measurement>> {
         program.arg("--delay").arg(go::one("delay")?);
 
         // The optimised build of the last release takes minutes, and only one case compares with it.
-        if context.only.is_empty() || context.only.iter().any(|only| "small_objects".contains(only)) {
+        if Report::of(context).selects("small_objects") {
             add_last_release(&mut program, folder.path(), Purpose::Measurement)?;
         }
 
