@@ -177,31 +177,43 @@ impl Cluster {
     /// All nodes, in the order of the pools and by id: those in the spec and those being decommissioned. A pool that
     /// isn't in the identity yet has no nodes. An id whose previous node is still being removed is left out.
     pub fn nodes<'a>(&'a self, state: &'a ClusterState) -> Vec<Node<'a>> {
-        let mut nodes = Vec::new();
-        for pool in &self.pools {
-            let Some(&first) = state.pools.get(&pool.name) else {
-                continue;
-            };
+        let pools = self.pools.iter();
+        pools.flat_map(|pool| self.nodes_of(state, pool)).collect()
+    }
 
-            let staying: BTreeSet<i32> = pool
-                .ids(first)
-                .filter(|id| !state.drained.contains(id))
-                // While the state can't be written, a new node would start without volumes.
-                .filter(|id| state.disks.contains_key(id))
-                .collect();
-            let block = first..first.saturating_add(BLOCK);
-            let decommissioning = state
-                .leaving
-                .union(&state.retiring)
-                .copied()
-                .filter(|id| block.contains(id));
+    /// Those of [`Self::nodes`] that have the role controller. Each node's configuration lists them, so pools of
+    /// brokers are skipped, unless a node may be giving up that role.
+    pub(crate) fn controller_nodes<'a>(&'a self, state: &'a ClusterState) -> Vec<Node<'a>> {
+        self.pools
+            .iter()
+            .filter(|pool| pool.roles.controller || !state.retiring.is_empty())
+            .flat_map(|pool| self.nodes_of(state, pool))
+            .filter(|node| node.roles.controller)
+            .collect()
+    }
 
-            let ids: BTreeSet<i32> = staying.iter().copied().chain(decommissioning).collect();
-            for id in ids {
-                nodes.push(self.build_node(state, pool, id, !staying.contains(&id)));
-            }
-        }
-        nodes
+    fn nodes_of<'a>(&self, state: &'a ClusterState, pool: &'a Pool) -> Vec<Node<'a>> {
+        let Some(&first) = state.pools.get(&pool.name) else {
+            return Vec::new();
+        };
+
+        let staying: BTreeSet<i32> = pool
+            .ids(first)
+            .filter(|id| !state.drained.contains(id))
+            // While the state can't be written, a new node would start without volumes.
+            .filter(|id| state.disks.contains_key(id))
+            .collect();
+        let block = first..first.saturating_add(BLOCK);
+        let decommissioning = state
+            .leaving
+            .union(&state.retiring)
+            .copied()
+            .filter(|id| block.contains(id));
+
+        let ids: BTreeSet<i32> = staying.iter().copied().chain(decommissioning).collect();
+        ids.into_iter()
+            .map(|id| self.build_node(state, pool, id, !staying.contains(&id)))
+            .collect()
     }
 
     fn build_node<'a>(&self, state: &'a ClusterState, pool: &'a Pool, id: i32, leaving: bool) -> Node<'a> {

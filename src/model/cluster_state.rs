@@ -454,7 +454,7 @@ mod tests {
         let mut state = complete(&cluster, Some(state));
         assert_eq!(state.retiring, BTreeSet::from([1, 2]));
         let nodes = |cluster: &crate::model::Cluster, state: &ClusterState| -> Vec<(i32, bool)> {
-            let nodes = cluster.nodes(state).into_iter().filter(|node| node.roles.controller);
+            let nodes = cluster.controller_nodes(state).into_iter();
             nodes.map(|node| (node.id, node.leaving)).collect()
         };
         assert_eq!(nodes(&cluster, &state), [(0, false), (1, true), (2, true)]);
@@ -498,6 +498,8 @@ mod tests {
 
         state.retire(101, &cluster.pools);
         assert_eq!(roles(&cluster, &state), ("Broker", false));
+        let controllers: Vec<i32> = cluster.controller_nodes(&state).iter().map(|node| node.id).collect();
+        assert!(controllers.ends_with(&[100, 102]), "{controllers:?}");
         assert!(state.drained.is_empty());
     }
 

@@ -180,9 +180,8 @@ fn extend(all: &mut BTreeMap<String, String>, table: &[(&str, &str)]) {
 
 fn identity(all: &mut BTreeMap<String, String>, cluster: &Cluster, state: &ClusterState, node: &Node<'_>) {
     let mut controllers: Vec<String> = cluster
-        .nodes(state)
+        .controller_nodes(state)
         .iter()
-        .filter(|node| node.roles.controller)
         .map(|node| format!("{}:{}", node.names.host, ports::CONTROLLER))
         .collect();
     // The list has the present controllers, because none of them is ready during the quorum bootstrap, and the Service
