@@ -67,7 +67,15 @@ async fn send(
             .iter()
             .map(|next| ((&next.id).into(), next.to.clone()))
             .collect();
-        tracing::info!(moves = ?of_broker, "moving replicas between the volumes of a broker");
+        for next in of_broker {
+            tracing::info!(
+                broker = next.broker,
+                partition = %next.id,
+                from = next.from,
+                to = next.to,
+                "moving replicas between the volumes of a broker"
+            );
+        }
 
         let outcomes = admin.alter_replica_log_dirs(first.broker, paths).await?;
         rejected.extend(
