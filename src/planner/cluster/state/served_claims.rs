@@ -50,7 +50,8 @@ pub fn follow(cluster: &Cluster, state: &mut ClusterState, watched: &WatchedObje
         served = std::mem::take(&mut recreated);
     }
 
-    // New PVCs for all brokers at once are the restore of a whole cluster, in which every partition would be reported.
+    // New PVCs for all brokers at once are the restore of a whole cluster. A check would report a possible loss for
+    // each partition that has one replica or no leader yet.
     let unchecked = &mut state.observed.unchecked_brokers;
     if with_new_claims.len() == served.len() {
         unchecked.clear();
