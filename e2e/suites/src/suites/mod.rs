@@ -103,7 +103,7 @@ pub const ALL: &[Suite] = &[
 pub const LONG: &[&str] = &[ledger::SUITE.name, release::SUITE.name];
 
 /// The suites that check how much memory the operator needs. They get an optimised build.
-pub const MEASURING: &[&str] = &[security::SUITE.name, scale::SUITE.name];
+pub const MEASURING: &[&str] = &[security::SUITE.name];
 
 /// The suites that run on a second cluster if all are asked for. They take about as long as the others.
 pub const ON_SECOND_CLUSTER: &[&str] = &[access::SUITE.name, rolling_updates::SUITE.name, quorum::SUITE.name];

@@ -5,6 +5,7 @@ use crate::harness::suite::Suite;
 use crate::harness::{Context, Measurement, Report};
 use anyhow::{Context as _, Result, ensure};
 use local_cluster::args::{Network, Target, UpArgs};
+use local_cluster::build::operator::Purpose;
 use local_cluster::build::{browser, cargo, packages};
 use local_cluster::cluster::{Spec, down, up};
 use local_cluster::{build, exec, paths};
@@ -17,7 +18,8 @@ pub const SUITE: Suite = Suite {
     about: "many and large clusters, with a real API server and a scripted Kafka",
     nodes: 0,
     kafka: &[],
-    operator: true,
+    // The operator runs as a process, so the suite compiles it itself and needs no image.
+    operator: false,
     namespaces: &[],
     run: |context| Ok(run(context)),
     bench: Some(bench),
@@ -50,7 +52,7 @@ fn run(context: &Context) -> Report {
         report.long(name, "two minutes", || {
             measure(
                 context,
-                &Programs::with(build::operator::binary())?,
+                &Programs::for_tests()?,
                 "large",
                 "--brokers=100 --existing-topics=10000 --applications=20",
             )
@@ -61,12 +63,7 @@ fn run(context: &Context) -> Report {
             packages::for_browser()?;
             let script = browser::scripts()?.join("visit.mjs");
             let arguments = format!("--applications=1000 --more-topics=4000 --browser={}", script.display());
-            measure(
-                context,
-                &Programs::with(build::operator::binary())?,
-                "topics_5000",
-                &arguments,
-            )
+            measure(context, &Programs::for_tests()?, "topics_5000", &arguments)
         });
     }
     report
@@ -94,6 +91,11 @@ struct Programs {
 }
 
 impl Programs {
+    fn for_tests() -> Result<Self> {
+        build::operator::image_for(Purpose::Measurement)?;
+        Self::with(build::operator::binary())
+    }
+
     /// Compiles `e2e/scale`. With `--workspace`, it shares its dependencies with the unit tests.
     fn with(operator: PathBuf) -> Result<Self> {
         let mut cargo = cargo::command();
