@@ -19,6 +19,7 @@ use uuid::Uuid;
 
 use super::state::{Cluster, Topic};
 
+const REPLICATION_FACTOR: usize = 3;
 /// Feature levels of Kafka 4.3.
 const FEATURES: [(&str, i16); 2] = [("metadata.version", 30), ("kraft.version", 1)];
 /// Endpoint type of KIP-919.
@@ -62,8 +63,15 @@ impl Topic {
     /// Up to three brokers in a row. The first one leads.
     fn replicas(self, partition: i32, brokers: &[BrokerId]) -> impl Iterator<Item = BrokerId> {
         let first = self.number + partition.unsigned_abs() as usize;
-        let replication_factor = brokers.len().min(3);
+        let replication_factor = brokers.len().min(REPLICATION_FACTOR);
         (first..first + replication_factor).filter_map(move |position| brokers.get(position % brokers.len()).copied())
+    }
+
+    /// Whether [`Self::replicas`] has the broker at this position of the list. All brokers search all partitions in
+    /// one process, and with that iterator, 200 of them would miss the operator's timeout.
+    const fn has_replica_at(self, partition: i32, position: usize, broker_count: usize) -> bool {
+        let first = (self.number + partition.unsigned_abs() as usize) % broker_count;
+        (position + broker_count - first) % broker_count < REPLICATION_FACTOR
     }
 }
 
@@ -180,12 +188,15 @@ impl Cluster {
 
     /// The replicas on a broker, by topic.
     fn logs_of(&self, broker: i32) -> Vec<DescribeLogDirsTopic> {
-        let broker_ids = self.broker_ids();
+        let Some(position) = self.brokers.iter().position(|id| *id == broker) else {
+            return Vec::new();
+        };
+        let broker_count = self.brokers.len();
 
         let mut topics = Vec::new();
         for (name, topic) in &self.topics {
             let logs: Vec<_> = (0..topic.partitions)
-                .filter(|index| topic.replicas(*index, &broker_ids).any(|id| id == broker))
+                .filter(|index| topic.has_replica_at(*index, position, broker_count))
                 .map(|index| {
                     DescribeLogDirsPartition::default()
                         .with_partition_index(index)
