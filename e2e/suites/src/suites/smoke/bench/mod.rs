@@ -1,5 +1,7 @@
 //! Benchmarks of the smoke suite. One cluster really runs. The other 19 need Kubernetes nodes that don't exist, so
 //! that only the operator has work with them.
+//!
+//! `--only one_cluster` measures just that cluster, for a minute, and compiles no released operator.
 
 pub mod fixture;
 mod many_clusters;
@@ -23,8 +25,13 @@ const SETTLE: Duration = Duration::from_secs(10);
 
 pub fn run(context: &Context) -> Result<Vec<Measurement>> {
     let mut figures = Figures::default();
-    let built = build_both(context)?;
-    let result = released(context, built, &mut figures).and_then(|()| measure(context, &mut figures));
+    load_release_build(context)?;
+
+    let result = if context.only.iter().any(|only| only == "one_cluster") {
+        only_one_cluster(context, &mut figures)
+    } else {
+        released(context, &mut figures).and_then(|()| measure(context, &mut figures))
+    };
     if let Err(error) = result {
         diagnosis::print(context, super::fixture::NAMESPACE, install::NAMESPACE);
         return Err(error);
@@ -32,22 +39,31 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
     Ok(figures.0)
 }
 
-/// Builds the released operator. With `--full`, both operators are compiled as for their published images, because most
-/// of their memory is the pages of their binaries.
-fn build_both(context: &Context) -> Result<Option<Released>> {
+/// With `--full`, operators are compiled as for their published images, because most of their memory is the pages of
+/// their binaries.
+fn load_release_build(context: &Context) -> Result<()> {
+    if context.is_local() && context.full {
+        containerd::load(&context.target().name, &build::operator::image_for(Purpose::Release)?)?;
+    }
+    Ok(())
+}
+
+fn build_released(context: &Context) -> Result<Option<Released>> {
     if !context.is_local() {
         return Ok(None);
     }
-    if !context.full {
-        return build::released::operator(FIRST_RELEASE, Purpose::Measurement);
-    }
-    containerd::load(&context.target().name, &build::operator::image_for(Purpose::Release)?)?;
-    build::released::operator(FIRST_RELEASE, Purpose::Release)
+
+    let purpose = if context.full {
+        Purpose::Release
+    } else {
+        Purpose::Measurement
+    };
+    build::released::operator(FIRST_RELEASE, purpose)
 }
 
 /// Measures the released operator in the same way, to compare it with this one within one run.
-fn released(context: &Context, built: Option<Released>, figures: &mut Figures) -> Result<()> {
-    let Some(released) = built else {
+fn released(context: &Context, figures: &mut Figures) -> Result<()> {
+    let Some(released) = build_released(context)? else {
         println!("not measured: the released operator, which needs a local cluster and the repository's history");
         return Ok(());
     };
@@ -78,6 +94,13 @@ fn measure(context: &Context, figures: &mut Figures) -> Result<()> {
     many_clusters::to_twenty(context).context("twenty clusters")?;
     std::thread::sleep(SETTLE);
     resident(context, figures, "operator_rss_20_clusters_19_unschedulable")?;
+    setup::clean(context)
+}
+
+fn only_one_cluster(context: &Context, figures: &mut Figures) -> Result<()> {
+    setup::clean(context)?;
+    install::operator(context, "")?;
+    one_cluster(context, figures)?;
     setup::clean(context)
 }
 

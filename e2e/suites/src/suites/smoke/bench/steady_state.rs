@@ -17,7 +17,9 @@ pub fn window(context: &Context, figures: &mut Figures) -> Result<()> {
     let Some(audit) = &context.audit else { return Ok(()) };
     setup::wait_ready(context)?;
     sleep(steady_state::SETTLE);
-    let window = Duration::from_secs(if context.full { 600 } else { 60 });
+
+    let is_long = context.full && context.only.is_empty();
+    let window = Duration::from_secs(if is_long { 600 } else { 60 });
     let (since, before) = (Timestamp::now(), process::operator(context)?);
     sleep(window);
     let after = process::operator(context)?;
