@@ -123,6 +123,8 @@ spec:
         - {name: MALLOC_ARENA_MAX, value: "1"}
         - {name: MALLOC_MMAP_THRESHOLD_, value: "131072"}
         - {name: MALLOC_TRIM_THRESHOLD_, value: "1048576"}
+        # Without malloc's caches, small free blocks merge at once, so the heap has fewer gaps.
+        - {name: GLIBC_TUNABLES, value: "glibc.malloc.mxfast=0:glibc.malloc.tcache_count=0"}
         # Image of the `prepare` init container in Kafka pods, and of ACL Jobs.
         - name: OPERATOR_IMAGE
           value: {{ include "productionkafka.image" . | quote }}

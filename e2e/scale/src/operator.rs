@@ -14,10 +14,11 @@ use crate::api::text;
 const METRICS_ADDRESS: &str = "127.0.0.1:8080";
 
 /// The settings of glibc's allocator in the chart's Deployment.
-const ALLOCATOR: [(&str, &str); 3] = [
+const ALLOCATOR: [(&str, &str); 4] = [
     ("MALLOC_ARENA_MAX", "1"),
     ("MALLOC_MMAP_THRESHOLD_", "131072"),
     ("MALLOC_TRIM_THRESHOLD_", "1048576"),
+    ("GLIBC_TUNABLES", "glibc.malloc.mxfast=0:glibc.malloc.tcache_count=0"),
 ];
 
 pub struct Operator {
