@@ -96,7 +96,7 @@ impl DiskUsage {
             return self.observe_endangered(admin, input, &scope, now).await;
         }
 
-        let answers = admin.describe_log_dirs(scope.serving.clone()).await.unwrap_or_default();
+        let answers = read_log_dirs(admin, scope.serving.clone()).await;
         let answers = successful(&answers);
         if let Some(view) = input.partitions().filter(|_| !answers.is_empty()) {
             let rates = Arc::make_mut(&mut self.rates);
@@ -135,10 +135,7 @@ impl DiskUsage {
             return;
         }
 
-        let answers = admin
-            .describe_log_dirs(brokers.into_iter().collect())
-            .await
-            .unwrap_or_default();
+        let answers = read_log_dirs(admin, brokers.into_iter().collect()).await;
         let answers = successful(&answers);
         if !answers.is_empty() {
             let usage = Usage {
@@ -193,6 +190,21 @@ impl DiskUsage {
 
         usage
     }
+}
+
+/// The status only leaves out the usage of a broker that doesn't answer, so the log gives the cause.
+async fn read_log_dirs(admin: &dyn KafkaAdmin, brokers: Vec<i32>) -> BTreeMap<i32, Result<Vec<LogDir>, KafkaError>> {
+    let answers = admin.describe_log_dirs(brokers).await.unwrap_or_else(|error| {
+        tracing::warn!(error = %error.explain(), "can't read how full the volumes of the brokers are");
+        BTreeMap::new()
+    });
+
+    for (broker, answer) in &answers {
+        if let Err(error) = answer {
+            tracing::warn!(broker, error = %error.explain(), "can't read how full the volumes of a broker are");
+        }
+    }
+    answers
 }
 
 /// The loads as a rebalance would find them. `None` if a broker hasn't answered.
