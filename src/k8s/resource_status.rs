@@ -40,7 +40,7 @@ pub fn hash_of<S: Serialize>(status: &S) -> u64 {
     }
 
     let mut hasher = DefaultHasher::new();
-    status.to_string().hash(&mut hasher);
+    status.hash(&mut hasher);
     hasher.finish()
 }
 
