@@ -254,6 +254,13 @@ impl<K: Limited> ResourceCache<K> {
         lock(&self.namespaces).keys().cloned().collect()
     }
 
+    /// The namespaces with a resource that is over the limit or can't be read. Usually there is none.
+    pub(crate) fn namespaces_with_exceptions(&self) -> BTreeSet<String> {
+        let all = lock(&self.namespaces);
+        let with_exceptions = all.iter().filter(|(_, namespace)| namespace.exceptions > 0);
+        with_exceptions.map(|(name, _)| name.clone()).collect()
+    }
+
     /// The objects of all namespaces.
     pub fn all(&self) -> impl Iterator<Item = Arc<K>> + use<K> {
         let all = lock(&self.namespaces);

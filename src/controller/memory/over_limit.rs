@@ -28,12 +28,12 @@ pub async fn report(context: &Context, item: &WorkItem) {
         WorkItem::Cluster(_) => report_each(context, &stores.clusters, namespace).await,
         // These may be in the namespaces of teams.
         WorkItem::Users(_) => {
-            for namespace in stores.users.namespaces() {
+            for namespace in stores.users.namespaces_with_exceptions() {
                 report_each(context, &stores.users, &namespace).await;
             }
         }
         WorkItem::Topics(_) => {
-            for namespace in stores.topics.namespaces() {
+            for namespace in stores.topics.namespaces_with_exceptions() {
                 report_each(context, &stores.topics, &namespace).await;
             }
         }

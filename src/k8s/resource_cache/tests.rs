@@ -54,6 +54,7 @@ fn a_namespace_with_too_many_resources_takes_no_memory_from_others() {
         (completeness("few"), completeness("many")),
         (Completeness::Complete, Completeness::Partial)
     );
+    assert_eq!(objects.namespaces_with_exceptions(), ["many".to_owned()].into());
     assert!(!objects.needs_list());
     let kept = objects.select("many", |_| true).objects.len();
 
