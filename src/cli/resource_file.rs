@@ -159,7 +159,8 @@ fn parsed(mut resource: Value) -> Result<ProductionKafka, FileError> {
         super::output::note(format_args!("warning: {warning}"));
     }
 
-    serde_path_to_error::deserialize(resource).map_err(|error| FileError::Field {
+    // By reference, like the import from Strimzi, so that the binary has only one copy of this large parser.
+    serde_path_to_error::deserialize(&resource).map_err(|error| FileError::Field {
         path: error.path().to_string(),
         problem: error.into_inner().to_string(),
     })
