@@ -87,10 +87,10 @@ impl KafkaClient {
         for batch in partitions.chunks(PARTITIONS_PER_REQUEST) {
             let api = ListEnds {
                 query,
-                partitions: batch.to_vec(),
+                partitions: batch,
                 timeout_ms: self.broker_timeout_ms(),
             };
-            ends.extend(self.caller.call(Target::Node(broker), api).await?);
+            ends.append(&mut self.caller.call(Target::Node(broker), api).await?);
         }
         Ok(ends)
     }

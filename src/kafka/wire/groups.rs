@@ -173,6 +173,31 @@ impl Api for FetchOffsets {
     }
 }
 
+pub(super) fn list_offsets(edge: Edge, partitions: &[TopicPartition], version: i16) -> ListOffsetsRequest {
+    let timestamp = match edge {
+        Edge::End | Edge::Stable => -1,
+        Edge::LocalStart if version >= FIRST_WITH_LOCAL_START => -4,
+        Edge::Start | Edge::LocalStart => -2,
+        Edge::Time(time) => time.max(0),
+    };
+
+    let topics = by_topic(partitions).into_iter().map(|(topic, partitions)| {
+        let entries = partitions.into_iter().map(|index| {
+            ListOffsetsPartition::default()
+                .with_partition_index(index)
+                .with_timestamp(timestamp)
+        });
+        ListOffsetsTopic::default()
+            .with_name(topic_name(topic))
+            .with_partitions(entries.collect())
+    });
+
+    ListOffsetsRequest::default()
+        .with_replica_id(BrokerId(-1))
+        .with_isolation_level(if edge == Edge::Stable { READ_COMMITTED } else { 0 })
+        .with_topics(topics.collect())
+}
+
 impl Api for LogOffsets {
     const NAME: &'static str = "ListOffsets";
     const REPEAT: Repeat = Repeat::Safe;
@@ -180,29 +205,7 @@ impl Api for LogOffsets {
     type Output = BTreeMap<TopicPartition, Result<i64, BrokerError>>;
 
     fn request(&self, version: i16) -> Result<ListOffsetsRequest, ProtocolFault> {
-        let timestamp = match self.edge {
-            Edge::End | Edge::Stable => -1,
-            Edge::LocalStart if version >= FIRST_WITH_LOCAL_START => -4,
-            Edge::Start | Edge::LocalStart => -2,
-            Edge::Time(time) => time.max(0),
-        };
-
-        let topics = by_topic(&self.partitions).into_iter().map(|(topic, partitions)| {
-            let entries = partitions.into_iter().map(|index| {
-                ListOffsetsPartition::default()
-                    .with_partition_index(index)
-                    .with_timestamp(timestamp)
-            });
-            ListOffsetsTopic::default()
-                .with_name(topic_name(topic))
-                .with_partitions(entries.collect())
-        });
-
-        Ok(ListOffsetsRequest::default()
-            .with_replica_id(BrokerId(-1))
-            .with_isolation_level(if self.edge == Edge::Stable { READ_COMMITTED } else { 0 })
-            .with_timeout_ms(self.timeout_ms)
-            .with_topics(topics.collect()))
+        Ok(list_offsets(self.edge, &self.partitions, version).with_timeout_ms(self.timeout_ms))
     }
 
     fn read(&self, response: ListOffsetsResponse) -> Result<Self::Output, Refusal> {

@@ -1,6 +1,6 @@
 //! `ListOffsets` with leader epochs, and `OffsetForLeaderEpoch` (KIP-320). Partitions with an error are left out.
 
-use super::groups::{Edge, LogOffsets};
+use super::groups::{Edge, LogOffsets, list_offsets};
 use super::{entries_by_topic, topic_name};
 use crate::kafka::call::{Api, Refusal, Repeat};
 use crate::kafka::errors::ProtocolFault;
@@ -10,7 +10,7 @@ use kafka_protocol::messages::offset_for_leader_epoch_request::{OffsetForLeaderP
 use kafka_protocol::messages::{
     BrokerId, ListOffsetsRequest, ListOffsetsResponse, OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse,
 };
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 
 const CONSUMER: BrokerId = BrokerId(-1);
 /// With this replica id, followers answer too, and don't stop at the high watermark.
@@ -27,9 +27,9 @@ pub(crate) enum OffsetQuery {
     NewestRecord,
 }
 
-pub(crate) struct ListEnds {
+pub(crate) struct ListEnds<'a> {
     pub query: OffsetQuery,
-    pub partitions: Vec<TopicPartition>,
+    pub partitions: &'a [TopicPartition],
     pub timeout_ms: i32,
 }
 
@@ -41,19 +41,14 @@ pub(crate) struct EpochEnds {
     pub epochs: BTreeMap<TopicPartition, i32>,
 }
 
-impl Api for ListEnds {
+impl Api for ListEnds<'_> {
     const NAME: &'static str = "ListOffsets";
     const REPEAT: Repeat = Repeat::Safe;
     type Request = ListOffsetsRequest;
     type Output = LogEnds;
 
     fn request(&self, version: i16) -> Result<ListOffsetsRequest, ProtocolFault> {
-        let of_leader = LogOffsets {
-            edge: Edge::End,
-            partitions: self.partitions.clone(),
-            timeout_ms: self.timeout_ms,
-        };
-        let mut request = of_leader.request(version)?;
+        let mut request = list_offsets(Edge::End, self.partitions, version).with_timeout_ms(self.timeout_ms);
 
         if self.query != OffsetQuery::HighWatermark {
             request.replica_id = DEBUGGING;
@@ -70,19 +65,26 @@ impl Api for ListEnds {
         let topics = response.topics.iter();
         check_names(topics.map(|topic| (&topic.name.0, topic.partitions.len())))?;
 
-        let mut ends = LogEnds::new();
+        let asked: HashSet<(&str, i32)> = self
+            .partitions
+            .iter()
+            .map(|id| (id.topic.as_str(), id.partition))
+            .collect();
+
+        let mut ends = Vec::with_capacity(asked.len());
         for topic in &response.topics {
-            for partition in topic.partitions.iter().filter(|partition| partition.error_code == 0) {
-                let end = LogEnd {
-                    epoch: partition.leader_epoch,
-                    offset: partition.offset,
-                };
-                let id = TopicPartition::new(topic.name.to_string(), partition.partition_index);
-                ends.insert(id, end);
+            let name = topic.name.as_str();
+            for partition in &topic.partitions {
+                if partition.error_code == 0 && asked.contains(&(name, partition.partition_index)) {
+                    let end = LogEnd {
+                        epoch: partition.leader_epoch,
+                        offset: partition.offset,
+                    };
+                    ends.push((TopicPartition::new(name, partition.partition_index), end));
+                }
             }
         }
-
-        Ok(self.partitions.iter().filter_map(|id| ends.remove_entry(id)).collect())
+        Ok(ends.into_iter().collect())
     }
 
     fn throttle_ms(response: &ListOffsetsResponse) -> i32 {
