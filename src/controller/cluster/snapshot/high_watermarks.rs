@@ -43,10 +43,18 @@ struct KnownTopic {
     ends: BTreeMap<i32, LogEnd>,
 }
 
+struct AskedPartition<'a> {
+    state: &'a PartitionState,
+    /// The leader epoch of the last reading.
+    known_epoch: Option<i32>,
+}
+
+/// For partitions with another leader epoch than before: where the former one ends now.
+type EpochEnds = BTreeMap<TopicPartition, i64>;
+
 struct LeaderAnswer {
     ends: LogEnds,
-    /// For partitions with another leader epoch than before: where the former one ends now.
-    epoch_ends: BTreeMap<TopicPartition, i64>,
+    epoch_ends: EpochEnds,
 }
 
 impl HighWatermarks {
@@ -115,7 +123,8 @@ impl HighWatermarks {
     }
 
     fn forget_missing_topics(&mut self, view: &PartitionsView, lost: &mut ShortList) {
-        let existing: BTreeSet<TopicId> = view.partitions.iter().map(|partition| partition.topic_id).collect();
+        let first_partitions = topics(view).filter_map(<[_]>::first);
+        let existing: BTreeSet<TopicId> = first_partitions.map(|partition| partition.topic_id).collect();
         let is_loss = std::mem::take(&mut self.has_seen_recovery);
         for (_, topic) in Arc::make_mut(&mut self.topics).extract_if(.., |id, _| !existing.contains(id)) {
             if is_loss {
@@ -125,34 +134,47 @@ impl HighWatermarks {
     }
 
     async fn read(&mut self, admin: &dyn KafkaAdmin, view: &PartitionsView, lost: &mut ShortList) -> LogEnds {
-        let mut by_leader: BTreeMap<i32, Vec<&PartitionState>> = BTreeMap::new();
-        for partition in &view.partitions {
-            if let Some(leader) = partition.leader {
-                by_leader.entry(leader).or_default().push(partition);
-            }
-        }
-
-        let mut requests = Vec::new();
-        for (leader, partitions) in &by_leader {
-            requests.push(tokio::time::timeout(TIMEOUT, self.ask(admin, *leader, partitions)));
-        }
+        let by_leader = self.by_leader(view);
+        let requests = by_leader
+            .iter()
+            .map(|(leader, partitions)| tokio::time::timeout(TIMEOUT, ask(admin, *leader, partitions)));
         let answers = join_all(requests).await;
 
-        let mut ends = LogEnds::new();
-        for ((leader, partitions), answer) in by_leader.into_iter().zip(answers) {
+        let mut ends = Vec::with_capacity(view.partitions.len());
+        let mut epoch_ends = BTreeMap::new();
+        for (leader, answer) in by_leader.into_keys().zip(answers) {
             match answer {
                 Ok(Ok(answer)) => {
-                    for partition in partitions {
-                        if let Some(end) = self.compare(partition, &answer, lost) {
-                            ends.insert(partition.id(), end);
-                        }
-                    }
+                    ends.extend(answer.ends);
+                    epoch_ends.extend(answer.epoch_ends);
                 }
                 Ok(Err(error)) => tracing::debug!(leader, %error, "can't read the high watermarks"),
                 Err(error) => tracing::debug!(leader, %error, "can't read the high watermarks"),
             }
         }
+
+        let ends: LogEnds = ends.into_iter().collect();
+        for first in topics(view).filter_map(<[_]>::first) {
+            self.compare(first, &ends, &epoch_ends, lost);
+        }
         ends
+    }
+
+    fn by_leader<'a>(&self, view: &'a PartitionsView) -> BTreeMap<i32, Vec<AskedPartition<'a>>> {
+        let mut by_leader: BTreeMap<i32, Vec<AskedPartition<'a>>> = BTreeMap::new();
+        for partitions in topics(view) {
+            let topic = partitions.first().and_then(|first| self.topics.get(&first.topic_id));
+
+            for state in partitions {
+                let Some(leader) = state.leader else { continue };
+                let known = topic.and_then(|topic| topic.ends.get(&state.partition));
+                by_leader.entry(leader).or_default().push(AskedPartition {
+                    state,
+                    known_epoch: known.map(|end| end.epoch),
+                });
+            }
+        }
+        by_leader
     }
 
     fn known(&self, partition: &PartitionState) -> Option<LogEnd> {
@@ -163,53 +185,68 @@ impl HighWatermarks {
             .copied()
     }
 
-    async fn ask(
-        &self,
-        admin: &dyn KafkaAdmin,
-        leader: i32,
-        partitions: &[&PartitionState],
-    ) -> Result<LeaderAnswer, KafkaError> {
-        let ids = partitions.iter().copied().map(PartitionState::id).collect();
-        let ends = admin.high_watermarks(leader, ids).await?;
-
-        let mut former_epochs = BTreeMap::new();
-        for partition in partitions {
-            if let Some(known) = self.known(partition)
-                && ends.get(&partition.id()).is_some_and(|end| end.epoch != known.epoch)
-            {
-                former_epochs.insert(partition.id(), known.epoch);
-            }
-        }
-        let epoch_ends = if former_epochs.is_empty() {
-            BTreeMap::new()
-        } else {
-            admin.epoch_ends(leader, former_epochs).await?
-        };
-        Ok(LeaderAnswer { ends, epoch_ends })
-    }
-
-    /// Remembers and returns the new end. If the answer is incomplete, the former one stays for the next comparison.
-    fn compare(&mut self, partition: &PartitionState, answer: &LeaderAnswer, lost: &mut ShortList) -> Option<LogEnd> {
-        let id = partition.id();
-        let end = *answer.ends.get(&id)?;
-        if let Some(known) = self.known(partition)
-            && known.epoch != end.epoch
-        {
-            let epoch_end = *answer.epoch_ends.get(&id)?;
-            let kept = if epoch_end < 0 { end.offset } else { epoch_end };
-            if kept < known.offset {
-                lost.push(|| format!("{id} (offsets {kept} to {})", known.offset - 1));
-            }
+    /// Remembers the new ends of the topic that has this partition.
+    fn compare(&mut self, partition: &PartitionState, ends: &LogEnds, epoch_ends: &EpochEnds, lost: &mut ShortList) {
+        let name = &partition.topic;
+        let from_first = ends.range(TopicPartition::new(name, 0)..);
+        let mut of_topic = from_first.take_while(|(id, _)| id.topic == *name).peekable();
+        if of_topic.peek().is_none() {
+            return;
         }
 
         let topic = Arc::make_mut(&mut self.topics).entry(partition.topic_id);
         let topic = topic.or_insert_with(|| KnownTopic {
-            name: id.topic,
+            name: name.clone(),
             ends: BTreeMap::new(),
         });
-        topic.ends.insert(partition.partition, end);
-        Some(end)
+
+        for (id, end) in of_topic {
+            if let Some(known) = topic.ends.insert(id.partition, *end)
+                && known.epoch != end.epoch
+                && let Some(epoch_end) = epoch_ends.get(id).copied()
+            {
+                let kept = if epoch_end < 0 { end.offset } else { epoch_end };
+                if kept < known.offset {
+                    lost.push(|| format!("{id} (offsets {kept} to {})", known.offset - 1));
+                }
+            }
+        }
     }
+}
+
+/// The partitions of each topic. Searching once for each topic instead of each partition saves much time in a large
+/// cluster.
+fn topics(view: &PartitionsView) -> impl Iterator<Item = &[PartitionState]> {
+    view.partitions.chunk_by(|left, right| left.topic == right.topic)
+}
+
+async fn ask(
+    admin: &dyn KafkaAdmin,
+    leader: i32,
+    partitions: &[AskedPartition<'_>],
+) -> Result<LeaderAnswer, KafkaError> {
+    let ids = partitions.iter().map(|asked| asked.state.id()).collect();
+    let mut ends = admin.high_watermarks(leader, ids).await?;
+
+    let mut former_epochs = BTreeMap::new();
+    for asked in partitions {
+        let Some(known) = asked.known_epoch else { continue };
+        let id = asked.state.id();
+        if ends.get(&id).is_some_and(|end| end.epoch != known) {
+            former_epochs.insert(id, known);
+        }
+    }
+    if former_epochs.is_empty() {
+        return Ok(LeaderAnswer {
+            ends,
+            epoch_ends: EpochEnds::new(),
+        });
+    }
+
+    // If the answer is incomplete, the former end stays for the next comparison.
+    let epoch_ends = admin.epoch_ends(leader, former_epochs.clone()).await?;
+    ends.retain(|id, _| !former_epochs.contains_key(id) || epoch_ends.contains_key(id));
+    Ok(LeaderAnswer { ends, epoch_ends })
 }
 
 fn has_read_all(view: &PartitionsView, ends: &LogEnds, broker: i32) -> bool {
