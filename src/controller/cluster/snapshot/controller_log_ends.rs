@@ -39,7 +39,7 @@ pub async fn observe(context: &Context, input: &ClusterInput, last: ControllerLo
         return ControllerLogEnds::default();
     }
 
-    let nodes = input.nodes().into_iter().filter(|node| node.roles.controller);
+    let nodes = input.cluster.controller_nodes(&input.state).into_iter();
     let requests = nodes.filter_map(|node| {
         let pod = input.pod(&node).filter(|pod| pod.running && !pod.terminating)?;
         let address = format!("{}:{}", pod.host()?, ports::METRICS);

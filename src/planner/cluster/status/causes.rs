@@ -185,7 +185,7 @@ fn of_quorum(input: &ClusterInput, status: &ProductionKafkaStatus) -> Option<Not
         )));
     }
 
-    let mut controllers = input.nodes().into_iter().filter(|node| node.roles.controller);
+    let mut controllers = input.cluster.controller_nodes(&input.state).into_iter();
     let failing = controllers.find_map(|node| Some((node.id, input.pod(&node)?.trouble.as_ref()?)));
     let runs =
         |node: &&NodeStatus| node.is_controller() && matches!(node.phase, NodePhase::Running | NodePhase::Starting);
