@@ -1,6 +1,7 @@
 //! Reads the state of Kafka once per reconciliation for all steps: quorum, brokers, partitions, features. The result
 //! has the time and, if something is missing, the reason. It must not change anything.
 
+use super::disk_usage::read_log_dirs;
 use crate::controller::connections::Connections;
 use crate::kafka::admin::KafkaAdmin;
 use crate::kafka::endpoint::{Endpoint, Endpoints, Target};
@@ -214,8 +215,7 @@ async fn failed_dirs(admin: &dyn KafkaAdmin, kafka: &KafkaSnapshot) -> BTreeMap<
         return BTreeMap::new();
     }
 
-    let log_dirs = admin.describe_log_dirs(suspects.iter().copied().collect()).await;
-    let log_dirs = log_dirs.unwrap_or_default();
+    let log_dirs = read_log_dirs(admin, suspects.iter().copied().collect()).await;
     let failed = |id: i32| {
         let dirs = log_dirs.get(&id).and_then(|dirs| dirs.as_ref().ok());
         let failed = dirs.into_iter().flatten().filter(|dir| dir.error.is_some());
