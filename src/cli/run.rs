@@ -226,13 +226,17 @@ async fn wait_for_crds(client: &kube::Client, heartbeat: &Heartbeat) {
             Ok(fields) => missing = fields,
             Err(error) => tracing::warn!(error = %error.chain(), "can't check whether the CRDs are current"),
         }
-        let Some(example) = missing.first() else { return };
+        let fields = match missing.as_slice() {
+            [] => return,
+            [only] => only.clone(),
+            [first, second] => format!("{first} and {second}"),
+            [first, others @ ..] => format!("{first} and {} more fields", others.len()),
+        };
 
         tracing::error!(
-            "the CRDs are older than operator {}, so it waits: they lack {example} and {} more fields; upgrade the \
-             chart productionkafka-crds (docs/upgrade-the-operator.md)",
-            VERSION.as_str(),
-            missing.len() - 1
+            "the CRDs are older than operator {}, so it waits: they lack {fields}; upgrade the chart \
+             productionkafka-crds (docs/upgrade-the-operator.md)",
+            VERSION.as_str()
         );
         heartbeat.beat();
         tokio::time::sleep(CRD_CHECK_INTERVAL).await;
