@@ -22,6 +22,8 @@ use std::time::Duration;
 
 /// Time until the operator is idle and has freed unused memory.
 const SETTLE: Duration = Duration::from_secs(10);
+const SHORT_WINDOW: Duration = Duration::from_secs(60);
+const LONG_WINDOW: Duration = Duration::from_secs(600);
 
 pub fn run(context: &Context) -> Result<Vec<Measurement>> {
     let mut figures = Figures::default();
@@ -70,7 +72,7 @@ fn released(context: &Context, figures: &mut Figures) -> Result<()> {
     setup::clean(context)?;
     install::released(context, &released)?;
     let mut own = Figures::default();
-    one_cluster(context, &mut own).context("the released operator")?;
+    one_cluster(context, window(context), &mut own).context("the released operator")?;
     for figure in own.0 {
         figures.add(&format!("released_{}", figure.name), figure.value, figure.unit);
     }
@@ -89,7 +91,7 @@ fn measure(context: &Context, figures: &mut Figures) -> Result<()> {
     std::thread::sleep(SETTLE);
     resident(context, figures, "operator_rss_idle")?;
     object_creation::alone(context, figures).context("objects without pods")?;
-    one_cluster(context, figures)?;
+    one_cluster(context, window(context), figures)?;
     steady_state::service(context, figures).context("Service deleted")?;
     many_clusters::to_twenty(context).context("twenty clusters")?;
     std::thread::sleep(SETTLE);
@@ -100,13 +102,18 @@ fn measure(context: &Context, figures: &mut Figures) -> Result<()> {
 fn only_one_cluster(context: &Context, figures: &mut Figures) -> Result<()> {
     setup::clean(context)?;
     install::operator(context, "")?;
-    one_cluster(context, figures)?;
+    one_cluster(context, SHORT_WINDOW, figures)?;
     setup::clean(context)
 }
 
-fn one_cluster(context: &Context, figures: &mut Figures) -> Result<()> {
+/// For how long the idle operator is measured.
+const fn window(context: &Context) -> Duration {
+    if context.full { LONG_WINDOW } else { SHORT_WINDOW }
+}
+
+fn one_cluster(context: &Context, window: Duration, figures: &mut Figures) -> Result<()> {
     start::cluster(context, figures).context("start of a cluster")?;
-    steady_state::window(context, figures).context("steady state")?;
+    steady_state::window(context, window, figures).context("steady state")?;
     resident(context, figures, "operator_rss_1_cluster")
 }
 

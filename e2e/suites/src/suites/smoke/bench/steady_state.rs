@@ -13,13 +13,11 @@ const REPEATS: usize = 12;
 const SERVICE: &str = "orders-scram-bootstrap";
 
 /// Measures the operator's requests, except those for its Lease, and its CPU time.
-pub fn window(context: &Context, figures: &mut Figures) -> Result<()> {
+pub fn window(context: &Context, window: Duration, figures: &mut Figures) -> Result<()> {
     let Some(audit) = &context.audit else { return Ok(()) };
     setup::wait_ready(context)?;
     sleep(steady_state::SETTLE);
 
-    let is_long = context.full && context.only.is_empty();
-    let window = Duration::from_secs(if is_long { 600 } else { 60 });
     let (since, before) = (Timestamp::now(), process::operator(context)?);
     sleep(window);
     let after = process::operator(context)?;
