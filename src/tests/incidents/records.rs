@@ -11,6 +11,18 @@ async fn with_records(records: i64) -> Simulation {
     simulation
 }
 
+/// The topic `single` has its records only on broker 100.
+async fn with_single_replica(records: i64) -> Simulation {
+    let simulation = Simulation::ready().await;
+    simulation
+        .kafka
+        .state()
+        .put_topic("single", vec![vec![100]], BTreeMap::new());
+    brokers::update(&simulation.kafka);
+    replication::produce(&mut simulation.kafka.state(), "single", records);
+    simulation
+}
+
 async fn wait_for(simulation: &mut Simulation, text: &str) {
     assert!(
         simulation.until(|simulation| told(simulation).contains(text)).await,
@@ -54,13 +66,7 @@ fn the_last_leader_waits_with_an_empty_or_older_volume_also_if_it_starts_first()
 #[test]
 fn a_loss_stays_in_the_status_until_it_is_acknowledged() {
     on_one_thread(async {
-        let mut simulation = Simulation::ready().await;
-        simulation
-            .kafka
-            .state()
-            .put_topic("single", vec![vec![100]], BTreeMap::new());
-        brokers::update(&simulation.kafka);
-        replication::produce(&mut simulation.kafka.state(), "single", 50);
+        let mut simulation = with_single_replica(50).await;
         ticks(&mut simulation, 20).await;
 
         simulation.replace_disk(BROKERS[0]);
@@ -80,6 +86,23 @@ fn a_loss_stays_in_the_status_until_it_is_acknowledged() {
 }
 
 #[test]
+fn a_loss_is_noticed_also_if_the_new_leader_answers_only_partly_at_first() {
+    on_one_thread(async {
+        let mut simulation = with_single_replica(50).await;
+        ticks(&mut simulation, 20).await;
+
+        simulation.kafka.state().hides_epoch_ends = true;
+        simulation.replace_disk(BROKERS[0]);
+        simulation.delete("pods", BROKERS[0]);
+        ticks(&mut simulation, 40).await;
+        assert!(simulation.kafka.brokers_up().contains(&100));
+
+        simulation.kafka.state().hides_epoch_ends = false;
+        wait_for(&mut simulation, "single-0 (offsets 0 to 49)").await;
+    });
+}
+
+#[test]
 fn a_new_operator_process_reports_a_possible_loss() {
     on_one_thread(async {
         let mut simulation = with_records(90).await;
@@ -95,13 +118,7 @@ fn a_new_operator_process_reports_a_possible_loss() {
 #[test]
 fn a_possible_loss_is_reported_also_if_the_broker_is_back_before_the_operator() {
     on_one_thread(async {
-        let mut simulation = Simulation::ready().await;
-        simulation
-            .kafka
-            .state()
-            .put_topic("single", vec![vec![100]], BTreeMap::new());
-        brokers::update(&simulation.kafka);
-        replication::produce(&mut simulation.kafka.state(), "single", 50);
+        let mut simulation = with_single_replica(50).await;
 
         simulation.replace_disk(BROKERS[0]);
         simulation.delete("pods", BROKERS[0]);
