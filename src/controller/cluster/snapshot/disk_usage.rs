@@ -2,6 +2,7 @@
 //! forecast together. The last values of a broker that doesn't answer are used for a while, then count as unknown.
 
 use super::broker_load::LoadCache;
+use super::log_dirs::read_log_dirs;
 use super::replicas;
 use super::retentions::Retentions;
 use crate::controller::context::Context;
@@ -190,24 +191,6 @@ impl DiskUsage {
 
         usage
     }
-}
-
-/// The status only leaves out what a broker hasn't answered, so the log gives the cause.
-pub(super) async fn read_log_dirs(
-    admin: &dyn KafkaAdmin,
-    brokers: Vec<i32>,
-) -> BTreeMap<i32, Result<Vec<LogDir>, KafkaError>> {
-    let answers = admin.describe_log_dirs(brokers).await.unwrap_or_else(|error| {
-        tracing::warn!(error = %error.explain(), "can't read the log directories of the brokers");
-        BTreeMap::new()
-    });
-
-    for (broker, answer) in &answers {
-        if let Err(error) = answer {
-            tracing::warn!(broker, error = %error.explain(), "can't read the log directories of a broker");
-        }
-    }
-    answers
 }
 
 /// The loads as a rebalance would find them. `None` if a broker hasn't answered.

@@ -1,7 +1,7 @@
 //! Reads the state of Kafka once per reconciliation for all steps: quorum, brokers, partitions, features. The result
 //! has the time and, if something is missing, the reason. It must not change anything.
 
-use super::disk_usage::read_log_dirs;
+use super::log_dirs::read_log_dirs;
 use crate::controller::connections::Connections;
 use crate::kafka::admin::KafkaAdmin;
 use crate::kafka::endpoint::{Endpoint, Endpoints, Target};

@@ -8,6 +8,7 @@ pub(crate) mod disk_usage;
 pub mod high_watermarks;
 pub mod kafka;
 pub mod live;
+mod log_dirs;
 pub(crate) mod log_recovery;
 pub mod objects;
 pub(crate) mod partitions;
