@@ -131,6 +131,11 @@ pub struct PartitionState {
 }
 
 impl PartitionState {
+    /// The partitions of each topic, from a list in which they are next to each other.
+    pub(crate) fn by_topic(partitions: &[Self]) -> impl Iterator<Item = &[Self]> {
+        partitions.chunk_by(|left, right| left.topic == right.topic)
+    }
+
     pub fn id(&self) -> TopicPartition {
         TopicPartition::new(self.topic.as_str(), self.partition)
     }

@@ -111,7 +111,7 @@ impl PartitionRates {
     /// Replicas have segments of their own, so sizes from two leaders can't be compared.
     fn follow(&mut self, partitions: &[PartitionState]) {
         let mut former = std::mem::take(&mut self.topics);
-        for partitions in partitions.chunk_by(|left, right| left.topic == right.topic) {
+        for partitions in PartitionState::by_topic(partitions) {
             let Some(first) = partitions.first() else { continue };
             let known = || former.remove(&first.topic).unwrap_or_default();
             let rates = self.topics.entry(first.topic.clone()).or_insert_with(known);

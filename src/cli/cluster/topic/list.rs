@@ -93,26 +93,24 @@ async fn sizes(
 }
 
 fn topics<'a>(sorted: &'a [PartitionState], sizes: &BTreeMap<TopicPartition, u64>) -> Vec<Topic<'a>> {
-    let topics = sorted
-        .chunk_by(|left, right| left.topic == right.topic)
-        .map(|all| Topic {
-            name: all.first().map_or("", |partition| &partition.topic),
-            partitions: all.len(),
-            replication_factor: all
-                .iter()
-                .map(|partition| partition.replicas.len())
-                .min()
-                .unwrap_or_default(),
-            under_replicated: all
-                .iter()
-                .filter(|partition| partition.isr.len() < partition.replicas.len())
-                .count(),
-            offline: all.iter().filter(|partition| partition.leader.is_none()).count(),
-            bytes: all
-                .iter()
-                .map(|partition| sizes.get(&TopicPartition::new(partition.topic.clone(), partition.partition)))
-                .sum(),
-        });
+    let topics = PartitionState::by_topic(sorted).map(|all| Topic {
+        name: all.first().map_or("", |partition| &partition.topic),
+        partitions: all.len(),
+        replication_factor: all
+            .iter()
+            .map(|partition| partition.replicas.len())
+            .min()
+            .unwrap_or_default(),
+        under_replicated: all
+            .iter()
+            .filter(|partition| partition.isr.len() < partition.replicas.len())
+            .count(),
+        offline: all.iter().filter(|partition| partition.leader.is_none()).count(),
+        bytes: all
+            .iter()
+            .map(|partition| sizes.get(&TopicPartition::new(partition.topic.clone(), partition.partition)))
+            .sum(),
+    });
     topics.collect()
 }
 

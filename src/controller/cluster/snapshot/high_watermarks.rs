@@ -123,7 +123,7 @@ impl HighWatermarks {
     }
 
     fn forget_missing_topics(&mut self, view: &PartitionsView, lost: &mut ShortList) {
-        let first_partitions = topics(view).filter_map(<[_]>::first);
+        let first_partitions = PartitionState::by_topic(&view.partitions).filter_map(<[_]>::first);
         let existing: BTreeSet<TopicId> = first_partitions.map(|partition| partition.topic_id).collect();
         let is_loss = std::mem::take(&mut self.has_seen_recovery);
         for (_, topic) in Arc::make_mut(&mut self.topics).extract_if(.., |id, _| !existing.contains(id)) {
@@ -154,15 +154,16 @@ impl HighWatermarks {
         }
 
         let ends: LogEnds = ends.into_iter().collect();
-        for first in topics(view).filter_map(<[_]>::first) {
+        for first in PartitionState::by_topic(&view.partitions).filter_map(<[_]>::first) {
             self.compare(first, &ends, &epoch_ends, lost);
         }
         ends
     }
 
+    /// Searching once for each topic instead of each partition saves much time in a large cluster.
     fn by_leader<'a>(&self, view: &'a PartitionsView) -> BTreeMap<i32, Vec<AskedPartition<'a>>> {
         let mut by_leader: BTreeMap<i32, Vec<AskedPartition<'a>>> = BTreeMap::new();
-        for partitions in topics(view) {
+        for partitions in PartitionState::by_topic(&view.partitions) {
             let topic = partitions.first().and_then(|first| self.topics.get(&first.topic_id));
 
             for state in partitions {
@@ -212,12 +213,6 @@ impl HighWatermarks {
             }
         }
     }
-}
-
-/// The partitions of each topic. Searching once for each topic instead of each partition saves much time in a large
-/// cluster.
-fn topics(view: &PartitionsView) -> impl Iterator<Item = &[PartitionState]> {
-    view.partitions.chunk_by(|left, right| left.topic == right.topic)
 }
 
 async fn ask(
