@@ -70,7 +70,7 @@ pub struct Import {
     /// With the names of the resources that each is about.
     pub notes: BTreeMap<Note, BTreeSet<String>>,
     /// Kind and name of each resource.
-    pub(super) written: BTreeSet<String>,
+    pub written: BTreeSet<String>,
 }
 
 /// A converted resource that isn't validated yet.

@@ -4,6 +4,7 @@
 
 mod estimate;
 pub mod forecast;
+mod linear_trend;
 mod moving_average;
 mod projection;
 pub mod rates;
@@ -17,5 +18,7 @@ mod usage;
 
 pub use estimate::{Estimate, Figure, Unit, estimate};
 pub use forecast::Forecast;
+#[expect(deprecated, reason = "a released path")]
+pub use linear_trend::Trend;
 pub use supply::Supply;
 pub use usage::{TopicSize, Usage, Volume};
