@@ -6,7 +6,10 @@
 use super::root;
 use super::schema::narrowed;
 use crate::cli::yaml;
-use crate::runtime::metrics::{ClusterLabels, ClusterReport, Metrics, Outcome, Thresholds, Verb};
+use crate::runtime::metrics::{
+    BackupGauges, BackupLabels, ClusterLabels, ClusterReport, ConnectGauges, ConnectLabels, ConnectorGauges,
+    ConnectorLabels, Metrics, MirrorGauges, MirrorLabels, Outcome, Thresholds, Verb,
+};
 use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -142,6 +145,9 @@ fn metrics() -> BTreeSet<String> {
     };
     metrics.set_lags(&cluster, &[("group".to_owned(), 1)]);
     metrics.set_cluster(&cluster, &report(some));
+    set_mirror_and_backup(&metrics);
+    set_connect(&metrics);
+
     let text = metrics.encode().unwrap();
     let series = text.lines().filter(|line| !line.starts_with('#'));
     series
@@ -152,6 +158,71 @@ fn metrics() -> BTreeSet<String> {
             format!("{name} {}", labels.join(",")).trim_end().to_owned()
         })
         .collect()
+}
+
+/// Sets every gauge of a mirror and of a backup. All fields are listed, so a new gauge doesn't compile without a value.
+fn set_mirror_and_backup(metrics: &Metrics) {
+    let some = Some(1);
+
+    let labels = MirrorLabels {
+        namespace: "kafka".into(),
+        name: "orders".into(),
+        mirror: "east".into(),
+    };
+    let gauges = MirrorGauges {
+        complete_until: some,
+        tolerated_delay: some,
+        missing_records: some,
+        source_reachable: some,
+        primary: some,
+        problems: some,
+    };
+    metrics.set_mirror(&labels, &gauges);
+
+    let labels = BackupLabels {
+        namespace: "kafka".into(),
+        name: "orders".into(),
+        backup: "all".into(),
+    };
+    let gauges = BackupGauges {
+        ready: some,
+        complete_until: some,
+        restorable_from: some,
+        verified: some,
+        last_loss: some,
+        bytes: some,
+        interval: some,
+    };
+    metrics.backups.set(&labels, &gauges);
+}
+
+/// Sets every gauge of Connect workers and of a connector.
+fn set_connect(metrics: &Metrics) {
+    let some = Some(1);
+
+    let labels = ConnectLabels {
+        namespace: "kafka".into(),
+        connect: "pipes".into(),
+    };
+    let gauges = ConnectGauges {
+        ready: some,
+        desired_workers: some,
+        ready_workers: some,
+    };
+    metrics.connects.set(&labels, &gauges);
+
+    let labels = ConnectorLabels {
+        namespace: "kafka".into(),
+        connect: "pipes".into(),
+        connector: "archive".into(),
+    };
+    let gauges = ConnectorGauges {
+        ready: some,
+        running_tasks: some,
+        failed_tasks: some,
+        restarts: some,
+    };
+    metrics.connectors.set(&labels, &gauges);
 }
 
 /// A report with a value for every metric.
@@ -264,7 +335,7 @@ fn the_released_interface_is_kept() {
         .unwrap()
         .map(|file| file.unwrap().path())
         .collect();
-    assert!(files.len() >= 3, "a release is missing: {files:?}");
+    assert!(files.len() >= 4, "a release is missing: {files:?}");
     for file in files {
         is_kept(&serde_json::from_str(&std::fs::read_to_string(file).unwrap()).unwrap());
     }

@@ -4,6 +4,7 @@
 mod backup;
 mod interface;
 mod rust_api;
+mod rust_paths;
 mod schema;
 mod stored;
 
