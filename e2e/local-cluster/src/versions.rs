@@ -5,8 +5,12 @@
 /// Commit of version 0.1.0. Benchmarks compare with it, and the suite `rolling-updates` upgrades from it.
 pub const FIRST_RELEASE: &str = "ae72b07fa6ed70a55a24f23023ad4a6441e05e0a";
 
-/// Commit of the last release, the second one with version 0.2.0. The suite `tour` upgrades from it.
-pub const LAST_RELEASE: &str = "d667b2b998cb387d2d44b9a5ce7584eb4f1379da";
+/// Commit of the last release, version 0.3.0. The suite `tour` upgrades from it.
+pub const LAST_RELEASE: &str = "2010b85c64d11152b7427917bd18a146884a8a9c";
+
+/// Commit of the second release with version 0.2.0. It wrote the present formats of mirrors and backups first. The suites
+/// `upgrade`, `mirror-faults` and `backup` upgrade from it.
+pub const THIRD_RELEASE: &str = "d667b2b998cb387d2d44b9a5ce7584eb4f1379da";
 
 /// Commit of the first release with version 0.2.0. The suite `upgrade` upgrades from it.
 pub const SECOND_RELEASE: &str = "95f8c4d279d9ef4fb196e994ba1c0fe0a7b20cbe";

@@ -28,8 +28,8 @@ fn program(context: &Context, command: &str) -> Result<Command> {
 }
 
 /// `folder` gets the binary.
-fn add_last_release(program: &mut Command, folder: &Path, purpose: Purpose) -> Result<()> {
-    if let Some(release) = released::operator(versions::LAST_RELEASE, purpose)? {
+fn add_third_release(program: &mut Command, folder: &Path, purpose: Purpose) -> Result<()> {
+    if let Some(release) = released::operator(versions::THIRD_RELEASE, purpose)? {
         program.arg("--released").arg(release.unpack_binary(folder)?);
     }
     Ok(())
@@ -43,7 +43,7 @@ fn run(context: &Context) -> Result<Report> {
     }
     let folder = tempfile::tempdir()?;
     let mut program = program(context, "test")?;
-    add_last_release(&mut program, folder.path(), Purpose::Suites)?;
+    add_third_release(&mut program, folder.path(), Purpose::Suites)?;
     program
         .arg("--samples")
         .arg(paths::repository().join("src/tests/released/backups"));
@@ -66,7 +66,7 @@ fn bench(context: &Context) -> Result<Vec<Measurement>> {
 
         // The optimised build of the last release takes minutes, and only one case compares with it.
         if Report::of(context).selects("small_objects") {
-            add_last_release(&mut program, folder.path(), Purpose::Measurement)?;
+            add_third_release(&mut program, folder.path(), Purpose::Measurement)?;
         }
 
         let has_passed = mirror_faults::read_lines(&mut program, |line| println!("{line}"))?;

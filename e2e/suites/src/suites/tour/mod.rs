@@ -16,7 +16,7 @@ use crate::harness::suite::Suite;
 use crate::harness::{Context, Report, diagnosis, resources};
 use anyhow::{Context as _, Result, ensure};
 use application::Application;
-use local_cluster::versions::{DEFAULT_KAFKA, LAST_RELEASE, SECOND_RELEASE};
+use local_cluster::versions::{DEFAULT_KAFKA, LAST_RELEASE, SECOND_RELEASE, THIRD_RELEASE};
 use serde_json::{Value, json};
 use std::time::Duration;
 
@@ -33,20 +33,23 @@ pub const SUITE: Suite = Suite {
 
 pub const UPGRADE: Suite = Suite {
     name: "upgrade",
-    about: "the upgrade from the second release, which accepted stacked CAs",
-    run: upgrade_with_stacked_cas,
+    about: "the upgrades from both releases with version 0.2.0, of which the first accepted stacked CAs",
+    run: upgrade_from_earlier_releases,
     ..SUITE
 };
 
-fn upgrade_with_stacked_cas(context: &Context) -> Result<Report> {
+fn upgrade_from_earlier_releases(context: &Context) -> Result<Report> {
     let mut report = Report::of(context);
     if !context.is_local() {
         report.skip("the upgrade", "needs the images of the local cluster");
         return Ok(report);
     }
 
-    resources::clean(context, NAMESPACE)?;
-    start(context, &mut report, SECOND_RELEASE)?;
+    for release in [SECOND_RELEASE, THIRD_RELEASE] {
+        println!("  from {release:.8}:");
+        resources::clean(context, NAMESPACE)?;
+        start(context, &mut report, release)?;
+    }
     resources::end(context, NAMESPACE, report)
 }
 

@@ -47,7 +47,22 @@ fn run(context: &Context) -> Result<Report> {
     resources::end(context, NAMESPACE, report)
 }
 
+/// Installs CRDs in which one field has another name. Those of the last release may have all fields of this version.
+fn install_older_crds(context: &Context) -> Result<()> {
+    const CHART: &str = "productionkafka-crds";
+
+    let charts = tempfile::tempdir()?;
+    let copy = charts.path().display();
+    context.sh(&format!(
+        "cp -RL '{}/charts/{CHART}' '{copy}' && sed -i s/bootstrapAliases/otherAliases/ '{copy}/{CHART}'/files/*",
+        paths::repository().display()
+    ))?;
+    context.install_chart_of(charts.path(), CHART, install::NAMESPACE, "")
+}
+
 fn operator_before_crds(context: &Context) -> Result<()> {
+    install_older_crds(context)?;
+
     let leader = install::leader(context)?;
     let chart = paths::repository().join("charts").join(RELEASE);
     let upgrade = format!("helm upgrade {RELEASE} '{}' --reset-values", chart.display());
@@ -70,7 +85,7 @@ fn operator_before_crds(context: &Context) -> Result<()> {
 
 fn roll_back(context: &Context) -> Result<()> {
     context.sh(&documented::commands(GUIDE, "\n## Go back to the last release\n").join("\n"))?;
-    expect_version(context, "0.2.0")
+    expect_version(context, "0.3.0")
 }
 
 /// Waits until the only pod of the operator has this version.
