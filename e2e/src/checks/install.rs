@@ -1,99 +1,54 @@
-//! Installs the command line with `cargo install --git`, as people without a checkout do.
+//! Checks both ways to install without compiling them: the Dockerfile's build context, and `cargo install --git`. The
+//! suite `install` runs both to their end.
 
 use anyhow::{Context as _, Result, ensure};
-use local_cluster::build::operator::Purpose;
-use local_cluster::build::{cargo, lock, remove};
+use local_cluster::build::sources::{self, DOCKERIGNORE};
+use local_cluster::build::{cargo, from_git, operator};
 use local_cluster::{exec, paths};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Command;
-use std::{env, fs};
 
-/// Name of the Git repository. Cargo keeps its copies under this name.
-const NAME: &str = "productionkafka-install-check";
+/// Cargo must load the workspace and accept its lock file in a copy of the build context.
+pub fn context_loads() -> Result<()> {
+    let copy = tempfile::tempdir()?;
+    sources::copy(copy.path())?;
 
-/// Installs the program from a Git repository that has one commit with this checkout's files, and runs it in an empty
-/// folder.
+    let mut tree = cargo::command();
+    tree.current_dir(copy.path());
+    tree.args(["tree", "--quiet", "--locked", "--package=productionkafka", "--depth=0"]);
+    exec::quietly(&mut tree)
+        .with_context(|| format!("`docker build` would fail: add what is missing to {DOCKERIGNORE}"))
+}
+
+/// Each file that the compiler has read for the operator, for example with `include_str!`, must be in the build context.
+pub fn context_has_all_inputs() -> Result<()> {
+    let root = paths::repository().canonicalize()?;
+    let context: Vec<PathBuf> = sources::context()?.iter().map(|name| root.join(name)).collect();
+
+    let mut inputs = operator::inputs()?;
+    ensure!(
+        inputs.contains(&root.join("src/main.rs")),
+        "Cargo's list of inputs is that of another program: {inputs:?}"
+    );
+
+    inputs.retain(|input| !context.iter().any(|path| input.starts_with(path)));
+    ensure!(
+        inputs.is_empty(),
+        "`docker build` would fail: add {inputs:?} to {DOCKERIGNORE}"
+    );
+    Ok(())
+}
+
+/// Installs the program from Git, and runs it.
 pub fn from_git() -> Result<()> {
-    let _lock = lock(NAME)?;
+    let root = tempfile::tempdir()?;
+    let program = from_git::install(root.path())?;
 
-    // Always the same address, so that Cargo replaces what it compiled for the last commit.
-    let repository = paths::cache()?.join(NAME);
-    remove(&repository)?;
-    commit(&repository)?;
-
-    let work = tempfile::tempdir().context("an empty folder")?;
-    let root = work.path().join("root");
-    let empty = work.path().join("empty");
-    fs::create_dir_all(&empty)?;
-
-    // Only the program itself is compiled. Its dependencies are those of the operator in the suites.
-    let mut install = cargo::command();
-    install.args(["install", "--quiet", "--locked", "--git"]);
-    install.arg(format!("file://{}", repository.display()));
-    install.args(["--debug", &cargo::config_flag()]);
-    install.arg("--root").arg(&root);
-    install.arg("--target-dir").arg(paths::cargo_target());
-
-    // With the profile of the checkout, Cargo would take its library instead of compiling the one from Git.
-    install.env("CARGO_BUILD_INCREMENTAL", "false");
-    let installed = Purpose::Suites
-        .lock()
-        .and_then(|_lock| exec::quietly(install.current_dir(&empty)));
-
-    forget()?;
-    remove(&repository)?;
-    installed?;
-
-    let output = exec::output(
-        Command::new(root.join("bin/productionkafka"))
-            .arg("--version")
-            .current_dir(&empty),
-    )?;
+    let output = exec::output(Command::new(program).arg("--version").current_dir(root.path()))?;
     let expected = concat!("productionkafka ", env!("CARGO_PKG_VERSION"));
     ensure!(
         output.trim().split('+').next() == Some(expected),
         "the program says {output:?}, not {expected:?}"
     );
-    Ok(())
-}
-
-/// Creates a repository with the current files of this checkout. The same files always give the same commit.
-fn commit(repository: &Path) -> Result<()> {
-    exec::quietly(Command::new("git").args(["init", "--quiet"]).arg(repository))?;
-    let git = |words: &[&str]| {
-        let mut git = Command::new("git");
-        git.arg("--git-dir").arg(repository.join(".git"));
-        git.arg("--work-tree").arg(paths::repository());
-        git.args([
-            "-c",
-            "user.name=e2e",
-            "-c",
-            "user.email=e2e@localhost",
-            "-c",
-            "commit.gpgsign=false",
-        ]);
-        git.env("GIT_AUTHOR_DATE", "2026-01-01T00:00:00Z");
-        git.env("GIT_COMMITTER_DATE", "2026-01-01T00:00:00Z");
-        exec::quietly(git.args(words).current_dir(paths::repository()))
-    };
-
-    git(&["add", "--all"])?;
-    git(&["commit", "--quiet", "--no-verify", "--message", "this checkout"])
-}
-
-/// Deletes Cargo's copies of the repository.
-fn forget() -> Result<()> {
-    let home = env::var_os("CARGO_HOME").map(PathBuf::from);
-    let home = home.or_else(|| Some(PathBuf::from(env::var_os("HOME")?).join(".cargo")));
-    let git = home.context("neither CARGO_HOME nor HOME is set")?.join("git");
-
-    for folder in ["db", "checkouts"] {
-        let copies = fs::read_dir(git.join(folder)).into_iter().flatten().flatten();
-        for copy in copies {
-            if copy.file_name().to_string_lossy().starts_with(NAME) {
-                remove(&copy.path())?;
-            }
-        }
-    }
     Ok(())
 }

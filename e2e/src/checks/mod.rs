@@ -18,7 +18,7 @@ use self::manifests::Kubeconform;
 use crate::cli::{CheckArgs, Part};
 use anyhow::{Context as _, Result, bail, ensure};
 use local_cluster::build::operator::Purpose;
-use local_cluster::build::{cargo, crates, debian, go, released};
+use local_cluster::build::{cargo, crates, debian, from_git, go, released};
 use local_cluster::{digest, exec, paths, progress, versions};
 use manifests::CHARTS;
 use std::fs;
@@ -91,6 +91,11 @@ pub fn check(arguments: CheckArgs) -> Result<ExitCode> {
     if matches!(arguments.part, None | Some(Part::Quick)) {
         if !arguments.manifests {
             steps.cargo("format", "fmt --all --check");
+            steps.step("docker build: Cargo loads the build context", install::context_loads);
+            steps.step(
+                "cargo install --git: Cargo finds one program",
+                from_git::check_without_compiling,
+            );
         }
         quick(&mut steps)?;
     }
@@ -146,6 +151,10 @@ fn slow(steps: &mut Steps, arguments: CheckArgs) {
     });
     if !arguments.manifests {
         steps.step("JavaScript: types and lints", javascript);
+        steps.step(
+            "docker build: the build context has all that the compiler reads",
+            install::context_has_all_inputs,
+        );
         steps.step("the released operator compiles", || {
             released::operator(versions::LAST_RELEASE, Purpose::Suites).map(drop)
         });

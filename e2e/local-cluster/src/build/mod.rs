@@ -12,6 +12,7 @@ pub mod cargo;
 pub mod conda;
 pub mod crates;
 pub mod debian;
+pub mod from_git;
 pub mod go;
 pub mod java;
 pub mod jdk;

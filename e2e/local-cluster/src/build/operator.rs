@@ -99,6 +99,25 @@ pub fn binary_for_release() -> Result<PathBuf> {
     Ok(binary)
 }
 
+/// The files of the checkout that the compiler reads for the binary.
+pub fn inputs() -> Result<Vec<PathBuf>> {
+    let purpose = Purpose::Suites;
+    let target = purpose.target()?;
+    let binary = tempfile::NamedTempFile::new()?;
+
+    // Cargo writes the list with each build, also of another source. Its format is `binary: input input …`.
+    let _lock = purpose.lock()?;
+    compile(&paths::repository(), &target, purpose, binary.path())?;
+    let list = fs::read_to_string(target.join("debug/productionkafka.d")).context("read Cargo's list of inputs")?;
+    let (_, inputs) = list.trim().split_once(": ").context("Cargo lists no inputs")?;
+
+    let inputs = inputs.replace("\\ ", "\0");
+    inputs
+        .split(' ')
+        .map(|input| fs::canonicalize(input.replace('\0', " ")).with_context(|| format!("find {input}")))
+        .collect()
+}
+
 /// Starts a cluster with `start`, and builds the operator image at the same time if it has a `purpose`. On a new
 /// machine both take minutes, and the cluster's images spend much of theirs on downloads. If both fail, the cluster's
 /// error is returned.

@@ -60,8 +60,14 @@ fn folder() -> PathBuf {
 
 fn optimised(subcommand: &str) -> Command {
     let mut cargo = cargo::command();
-    cargo.args([subcommand, "--quiet", "--release", "--package=balance", "--target-dir"]);
-    cargo.arg(folder());
+    cargo.args([
+        subcommand,
+        "--quiet",
+        "--release",
+        "--package=balance",
+        "--example=balance",
+    ]);
+    cargo.arg("--target-dir").arg(folder());
     cargo
 }
 
