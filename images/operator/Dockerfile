@@ -11,14 +11,16 @@ WORKDIR /source
 COPY . .
 # Shown by --version and in the metric build_info.
 ARG PRODUCTIONKAFKA_COMMIT
+# The profile of Cargo.toml. Tagged releases use `image`, which takes longer to compile and needs less memory.
+ARG PROFILE=release
 # Static, because the binary also runs inside the Kafka image, whatever libc that has. Packed relocations save 2.5 MB
 # of the binary and of its memory; they need glibc 2.36.
 RUN --mount=type=cache,target=/usr/local/cargo/registry,sharing=locked --mount=type=cache,target=/source/target,sharing=locked \
     cpu=$(echo "$TARGETARCH" | sed 's/amd64/x86_64/; s/arm64/aarch64/') \
  && rustup target add "$cpu-unknown-linux-gnu" \
  && RUSTFLAGS="-C linker=$cpu-linux-gnu-gcc -C target-feature=+crt-static -C link-arg=-Wl,-z,pack-relative-relocs" \
-    cargo build --profile image --locked --package productionkafka --target "$cpu-unknown-linux-gnu" \
- && cp "target/$cpu-unknown-linux-gnu/image/productionkafka" productionkafka
+    cargo build --profile "$PROFILE" --locked --package productionkafka --target "$cpu-unknown-linux-gnu" \
+ && cp "target/$cpu-unknown-linux-gnu/$PROFILE/productionkafka" productionkafka
 
 FROM scratch
 COPY --from=build --chmod=0755 /source/productionkafka /productionkafka

@@ -25,14 +25,14 @@ const STATIC: &str = "-Ctarget-feature=+crt-static";
 /// Repository of the image in the charts' default values.
 pub const REPOSITORY: &str = "localhost/productionkafka/operator";
 
-/// It has the profile and the flags of a release.
+/// It has the flags of a release.
 pub const DOCKERFILE: &str = "images/operator/Dockerfile";
 
 /// What the binary is compiled for.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Purpose {
-    /// Optimised as in the source's Dockerfile, and without paths of this computer, so that the same source gives the
-    /// same bytes everywhere. Compiled dependencies are not shared with other checkouts.
+    /// With the profile `image`, and without paths of this computer, so that the same source gives the same bytes
+    /// everywhere. Compiled dependencies are not shared with other checkouts.
     Release,
     /// Optimised, but quicker to compile than a release. For benchmarks, and for tests of the operator's memory.
     Measurement,
@@ -88,7 +88,7 @@ pub fn binary() -> PathBuf {
     paths::repository().join("target/e2e/operator-image/productionkafka")
 }
 
-/// Compiles the binary as for a release, which takes about a quarter of an hour. It needs less memory than [`binary`].
+/// Compiles the binary as for a release, which takes about 35 minutes. It needs less memory than [`binary`].
 pub fn binary_for_release() -> Result<PathBuf> {
     let _lock = Purpose::Release.lock()?;
     let target = Purpose::Release.target()?;
@@ -169,7 +169,7 @@ fn compile(source: &Path, target: &Path, purpose: Purpose, to: &Path) -> Result<
     let dockerfile = fs::read_to_string(source.join(DOCKERFILE))
         .with_context(|| format!("read {DOCKERFILE} in {}", source.display()))?;
     let profile = match purpose {
-        Purpose::Release => profile_of(&dockerfile),
+        Purpose::Release => release_profile(&fs::read_to_string(source.join("Cargo.toml"))?),
         Purpose::Measurement => "release",
         Purpose::Suites => "dev",
     };
@@ -234,10 +234,13 @@ fn compile(source: &Path, target: &Path, purpose: Purpose, to: &Path) -> Result<
     Ok(())
 }
 
-/// The Cargo profile that a Dockerfile compiles with.
-fn profile_of(dockerfile: &str) -> &str {
-    let mut words = dockerfile.split_whitespace().skip_while(|word| *word != "--profile");
-    words.nth(1).unwrap_or("release")
+/// The Cargo profile of a tagged release. Version 0.1.0 has only `release`.
+fn release_profile(manifest: &str) -> &'static str {
+    if manifest.contains("[profile.image]") {
+        "image"
+    } else {
+        "release"
+    }
 }
 
 /// Whether the Dockerfile packs relocations, and this computer's glibc can read them.
@@ -330,8 +333,8 @@ mod tests {
     }
 
     #[test]
-    fn a_release_is_compiled_with_the_profile_of_its_dockerfile() {
-        assert_eq!(profile_of(DOCKERFILE), "image");
-        assert_eq!(profile_of("RUN cargo build --release --locked"), "release");
+    fn a_release_is_compiled_with_the_profile_image() {
+        assert_eq!(release_profile(include_str!("../../../../Cargo.toml")), "image");
+        assert_eq!(release_profile("[profile.release]"), "release");
     }
 }

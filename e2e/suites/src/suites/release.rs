@@ -138,6 +138,7 @@ fn arm64() -> Result<()> {
     shell
         .args(["-c", &words.join(" ")])
         .env("TARGETARCH", "arm64")
+        .env("PROFILE", "image")
         .env_remove("CARGO_TARGET_DIR");
     for (setting, value) in [("OPT_LEVEL", "0"), ("LTO", "off"), ("CODEGEN_UNITS", "16")] {
         shell.env(format!("CARGO_PROFILE_IMAGE_{setting}"), value);
