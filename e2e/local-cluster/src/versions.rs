@@ -33,6 +33,8 @@ pub const COREDNS_PACKAGE: &str = "coredns=1.8.4";
 pub const HELM: &str = "4.3.1";
 /// The newest Helm on conda-forge. It is installed in seconds, and only compiled where that fails.
 pub const HELM_PACKAGE: &str = "kubernetes-helm=4.2.0";
+/// Runs the Dockerfile. Debian 12 has a version that doesn't know `ADD --checksum`.
+pub const BUILDAH_PACKAGE: &str = "buildah=1.43.0";
 pub const KUBECONFORM: &str = "0.8.0";
 /// Checks the workflows of GitHub.
 pub const ACTIONLINT: &str = "1.7.12";

@@ -83,7 +83,7 @@ fn node_tools() -> Result<PathBuf> {
 }
 
 /// The jars of one profile.
-pub(super) fn jars(profile: &str) -> Result<PathBuf> {
+pub fn jars(profile: &str) -> Result<PathBuf> {
     let pom = paths::repository().join("e2e/applications/pom.xml");
     cached(&format!("jars-{profile}-{:.12}", digest::file(&pom)?), |to| {
         servers::maven(&pom, &["-P", profile], to)

@@ -64,11 +64,27 @@ pub fn layer(root: &Path, packages: &[&str]) -> Result<()> {
 /// A program of a package that is only unpacked, because its installation would start a service or change the kernel's
 /// settings.
 pub fn program(package: &str, name: &str) -> Result<PathBuf> {
-    let root = cached(&format!("debian-{package}"), |root| {
+    Ok(unpacked(package)?.join("usr/bin").join(name))
+}
+
+/// The folder with the files of a package.
+pub fn unpacked(package: &str) -> Result<PathBuf> {
+    cached(&format!("debian-{package}"), |root| {
         fs::create_dir_all(root)?;
         download(root, &[package])
-    })?;
-    Ok(root.join("usr/bin").join(name))
+    })
+}
+
+/// These packages and all that they need.
+pub fn with_dependencies(packages: &[&str]) -> Result<Vec<String>> {
+    let only_depends =
+        ["recommends", "suggests", "conflicts", "breaks", "replaces", "enhances"].map(|kind| format!("--no-{kind}"));
+    let mut depends = Command::new("apt-cache");
+    let tree = exec::output(depends.args(["depends", "--recurse"]).args(only_depends).args(packages))?;
+
+    // Relations are indented, virtual packages are in angle brackets, and those of other architectures have a colon.
+    let is_package = |line: &&str| !line.starts_with([' ', '<']) && !line.contains(':');
+    Ok(tree.lines().filter(is_package).map(str::to_owned).collect())
 }
 
 fn download(root: &Path, packages: &[&str]) -> Result<()> {

@@ -7,6 +7,7 @@
 pub mod applications;
 pub mod archive;
 pub mod browser;
+pub mod buildah;
 mod cache;
 pub mod cargo;
 pub mod conda;

@@ -70,19 +70,14 @@ pub(super) fn build(name: &str, recipe: &str, fill: impl FnOnce(&Path) -> Result
 
 /// The distribution's PostgreSQL with its libraries, except for the large ones that it doesn't need here.
 fn postgres_packages() -> Result<Vec<String>> {
-    let only_depends =
-        ["recommends", "suggests", "conflicts", "breaks", "replaces", "enhances"].map(|kind| format!("--no-{kind}"));
-    let all = exec::output(
-        Command::new("apt-cache")
-            .args(["depends", "--recurse", "postgresql"])
-            .args(only_depends),
-    )?;
+    let all = debian::with_dependencies(&["postgresql"])?;
 
     let needed = all
-        .lines()
+        .iter()
+        .map(String::as_str)
         .filter(|name| name.starts_with("lib") || name.starts_with("postgresql-"));
     let needed = needed.filter(|name| {
-        !["llvm", "z3", "perl", "l10n", "-common", "-bin", ":"]
+        !["llvm", "z3", "perl", "l10n", "-common", "-bin"]
             .iter()
             .any(|part| name.contains(part))
     });

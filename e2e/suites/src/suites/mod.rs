@@ -12,6 +12,7 @@ mod connectors;
 mod disaster;
 mod hardening;
 mod incidents;
+mod install;
 mod ledger;
 mod local_cluster;
 mod mirror;
@@ -66,6 +67,7 @@ const OPERATOR_RBAC: Suite = Suite {
 pub const ALL: &[Suite] = &[
     local_cluster::SUITE,
     readme::SUITE,
+    install::SUITE,
     release::SUITE,
     tour::SUITE,
     tour::UPGRADE,

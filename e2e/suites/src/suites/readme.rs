@@ -3,7 +3,7 @@
 //!
 //! `cargo e2e readme` runs them with kind, Docker and the published Kafka image. The suite runs them on the local
 //! cluster, which already has the images. Two scripts stand in for kind and Docker there. They only check that the
-//! commands name the image that the chart installs.
+//! commands name the image that the chart installs. The suite `install` builds that image from the Dockerfile.
 
 use crate::harness::suite::Suite;
 use crate::harness::{Context, RELEASE, Report, diagnosis, documented, install, resources};
@@ -62,12 +62,7 @@ fn run(context: &Context) -> Result<Report> {
     remove(context)?;
     // The nodes of kind have none.
     context.kubectl(&["label", "nodes", "--all", &format!("{ZONE}-")])?;
-    let passed = report.test(name, || {
-        let programs = stand_ins()?;
-        let path = programs.path().display();
-        context.sh(&format!("PATH={path}:$PATH\n{}", script()?))?;
-        tutorial(context)
-    });
+    let passed = report.test(name, || install_and_use(context));
     for node in Spec::read(&context.target().name)?.node_list() {
         context.kubectl(&["label", "node", &node.name, &format!("{ZONE}={}", node.zone)])?;
     }
@@ -78,8 +73,16 @@ fn run(context: &Context) -> Result<Report> {
     Ok(report)
 }
 
+/// Runs the commands of README.md and of the tutorial, with the image that the local cluster has.
+pub(super) fn install_and_use(context: &Context) -> Result<()> {
+    let programs = stand_ins()?;
+    let path = programs.path().display();
+    context.sh(&format!("PATH={path}:$PATH\n{}", script()?))?;
+    tutorial(context)
+}
+
 /// A shell script with the commands. It stops at the first one that fails, and prints each.
-fn script() -> Result<String> {
+pub(super) fn script() -> Result<String> {
     let root = paths::repository();
     let text = fs::read_to_string(root.join("README.md")).context("read README.md")?;
     let commands = documented::commands(&text, HEADING);
