@@ -15,8 +15,7 @@ pub const THIRD_RELEASE: &str = "d667b2b998cb387d2d44b9a5ce7584eb4f1379da";
 /// Commit of the first release with version 0.2.0. The suite `upgrade` upgrades from it.
 pub const SECOND_RELEASE: &str = "95f8c4d279d9ef4fb196e994ba1c0fe0a7b20cbe";
 
-/// Kubernetes 1.34 is the newest minor release whose kubelet still runs with cgroup v1. 1.34.0 is its only patch
-/// release on conda-forge.
+/// The newest minor release on conda-forge. Later ones would have to be compiled.
 pub const KUBERNETES: &str = "1.34.0";
 /// Packages of conda-forge with the programs of [`KUBERNETES`].
 pub const KUBERNETES_PACKAGES: [&str; 3] = [
@@ -24,8 +23,8 @@ pub const KUBERNETES_PACKAGES: [&str; 3] = [
     "kubernetes-node=1.34.0",
     "kubernetes-client=1.34.0",
 ];
-/// The newest etcd on conda-forge. With it, the API server reads consistent lists from etcd instead of its watch cache,
-/// and offers no streaming lists, which the operator doesn't use.
+/// The newest etcd on conda-forge. With it, the API server reads consistent lists from etcd instead of its watch cache.
+/// It is too old for streaming lists, so they are turned off. The operator doesn't use them.
 pub const ETCD_PACKAGE: &str = "etcd=3.4.16";
 pub const COREDNS: &str = "1.14.7";
 /// The newest CoreDNS on conda-forge. It serves the same records to the local cluster, and saves a minute of compiling.

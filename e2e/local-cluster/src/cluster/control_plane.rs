@@ -110,6 +110,8 @@ fn api_server(spec: &Spec) -> Result<()> {
         "--enable-admission-plugins=NodeRestriction",
     ]);
     server.args(["--kubelet-preferred-address-types=InternalIP"]);
+    // Streaming lists need etcd 3.4.31 or newer. With an older one, every watch that begins with the current objects fails.
+    server.arg("--feature-gates=WatchList=false");
     server.arg(format!("--advertise-address={}", spec.addresses().control));
 
     server.arg(format!("--tls-cert-file={}", certificate.display()));

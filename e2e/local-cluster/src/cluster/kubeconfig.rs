@@ -1,7 +1,11 @@
 //! Writes a kubeconfig file for each program that connects to the API server.
+//!
+//! Outside of the cluster, the API server's address may belong to somebody else. So the files name their certificates by
+//! a path that only exists inside. Elsewhere, a client fails while it reads them, before it opens a connection.
 
 use std::fs;
 use std::net::SocketAddr;
+use std::os::unix::fs::symlink;
 use std::path::Path;
 use std::process::Command;
 
@@ -34,14 +38,18 @@ pub fn kubectl_as(spec: &Spec, kubeconfig: &Path) -> Result<Command> {
 }
 
 /// Writes a kubeconfig file for every identity. The files are JSON, which is valid YAML and needs no care with
-/// quoting.
+/// quoting. It must run inside the cluster's namespaces, where `/run` is private.
 pub fn write(spec: &Spec) -> Result<()> {
+    let inside = format!("/run/only-inside-cluster-{}", spec.name);
+    symlink(spec.certificates(), &inside).with_context(|| format!("create {inside}"))?;
+
     for identity in pki::identities(spec) {
-        let (certificate, key) = pki::files(spec, &identity.file);
+        let certificate = format!("{inside}/{}.crt", identity.file);
+        let key = format!("{inside}/{}.key", identity.file);
         let config = json!({
             "apiVersion": "v1", "kind": "Config", "current-context": "local",
             "clusters": [{"name": "local", "cluster": {
-                "server": server(spec)?, "certificate-authority": spec.certificates().join("ca.crt")}}],
+                "server": server(spec)?, "certificate-authority": format!("{inside}/ca.crt")}}],
             "users": [{"name": identity.file, "user": {"client-certificate": certificate, "client-key": key}}],
             "contexts": [{"name": "local", "context": {"cluster": "local", "user": identity.file}}],
         });

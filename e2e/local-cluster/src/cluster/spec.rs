@@ -100,7 +100,7 @@ impl Spec {
         self.folder.join("pki")
     }
 
-    /// Credentials of the administrator. They work inside the cluster's network.
+    /// Credentials of the administrator. They work only inside the cluster's namespaces.
     pub fn admin_kubeconfig(&self) -> PathBuf {
         self.kubeconfig("admin")
     }

@@ -6,7 +6,9 @@ use crate::harness::{Context, Report};
 use anyhow::{Context as _, Result, ensure};
 use jiff::Timestamp;
 use local_cluster::build::kafka;
+use local_cluster::cluster::Spec;
 use local_cluster::versions::DEFAULT_KAFKA;
+use std::process::Command;
 use std::time::Duration;
 
 pub const SUITE: Suite = Suite {
@@ -49,7 +51,13 @@ fn run(context: &Context) -> Result<Report> {
         ensure!(answer.contains(&address), "DNS said {answer}, not {address}");
         Ok(())
     });
+    report.test("a watch with bookmarks begins with the current objects", || {
+        watch_lists_objects(context)
+    });
     if context.is_local() {
+        report.test("the kubeconfig reaches no address outside of the cluster", || {
+            kubeconfig_fails_outside(context)
+        });
         report.test("a volume grows", || grows(context));
         report.test("a deleted claim takes its volume along", || is_reclaimed(context));
     } else {
@@ -74,6 +82,30 @@ fn run(context: &Context) -> Result<Report> {
 
 fn in_pod(context: &Context, line: &str) -> Result<String> {
     context.kubectl(&["-n", NAMESPACE, "exec", "probe", "--", "sh", "-c", line])
+}
+
+/// The clients of other operators watch like this.
+fn watch_lists_objects(context: &Context) -> Result<()> {
+    let path = format!("/api/v1/namespaces/{NAMESPACE}/pods?watch=1&allowWatchBookmarks=true&timeoutSeconds=2");
+    let events = context.kubectl(&["get", "--raw", &path])?;
+    ensure!(events.starts_with(r#"{"type":"ADDED""#), "the watch sent {events}");
+    Ok(())
+}
+
+/// kubectl runs in an empty network of its own, so that it reaches nobody even if this test fails.
+fn kubeconfig_fails_outside(context: &Context) -> Result<()> {
+    let spec = Spec::read(&context.target().name)?;
+    let mut kubectl = Command::new("unshare");
+    kubectl.arg("--net").arg(spec.program("kubectl")?);
+    kubectl.arg("--kubeconfig").arg(spec.admin_kubeconfig());
+
+    let output = kubectl.args(["get", "nodes"]).output()?;
+    let error = String::from_utf8_lossy(&output.stderr);
+    ensure!(
+        error.contains("unable to read client-cert") && !error.contains("dial tcp"),
+        "kubectl has tried to connect: {error}"
+    );
+    Ok(())
 }
 
 fn grows(context: &Context) -> Result<()> {
