@@ -99,7 +99,7 @@ fn run(context: &Context) -> Result<Report> {
             "after hibernation and a restore, the brokers start on PVCs that weren't bound yet",
             || restore::unbound_claims(context, &application),
         );
-        report.unless_quick("Debezium copies a table of PostgreSQL into a topic", || {
+        report.test("Debezium copies a table of PostgreSQL into a topic", || {
             connect::Pipeline {
                 context,
                 namespace: NAMESPACE,
@@ -107,7 +107,7 @@ fn run(context: &Context) -> Result<Report> {
             }
             .capture_one_table()
         });
-        report.unless_quick("that topic is saved to S3, and restored with a prefix", || {
+        report.test("that topic is saved to S3, and restored with a prefix", || {
             let records = disaster::restore_with_prefix(context, NAMESPACE, CLUSTER, "shop.public.orders")?;
             ensure!(records == Some(100), "{records:?} records are restored");
             Ok(())
