@@ -143,7 +143,15 @@ impl SecondCluster {
             suites: None,
         };
 
-        up::up(&second.name, &UpArgs { nodes, kafka, network })?;
+        up::up(
+            &second.name,
+            &UpArgs {
+                nodes,
+                kafka,
+                network,
+                default_kubelet: false,
+            },
+        )?;
         containerd::load(&second.name, &operator::archive())?;
         second.suites = Some(Beside::suites(&second.name, suites::ON_SECOND_CLUSTER, arguments)?);
         Ok(second)
@@ -287,8 +295,18 @@ fn on_cluster(
     let kafka: BTreeSet<&str> = suites.iter().flat_map(|suite| suite.kafka).copied().collect();
     let kafka = kafka.into_iter().map(str::to_owned).collect();
     let network = local_cluster::args::Network::default();
-    let loaded = operator::image_beside(purpose, || up::up(name, &UpArgs { nodes, kafka, network }))
-        .and_then(|archive| archive.map_or(Ok(()), |archive| containerd::load(name, &archive)));
+    let loaded = operator::image_beside(purpose, || {
+        up::up(
+            name,
+            &UpArgs {
+                nodes,
+                kafka,
+                network,
+                default_kubelet: false,
+            },
+        )
+    })
+    .and_then(|archive| archive.map_or(Ok(()), |archive| containerd::load(name, &archive)));
     let result = loaded.and_then(|()| work(&context_for(&fresh, arguments)?));
 
     end(name, arguments.keep)?;

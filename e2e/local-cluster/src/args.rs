@@ -41,6 +41,9 @@ pub struct UpArgs {
     pub kafka: Vec<String>,
     #[command(flatten)]
     pub network: Network,
+    /// Keep the kubelet's default intervals. Otherwise they are shorter, so that tests wait less.
+    #[arg(long)]
+    pub default_kubelet: bool,
 }
 
 /// The network of a local cluster.

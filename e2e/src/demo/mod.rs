@@ -73,6 +73,7 @@ fn cluster(clock: &Clock, target: &Target) -> Result<()> {
             nodes: 1,
             kafka: vec![versions::DEFAULT_KAFKA.to_owned()],
             network: Network::default(),
+            default_kubelet: false,
         };
         up::up(&target.name, &arguments).context("start the local cluster")
     })?;

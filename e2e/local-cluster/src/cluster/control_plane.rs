@@ -158,11 +158,11 @@ fn controller_manager(spec: &Spec) -> Result<()> {
         folder.join("service-accounts.key").display()
     ));
     manager.arg(format!("--root-ca-file={}", folder.join("ca.crt").display()));
+    manager.args(["--use-service-account-credentials", "--leader-elect=false"]);
+
     // Detect a lost node after 20 s instead of 50 s.
-    manager.args([
-        "--use-service-account-credentials",
-        "--leader-elect=false",
-        "--node-monitor-grace-period=20s",
-    ]);
+    if !spec.default_kubelet {
+        manager.arg("--node-monitor-grace-period=20s");
+    }
     daemon::start(spec, "controller-manager", &mut manager)
 }

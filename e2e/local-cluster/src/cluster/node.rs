@@ -59,7 +59,7 @@ pub fn start_kubelet(spec: &Spec, node: &Node) -> Result<()> {
 
 fn kubelet_configuration(spec: &Spec, node: &Node) -> Value {
     let (certificate, key) = pki::files(spec, &node.name);
-    json!({
+    let mut configuration = json!({
         "apiVersion": "kubelet.config.k8s.io/v1beta1",
         "kind": "KubeletConfiguration",
         "address": node.address,
@@ -84,15 +84,20 @@ fn kubelet_configuration(spec: &Spec, node: &Node) -> Value {
         "evictionHard": {"nodefs.available": "1Gi"},
         "imageGCHighThresholdPercent": 100,
         "maxPods": 110,
-        // Changes of Secrets and ConfigMaps reach a pod within seconds instead of a minute.
-        "configMapAndSecretChangeDetectionStrategy": "Watch",
-        "syncFrequency": "10s",
-        "nodeStatusUpdateFrequency": "4s",
         // Kubelets that share /var/log/pods delete each other's logs.
         "podLogsDir": node.folder.join("pod-logs"),
         "volumePluginDir": node.folder.join("volume-plugins"),
         "serializeImagePulls": false,
-    })
+    });
+
+    if !spec.default_kubelet
+        && let Some(settings) = configuration.as_object_mut()
+    {
+        // Changes of Secrets and ConfigMaps reach a pod within seconds instead of a minute.
+        settings.insert("syncFrequency".into(), json!("10s"));
+        settings.insert("nodeStatusUpdateFrequency".into(), json!("4s"));
+    }
+    configuration
 }
 
 #[cfg(test)]

@@ -23,6 +23,8 @@ pub struct Spec {
     pub store: PathBuf,
     #[serde(default)]
     pub network: Network,
+    #[serde(default)]
+    pub default_kubelet: bool,
 }
 
 /// One Kubernetes node. Numbers start at 1.

@@ -49,6 +49,7 @@ pub fn up(name: &str, arguments: &UpArgs) -> Result<()> {
         folder,
         program_folders,
         network: arguments.network,
+        default_kubelet: arguments.default_kubelet,
         store: artefacts.store,
     };
     if let Err(error) = attempt(&spec) {
@@ -66,11 +67,14 @@ pub fn up(name: &str, arguments: &UpArgs) -> Result<()> {
 fn already_up(name: &str, arguments: &UpArgs) -> Result<()> {
     let spec = Spec::read(name)?;
     let has_all_versions = arguments.kafka.iter().all(|version| spec.kafka.contains(version));
-    if spec.nodes != arguments.nodes || spec.network != arguments.network || !has_all_versions {
+    let has_same_settings = spec.network == arguments.network && spec.default_kubelet == arguments.default_kubelet;
+    if spec.nodes != arguments.nodes || !has_same_settings || !has_all_versions {
         bail!(
-            "cluster {name} is up with {} node(s), {:?} and Kafka {}: end it first with `cargo e2e --name {name} down`",
+            "cluster {name} is up with {} node(s), {:?}, --default-kubelet={} and Kafka {}: end it first with \
+             `cargo e2e --name {name} down`",
             spec.nodes,
             spec.network,
+            spec.default_kubelet,
             spec.kafka.join(", ")
         );
     }

@@ -9,6 +9,7 @@ mod certificates;
 mod chaos;
 mod connect;
 mod connectors;
+mod defaults;
 mod disaster;
 mod hardening;
 mod incidents;
@@ -97,6 +98,7 @@ pub const ALL: &[Suite] = &[
     connectors::SUITE,
     backup::SUITE,
     disaster::SUITE,
+    defaults::SUITE,
     scale::SUITE,
     OPERATOR_RBAC,
 ];

@@ -119,6 +119,7 @@ fn measure(context: &Context, programs: &Programs, name: &str, arguments: &str) 
             nodes: 0,
             kafka: Vec::new(),
             network: Network::default(),
+            default_kubelet: false,
         },
     )?;
     let measured = Context::new(target.clone(), false, Vec::new())
