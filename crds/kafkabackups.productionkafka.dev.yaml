@@ -1342,7 +1342,7 @@ spec:
                     type: string
                   terminationGracePeriodSeconds:
                     description: |-
-                      How long Kafka may take to stop. It must be at least 300, which is also the default of brokers: one that is killed
+                      How long Kafka may take to stop. It must be at least 300, and the default of brokers is 600: one that is killed
                       needs log recovery when it starts.
                     format: int64
                     maximum: 3600.0
@@ -1593,8 +1593,8 @@ spec:
                           type: object
                         emptyDir:
                           description: >-
-                            An empty directory that is deleted with the pod. It counts as ephemeral storage
-                            of the container.
+                            An empty directory that is deleted with the pod. Its `sizeLimit` is added to
+                            the default limit for `ephemeral-storage`.
                           nullable: true
                           properties:
                             sizeLimit:

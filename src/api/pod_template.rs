@@ -72,7 +72,7 @@ pub struct PodTemplate {
     /// More settings of the pods' DNS resolver.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub dns_config: Option<DnsConfig>,
-    /// How long Kafka may take to stop. It must be at least 300, which is also the default of brokers: one that is killed
+    /// How long Kafka may take to stop. It must be at least 300, and the default of brokers is 600: one that is killed
     /// needs log recovery when it starts.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 300, max = 3600))]
@@ -129,7 +129,7 @@ pub struct ExtraVolume {
     /// Files of a ConfigMap. Pods wait until it exists.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub config_map: Option<ConfigMapFiles>,
-    /// An empty directory that is deleted with the pod. It counts as ephemeral storage of the container.
+    /// An empty directory that is deleted with the pod. Its `sizeLimit` is added to the default limit for `ephemeral-storage`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub empty_dir: Option<EmptyDirectory>,
     /// A read-only volume of a CSI driver for ephemeral volumes, for example of the Secrets Store.

@@ -15,6 +15,7 @@ pub mod dynamic_config;
 pub mod encryption_at_rest;
 pub mod kafka_uuid;
 pub mod listener_changes;
+pub(crate) mod local_storage;
 pub mod log_levels;
 pub mod maintenance_windows;
 pub mod names;

@@ -3,7 +3,7 @@
 
 use super::helper_pod::{self, File, MOUNT};
 use super::labels::{self, Component};
-use super::{DesiredObject, ObjectKind, security_context};
+use super::{DesiredObject, ObjectKind, local_storage, security_context};
 use crate::model::Cluster;
 use k8s_openapi::api::batch::v1::{Job, JobSpec};
 use k8s_openapi::api::core::v1::{ConfigMap, Container, PodSpec, PodTemplateSpec, ResourceRequirements};
@@ -77,10 +77,10 @@ fn pod(cluster: &Cluster, container: Container, config_maps: &[String]) -> PodSp
     });
     let volume = helper_pod::input(files, cluster.names.acl_sync_tls());
 
-    PodSpec {
-        restart_policy: Some("Never".into()),
-        ..helper_pod::spec(cluster, container, vec![volume])
-    }
+    let mut pod = helper_pod::spec(cluster, container, vec![volume]);
+    pod.restart_policy = Some("Never".into());
+    local_storage::cover_volumes(&mut pod, None);
+    pod
 }
 
 fn container(image: &str, bootstrap: &str, hash: &str, deadline: i64) -> Container {

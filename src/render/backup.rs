@@ -3,10 +3,16 @@
 use super::hashes::hash_of;
 use super::helper_pod::{self, File, MOUNT};
 use super::workers::Group;
-use super::{DesiredObject, ObjectKind, containers, labels, network_policies, security_context, volumes};
+use super::{
+    DesiredObject, ObjectKind, containers, labels, local_storage, network_policies, security_context, volumes,
+};
 use crate::api::{BackupPods, ObjectStorage};
 use crate::model::Cluster;
-use k8s_openapi::api::core::v1::{ConfigMap, Container, PodSpec, PodTemplateSpec};
+use crate::model::local_storage::RESOURCE;
+use k8s_openapi::api::core::v1::{
+    ConfigMap, Container, EnvVar, EnvVarSource, PodSpec, PodTemplateSpec, ResourceFieldSelector, ResourceRequirements,
+};
+use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use kube::{Resource, ResourceExt};
 
 const SETTINGS: &str = "settings.json";
@@ -16,6 +22,8 @@ const KEYS_MOUNT: &str = "/etc/bucket-keys";
 /// The volume for records that wait for their object. They take at most half of it.
 const SPOOL: &str = "tmp";
 const SPOOL_SIZE: &str = "2Gi";
+/// That volume and the logs. It is also the request, because GKE Autopilot lowers a limit to its request.
+const LOCAL_STORAGE: &str = "2304Mi";
 
 pub struct BackupInput<'a> {
     pub group: &'a Group,
@@ -100,6 +108,7 @@ fn template(input: &BackupInput<'_>) -> PodTemplateSpec {
     if let Some(given) = given {
         helper_pod::add(given, &mut spec);
     }
+    local_storage::cover_volumes(&mut spec, input.pods.resources.as_ref());
 
     PodTemplateSpec {
         metadata: Some(helper_pod::metadata_from(base, group.labels.clone())),
@@ -130,13 +139,40 @@ fn container(input: &BackupInput<'_>) -> Container {
             "--secret",
             KEYS_MOUNT,
         ])),
-        resources: Some(helper_pod::resources(
-            input.pods.resources.as_ref(),
-            helper_pod::amounts("512Mi", "2"),
-        )),
+        env: Some(vec![local_storage_limit()]),
+        resources: Some(resources(input.pods)),
         security_context: Some(security_context::container()),
         termination_message_policy: Some("FallbackToLogsOnError".into()),
         volume_mounts: Some(mounts),
         ..Container::default()
+    }
+}
+
+fn resources(pods: &BackupPods) -> ResourceRequirements {
+    let mut resources = helper_pod::resources(pods.resources.as_ref(), helper_pod::amounts("512Mi", "2"));
+
+    if pods.resources.is_none() {
+        for amounts in [&mut resources.requests, &mut resources.limits].into_iter().flatten() {
+            amounts.insert(RESOURCE.into(), Quantity(LOCAL_STORAGE.into()));
+        }
+    }
+    resources
+}
+
+/// The limit that is in force. The user, a LimitRange or a webhook may have chosen a smaller one than the volume.
+fn local_storage_limit() -> EnvVar {
+    let limit = ResourceFieldSelector {
+        resource: format!("limits.{RESOURCE}"),
+        divisor: Some(Quantity("1".into())),
+        container_name: None,
+    };
+
+    EnvVar {
+        name: "PK_LOCAL_STORAGE_BYTES".into(),
+        value: None,
+        value_from: Some(EnvVarSource {
+            resource_field_ref: Some(limit),
+            ..EnvVarSource::default()
+        }),
     }
 }

@@ -5,6 +5,7 @@ use super::file_paths::{DELEGATION, DELEGATION_FILE, STARTING};
 use super::input::Input;
 use super::{environment, listener_properties, probes, security_context, startup_config, tiered_storage, volumes};
 use crate::api::Resources;
+use crate::model::local_storage::RESOURCE as LOCAL_STORAGE;
 use crate::model::{Node, ports};
 use k8s_openapi::api::core::v1::{
     Container, ContainerPort, EnvVar, Lifecycle, LifecycleHandler, ResourceRequirements, SleepAction,
@@ -25,8 +26,7 @@ pub const CONFIG_HASH: &str = "PK_CONFIG_HASH";
 /// Name of the volume in a pool's template that gets heap dumps.
 const HEAP_DUMPS: &str = "heap-dumps";
 
-/// Local storage of a container: its logs, which the kubelet keeps, and its `emptyDir` volumes.
-const LOCAL_STORAGE: &str = "ephemeral-storage";
+/// Defaults for a container's logs and `emptyDir` volumes. The limit is raised for a pod with larger volumes.
 const LOCAL_STORAGE_REQUEST: &str = "64Mi";
 const LOCAL_STORAGE_LIMIT: &str = "1Gi";
 /// Delay in seconds. The controlled shutdown of a broker takes 3 s on an idle Kubernetes node (heartbeats every 2 s).

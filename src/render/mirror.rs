@@ -3,7 +3,7 @@
 use super::hashes::hash_of;
 use super::helper_pod::{self, File, MOUNT};
 use super::labels::{self, CERTIFICATE};
-use super::{DesiredObject, ObjectKind, network_policies, security_context, volumes};
+use super::{DesiredObject, ObjectKind, local_storage, network_policies, security_context, volumes};
 use crate::api::KafkaMirror;
 use crate::model::Cluster;
 use k8s_openapi::ByteString;
@@ -141,7 +141,8 @@ fn template(input: &MirrorInput<'_>) -> PodTemplateSpec {
     if let Some(secret) = &input.workers {
         pod_volumes.push(volumes::some_keys("workers", secret, &["ca.crt", "tls.crt", "tls.key"]));
     }
-    let pod = helper_pod::spec(cluster, container(input), pod_volumes);
+    let mut pod = helper_pod::spec(cluster, container(input), pod_volumes);
+    local_storage::cover_volumes(&mut pod, mirror.spec.resources.as_ref());
 
     PodTemplateSpec {
         metadata: Some(metadata),

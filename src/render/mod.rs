@@ -19,6 +19,7 @@ mod java_security;
 mod jmx_exporter;
 pub mod labels;
 mod listener_properties;
+mod local_storage;
 mod log4j2;
 pub mod mirror;
 mod network_policies;

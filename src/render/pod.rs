@@ -6,7 +6,8 @@ use super::environment::{FIRST_DAY, JVM, SOLE_VOTER, STORAGE_JVM};
 use super::hashes::hash_of_json;
 use super::input::Input;
 use super::{
-    affinity, config_maps, containers, labels, pod_additions, security_context, storage_plugin, tiered_storage, volumes,
+    affinity, config_maps, containers, labels, local_storage, pod_additions, security_context, storage_plugin,
+    tiered_storage, volumes,
 };
 use crate::model::Node;
 use k8s_openapi::api::core::v1::{PodSpec, PodTemplateSpec};
@@ -36,6 +37,12 @@ pub fn template(input: &Input<'_>, node: &Node<'_>, config_map: &str) -> PodTemp
             .template
             .termination_grace_period_seconds
             .or(Some(BROKER_GRACE_SECONDS));
+    }
+
+    // Raised after the revision is calculated, so that an upgrade from version 0.3.0 restarts nothing. The sizes of the
+    // volumes are part of the revision.
+    if let Some(spec) = &mut template.spec {
+        local_storage::cover_volumes(spec, Some(&node.pool.resources));
     }
 
     // Added after the revision is calculated: the check takes effect when a node starts next, and causes no restart.

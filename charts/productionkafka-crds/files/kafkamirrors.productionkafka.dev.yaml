@@ -1382,8 +1382,8 @@ spec:
                               type: object
                             emptyDir:
                               description: >-
-                                An empty directory that is deleted with the pod. It counts as ephemeral storage
-                                of the container.
+                                An empty directory that is deleted with the pod. Its `sizeLimit` is added to
+                                the default limit for `ephemeral-storage`.
                               nullable: true
                               properties:
                                 sizeLimit:

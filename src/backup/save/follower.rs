@@ -22,11 +22,14 @@ use tokio::time::sleep;
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Bytes of all files. The pod's volume has twice as many.
 const MAX_SPOOLED_BYTES: usize = 1 << 30;
+/// The pod's limit for `ephemeral-storage`, in bytes.
+const LOCAL_STORAGE_VARIABLE: &str = "PK_LOCAL_STORAGE_BYTES";
 const MAX_CONCURRENT_BROKERS: usize = 6;
 
 pub struct Follower {
     directory: PathBuf,
     files_created: u64,
+    max_spooled_bytes: usize,
     partitions: BTreeMap<TopicPartition, FollowedPartition>,
     /// Why records couldn't be kept in a file.
     pub problem: Option<String>,
@@ -51,6 +54,13 @@ struct Poll {
     has_records: bool,
     has_more: bool,
     needs_metadata: bool,
+}
+
+/// The kubelet evicts a pod that exceeds its limit. So the files take only half of it, which leaves room for the logs and
+/// for the responses that are added before the next check.
+fn max_spooled_bytes(local_storage: Option<&str>) -> usize {
+    let limit = local_storage.and_then(|bytes| bytes.parse::<usize>().ok());
+    limit.map_or(MAX_SPOOLED_BYTES, |limit| MAX_SPOOLED_BYTES.min(limit / 2))
 }
 
 impl FollowedPartition {
@@ -108,6 +118,7 @@ impl Follower {
         Self {
             directory,
             files_created: 0,
+            max_spooled_bytes: max_spooled_bytes(std::env::var(LOCAL_STORAGE_VARIABLE).ok().as_deref()),
             partitions: BTreeMap::new(),
             problem: None,
         }
@@ -312,11 +323,23 @@ impl Follower {
                 .max_by_key(|(_, followed)| followed.draft.bytes());
 
             match largest {
-                Some((id, followed)) if followed.draft.bytes() >= SEGMENT_BYTES || spooled > MAX_SPOOLED_BYTES => {
+                Some((id, followed)) if followed.draft.bytes() >= SEGMENT_BYTES || spooled > self.max_spooled_bytes => {
                     followed.write_draft(bucket, id).await?;
                 }
                 _ => return Ok(()),
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_files_take_at_most_half_of_the_pods_limit() {
+        assert_eq!(max_spooled_bytes(Some("500000000")), 250_000_000);
+        assert_eq!(max_spooled_bytes(Some("100000000000")), MAX_SPOOLED_BYTES);
+        assert_eq!(max_spooled_bytes(None), MAX_SPOOLED_BYTES);
     }
 }

@@ -40,6 +40,7 @@ fn violations(spec: &ProductionKafkaSpec, version: Option<KafkaVersion>) -> Find
     for pool in &spec.node_pools {
         objects::pool(pool, &mut findings);
         sizes::pool(pool, &mut findings);
+        sizes::local_storage(pool, spec.tiered_storage.is_some(), &mut findings);
     }
     for listener in &spec.listeners {
         objects::listener(listener, &mut findings);

@@ -2,7 +2,8 @@
 //! The usual cause is a wrong unit: `500M` of CPU, or `100m` of storage.
 
 use super::findings::Findings;
-use crate::api::{NodePool, Quantity};
+use crate::api::{ExtraVolume, NodePool, Quantity, Role};
+use crate::model::local_storage::{NODE_VOLUMES, PLUGIN_VOLUME, RESOURCE, covers, needed_mib};
 use crate::model::quantities;
 
 struct Range {
@@ -48,6 +49,31 @@ pub fn pool(pool: &NodePool, findings: &mut Findings) {
         if let Some(problem) = volume.max_size.as_ref().and_then(|size| STORAGE.problem(size)) {
             findings.add(format!("{path}.storage.volumes[{index}].maxSize"), problem);
         }
+    }
+}
+
+/// Rejects a limit for local storage that the pod's volumes can exceed. The kubelet's eviction ignores disruption budgets.
+pub fn local_storage(pool: &NodePool, has_tiered_storage: bool, findings: &mut Findings) {
+    let Some(limit) = pool.resources.limits.get(RESOURCE) else {
+        return;
+    };
+
+    let has_plugin = has_tiered_storage && pool.roles.contains(&Role::Broker);
+    let size_of = |volume: &ExtraVolume| quantities::bytes(volume.empty_dir.as_ref()?.size_limit.as_ref()?);
+    let mut volumes: Vec<u64> = pool.template.volumes.iter().filter_map(size_of).collect();
+    volumes.push(NODE_VOLUMES);
+    volumes.extend(has_plugin.then_some(PLUGIN_VOLUME));
+
+    let needed = needed_mib(volumes);
+    if quantities::bytes(limit).is_some_and(|bytes| !covers(bytes, needed)) {
+        findings.add(
+            format!("spec.nodePools[{}].resources.limits.{RESOURCE}", pool.name),
+            format!(
+                "{} is less than the pod's emptyDir volumes and logs can take, so Kubernetes could evict it: write at \
+                 least {needed}Mi, or remove this limit",
+                limit.0
+            ),
+        );
     }
 }
 

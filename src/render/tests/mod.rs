@@ -2,6 +2,7 @@
 
 mod golden;
 mod listeners;
+mod local_storage;
 mod network;
 mod pod_additions;
 mod posture;

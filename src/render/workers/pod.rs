@@ -8,7 +8,7 @@ use crate::model::ports;
 use crate::render::environment::{NO_CONFIG_PROVIDERS, SCRAM_MODULE, variable};
 use crate::render::labels::{ISTIO_SIDECAR, LINKERD_SIDECAR};
 use crate::render::volumes::{files, keys, mount, scratch, some_keys, tools};
-use crate::render::{containers, helper_pod, probes};
+use crate::render::{containers, helper_pod, local_storage, probes};
 use k8s_openapi::api::core::v1::{
     Container, ContainerPort, EnvVar, ExecAction, PodSpec, PodTemplateSpec, Probe, Volume, VolumeMount,
 };
@@ -60,6 +60,7 @@ pub fn template(workers: &Workers<'_>, operator_image: &str) -> PodTemplateSpec 
     if let Some(given) = given {
         helper_pod::add(given, &mut spec);
     }
+    local_storage::cover_volumes(&mut spec, workers.pods.resources.as_ref());
 
     let mut metadata = helper_pod::metadata_from(base, workers.group.labels.clone());
     if let Some(given) = given {

@@ -84,8 +84,9 @@ impl<'a> ShellObjects<'a> {
                 {"name": "HOME", "value": "/tmp"},
             ],
             "resources": {
-                "requests": {"cpu": "50m", "memory": "256Mi"},
-                "limits": {"cpu": "2", "memory": "768Mi", "ephemeral-storage": "256Mi"},
+                // The limit for local storage covers `/tmp` and the logs.
+                "requests": {"cpu": "50m", "memory": "256Mi", "ephemeral-storage": "256Mi"},
+                "limits": {"cpu": "2", "memory": "768Mi", "ephemeral-storage": "1280Mi"},
             },
             "securityContext": self.kafka.security_context,
             "volumeMounts": [
@@ -104,7 +105,10 @@ impl<'a> ShellObjects<'a> {
             "tolerations": broker.tolerations,
             "nodeSelector": self.template.node_selector,
             "containers": [container],
-            "volumes": [{"name": "credentials", "secret": {"secretName": secret}}, {"name": "tmp", "emptyDir": {}}],
+            "volumes": [
+                {"name": "credentials", "secret": {"secretName": secret}},
+                {"name": "tmp", "emptyDir": {"sizeLimit": "1Gi"}},
+            ],
         });
 
         json!({
