@@ -40,7 +40,7 @@ async fn work(args: Args) -> Result<(), Box<dyn Error>> {
     telemetry::install(LogFormat::Text, &args.log)?;
     let shutdown = Shutdown::on_signals()?;
 
-    let settings: Settings = serde_json::from_slice(&std::fs::read(&args.settings)?)?;
+    let settings: Settings = serde_json::from_str(&std::fs::read_to_string(&args.settings)?)?;
     let pod_ordinal = args.pod.rsplit('-').next().unwrap_or_default().parse()?;
 
     let task = async {

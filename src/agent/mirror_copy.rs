@@ -55,11 +55,13 @@ async fn copy(args: Args) -> Result<(), CopyError> {
     let shutdown = Shutdown::on_signals().map_err(CopyError::Signals)?;
 
     let path = args.settings;
-    let text = tokio::fs::read(&path).await.map_err(|source| CopyError::Read {
-        path: path.clone(),
-        source,
-    })?;
-    let settings: Settings = serde_json::from_slice(&text).map_err(|source| CopyError::Settings { path, source })?;
+    let text = tokio::fs::read_to_string(&path)
+        .await
+        .map_err(|source| CopyError::Read {
+            path: path.clone(),
+            source,
+        })?;
+    let settings: Settings = serde_json::from_str(&text).map_err(|source| CopyError::Settings { path, source })?;
 
     crate::mirror::run(settings, &args.tls, &args.source, &shutdown).await?;
     Ok(())

@@ -34,7 +34,7 @@ pub fn from_str<T: DeserializeOwned>(text: &str) -> Result<T, YamlError> {
 /// YAML parser again for each type within the resource.
 #[cfg(test)]
 pub fn typed<T: DeserializeOwned>(text: &str) -> Result<T, YamlError> {
-    serde_json::from_value(from_str(text)?).map_err(|error| YamlError::Read(error.to_string()))
+    crate::api::json::typed(&from_str::<serde_json::Value>(text)?).map_err(|error| YamlError::Read(error.to_string()))
 }
 
 /// Reads all YAML documents that aren't empty. Of a key that is repeated, the last value counts, as for kubectl.

@@ -6,6 +6,7 @@ use super::mounts;
 use super::pod_dry_run;
 use super::pod_dry_run::{Creator, MAX_REJECTION_CHARS};
 use super::request::bounded;
+use crate::api::json;
 use crate::error::ReconcileError;
 use crate::model::text::first_chars;
 use crate::render::DesiredObject;
@@ -64,7 +65,7 @@ pub async fn dry_run_replacement(
 
 fn template(set: &DesiredObject) -> Option<PodTemplateSpec> {
     let template = set.body.pointer("/spec/template")?;
-    serde_json::from_value(template.clone()).ok()
+    json::typed(template).ok()
 }
 
 /// How a pod is removed.

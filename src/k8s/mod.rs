@@ -11,6 +11,7 @@ pub(crate) mod definitions;
 pub(crate) mod eviction;
 pub(crate) mod exact_fields;
 pub(crate) mod finalizers;
+pub(crate) mod guarded;
 mod hashed_object;
 pub mod limits;
 pub(crate) mod mounts;

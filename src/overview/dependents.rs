@@ -3,6 +3,7 @@
 use super::entry::{Diagnosis, Entry, Fact, Health, Kind, Topic};
 use super::runbook::Runbook;
 use super::text::{count, shortened};
+use crate::api::json;
 use crate::api::{KafkaTopic, KafkaUser, NotReadyStatus, TeamResource};
 use crate::planner::dependents::{NotReady, Readiness, Stage};
 use jiff::Timestamp;
@@ -48,18 +49,19 @@ fn serialize_shared<S: serde::Serializer>(resource: &Arc<Dependent>, serializer:
 }
 
 impl Dependent {
+    #[expect(clippy::needless_pass_by_value, reason = "a released signature")]
     pub fn parse(kind: DependentKind, object: DynamicObject) -> Result<Self, String> {
         let unreadable = |error| format!("this version can't read a {kind}; use that of the operator: {error}");
 
         Ok(match kind {
             DependentKind::KafkaTopic => {
-                let topic: KafkaTopic = object.try_parse().map_err(unreadable)?;
+                let topic: KafkaTopic = json::typed(&object).map_err(unreadable)?;
                 let partitions = topic.status.as_ref().and_then(|status| status.partitions);
                 let summary = partitions.map(|partitions| count(partitions, "partition"));
                 Self::new(kind, &topic, Readiness::of_topic(&topic), summary.unwrap_or_default())
             }
             DependentKind::KafkaUser => {
-                let user: KafkaUser = object.try_parse().map_err(unreadable)?;
+                let user: KafkaUser = json::typed(&object).map_err(unreadable)?;
                 let summary = format!("{:?}", user.spec.authentication.kind);
                 Self::new(kind, &user, Readiness::of_user(&user), summary)
             }

@@ -4,6 +4,7 @@ use super::dependents::{self, Dependent, Row};
 use super::entry::{Diagnosis, Entry, Health, Kind, RecentEvent};
 use super::runbook::Runbook;
 use super::{cluster, workloads};
+use crate::api::json;
 use crate::api::{KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore, ProductionKafka};
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Event;
@@ -33,22 +34,24 @@ pub enum Observed {
 }
 
 impl Observed {
+    #[expect(clippy::needless_pass_by_value, reason = "a released signature")]
     pub fn parse(kind: Kind, object: DynamicObject) -> Self {
-        let metadata = object.metadata.clone();
         let parsed = match kind {
-            Kind::ProductionKafka => object.try_parse().map(Arc::new).map(Self::Cluster),
-            Kind::KafkaMirror => object.try_parse().map(Arc::new).map(Self::Mirror),
-            Kind::KafkaConnect => object.try_parse().map(Arc::new).map(Self::Connect),
-            Kind::KafkaConnector => object.try_parse().map(Arc::new).map(Self::Connector),
-            Kind::KafkaBackup => object.try_parse().map(Arc::new).map(Self::Backup),
-            Kind::KafkaRestore => object.try_parse().map(Arc::new).map(Self::Restore),
-            Kind::TopicsAndUsers => return Self::unreadable(kind, &metadata, "no resource has this kind".into()),
+            Kind::ProductionKafka => json::typed(&object).map(Arc::new).map(Self::Cluster),
+            Kind::KafkaMirror => json::typed(&object).map(Arc::new).map(Self::Mirror),
+            Kind::KafkaConnect => json::typed(&object).map(Arc::new).map(Self::Connect),
+            Kind::KafkaConnector => json::typed(&object).map(Arc::new).map(Self::Connector),
+            Kind::KafkaBackup => json::typed(&object).map(Arc::new).map(Self::Backup),
+            Kind::KafkaRestore => json::typed(&object).map(Arc::new).map(Self::Restore),
+            Kind::TopicsAndUsers => {
+                return Self::unreadable(kind, &object.metadata, "no resource has this kind".into());
+            }
         };
 
         parsed.unwrap_or_else(|error| {
             Self::unreadable(
                 kind,
-                &metadata,
+                &object.metadata,
                 format!("this version can't read the resource; use that of the operator: {error}"),
             )
         })

@@ -3,6 +3,7 @@
 use super::dependents::{Dependent, DependentKind};
 use super::entry::Kind;
 use super::snapshot::{Observed, Overview};
+use crate::api::json;
 use crate::api::{GROUP, VERSION};
 use crate::render::labels::operator_selector;
 use crate::runtime::telemetry::with_causes;
@@ -139,7 +140,7 @@ impl Source {
                 Ok(resource) => Observed::Dependent(Arc::new(resource)),
                 Err(why) => Observed::Note(why),
             },
-            Self::Events => match object.try_parse() {
+            Self::Events => match json::typed(&object) {
                 Ok(event) => Observed::Event(Arc::new(event)),
                 Err(error) => Observed::Note(format!("an event isn't shown: {error}")),
             },

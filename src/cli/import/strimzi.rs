@@ -1,6 +1,7 @@
 //! `import strimzi`: reads the resources, and prints what `crate::strimzi` makes of them. Secrets are read only if they
 //! are printed.
 
+use crate::api::json;
 use crate::cli::error::{CommandError, CommandResult, exit_code};
 use crate::cli::flags::{self, KubeFlags, ManifestFlag};
 use crate::cli::terminal::plain;
@@ -234,7 +235,7 @@ async fn secret(
                     None => secrets_in_files
                         .iter()
                         .find(|object| object.name_any() == *name)
-                        .and_then(|object| object.clone().try_parse().ok()),
+                        .and_then(|object| json::typed(object).ok()),
                 };
 
                 let Secret { data, string_data, .. } = found.unwrap_or_default();

@@ -3,6 +3,7 @@
 use crate::api::{ProductionKafka, Team};
 use crate::controller::context::Context;
 use crate::error::ReconcileError;
+use crate::k8s::guarded::Guarded;
 use crate::k8s::request::{allowed, bounded};
 use crate::model::names::ClusterKey;
 use crate::render::labels::{CLUSTER as CLUSTER_LABEL, MANAGED_BY, OPERATOR};
@@ -90,10 +91,12 @@ async fn resources<K>(context: &Context, namespace: &str) -> Result<Vec<Deserial
 where
     K: Resource<DynamicType = (), Scope = NamespaceResourceScope> + Clone + DeserializeOwned + Debug,
 {
-    let api = Api::<DeserializeGuard<K>>::namespaced(context.client.clone(), namespace);
+    let api = Api::<Guarded<K>>::namespaced(context.client.clone(), namespace);
     let all = ListParams::default();
     let listed = bounded("list", "users and topics", namespace, "", api.list(&all)).await;
-    Ok(allowed(listed)?.map(|list| list.items).unwrap_or_default())
+
+    let items = allowed(listed)?.map(|list| list.items).unwrap_or_default();
+    Ok(items.into_iter().map(|guarded| guarded.0).collect())
 }
 
 async fn children<K>(context: &Context, key: &ClusterKey, kind: ObjectKind) -> Result<(), ReconcileError>

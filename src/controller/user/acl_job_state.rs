@@ -3,6 +3,7 @@
 //! anything.
 
 use super::cache::{RunningJob, StartProblem, UsersCache};
+use crate::api::json;
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::error::ReconcileError;
@@ -265,8 +266,7 @@ async fn diagnose_start(context: &Context, job: &DynamicObject) -> Result<Option
         return Ok(observed.trouble.or(observed.waiting));
     }
 
-    let template = job.data.pointer("/spec/template").cloned().unwrap_or_default();
-    let Ok(template) = serde_json::from_value::<PodTemplateSpec>(template) else {
+    let Ok(template) = json::typed::<PodTemplateSpec>(&job.data.pointer("/spec/template")) else {
         return Ok(None);
     };
 

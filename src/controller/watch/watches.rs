@@ -7,6 +7,7 @@ use crate::api::{
 };
 use crate::controller::queue::work_item::WorkItem;
 use crate::controller::queue::work_queue::WorkQueue;
+use crate::k8s::guarded::{self, Guarded};
 use crate::k8s::object_cache::WatchNamespace;
 use crate::k8s::resource_cache::{Limited, ResourceCache, RowState};
 use crate::k8s::watch_backoff::WatchBackoff;
@@ -312,10 +313,12 @@ impl WatchContext {
             + 'static,
     {
         let kind = K::kind(&()).into_owned();
-        let api: Api<DeserializeGuard<K>> = self.api();
+        let api: Api<Guarded<K>> = self.api();
         let on_event = {
             let kind = kind.clone();
-            move |context: &Self, event| context.resource_event(&kind, store(&context.stores), event, concerned)
+            move |context: &Self, event| {
+                context.resource_event(&kind, store(&context.stores), guarded::event(event), concerned)
+            }
         };
         let needs_list = move |context: &Self| store(&context.stores).needs_list();
         self.clone().run(api, watcher::Config::default(), on_event, needs_list);

@@ -4,6 +4,7 @@ use super::apiserver::{Apiserver, Change};
 use super::clock;
 use super::kafka::Kafka;
 use super::kafka_admin::SimulatedNetwork;
+use crate::api::json;
 use crate::api::{
     KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore, KafkaTopic, KafkaUser, ProductionKafka,
 };
@@ -14,6 +15,7 @@ use crate::controller::watch::watches::{child_keys, pod_keys};
 use crate::controller::{Context, Environment, Settings};
 use crate::k8s::access::Kubernetes;
 use crate::k8s::applied_cache::AppliedCache;
+use crate::k8s::guarded;
 use crate::k8s::limits::MemoryLimit;
 use crate::model::names::ClusterKey;
 use crate::render::ObjectKind;
@@ -223,49 +225,49 @@ fn resource_event(stores: &WatchCache, plural: &str, event: Event<Value>) -> Vec
                     WorkItem::Backups(own),
                 ]
             });
-            stores.clusters.event(&None, typed(event));
+            stores.clusters.event(&None, guarded::event(typed(event)));
             keys
         }
         "kafkausers" => {
             let keys = named(&event, |user: KafkaUser| {
                 vec![WorkItem::Users(ClusterKey::named_by(&user))]
             });
-            stores.users.event(&None, typed(event));
+            stores.users.event(&None, guarded::event(typed(event)));
             keys
         }
         "kafkatopics" => {
             let keys = named(&event, |topic: KafkaTopic| {
                 vec![WorkItem::Topics(ClusterKey::named_by(&topic))]
             });
-            stores.topics.event(&None, typed(event));
+            stores.topics.event(&None, guarded::event(typed(event)));
             keys
         }
         "kafkabackups" => {
             let keys = named(&event, |backup: KafkaBackup| {
                 vec![WorkItem::Backups(place(&backup, &backup.spec.cluster))]
             });
-            stores.backups.event(&None, typed(event));
+            stores.backups.event(&None, guarded::event(typed(event)));
             keys
         }
         "kafkarestores" => {
             let keys = named(&event, |restore: KafkaRestore| {
                 vec![WorkItem::Backups(place(&restore, &restore.spec.cluster))]
             });
-            stores.restores.event(&None, typed(event));
+            stores.restores.event(&None, guarded::event(typed(event)));
             keys
         }
         "kafkaconnects" => {
             let keys = named(&event, |connect: KafkaConnect| {
                 vec![WorkItem::Connect(place(&connect, &connect.name_any()))]
             });
-            stores.connects.event(&None, typed(event));
+            stores.connects.event(&None, guarded::event(typed(event)));
             keys
         }
         "kafkaconnectors" => {
             let keys = named(&event, |connector: KafkaConnector| {
                 vec![WorkItem::Connect(place(&connector, &connector.spec.connect))]
             });
-            stores.connectors.event(&None, typed(event));
+            stores.connectors.event(&None, guarded::event(typed(event)));
             keys
         }
         "kafkamirrors" => {
@@ -273,7 +275,7 @@ fn resource_event(stores: &WatchCache, plural: &str, event: Event<Value>) -> Vec
                 let cluster = place(&mirror, &mirror.spec.cluster);
                 vec![WorkItem::Mirrors(cluster.clone()), WorkItem::Users(cluster)]
             });
-            stores.mirrors.event(&None, typed(event));
+            stores.mirrors.event(&None, guarded::event(typed(event)));
             keys
         }
         _ => Vec::new(),
@@ -317,7 +319,7 @@ fn is_ours(event: &Event<Value>) -> bool {
 }
 
 fn typed<T: DeserializeOwned>(event: Event<Value>) -> Event<T> {
-    let read = |object: Value| serde_json::from_value(object).unwrap();
+    let read = |object: Value| json::typed(&object).unwrap();
     match event {
         Event::Init => Event::Init,
         Event::InitDone => Event::InitDone,
@@ -330,7 +332,7 @@ fn typed<T: DeserializeOwned>(event: Event<Value>) -> Event<T> {
 fn named<T: DeserializeOwned>(event: &Event<Value>, keys: impl Fn(T) -> Vec<WorkItem>) -> Vec<WorkItem> {
     match event {
         Event::Apply(object) | Event::InitApply(object) | Event::Delete(object) => {
-            serde_json::from_value(object.clone()).map(keys).unwrap_or_default()
+            json::typed(object).map(keys).unwrap_or_default()
         }
         Event::Init | Event::InitDone => Vec::new(),
     }

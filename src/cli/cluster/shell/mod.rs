@@ -4,6 +4,7 @@
 mod objects;
 
 use super::selected::{ClusterArgs, SelectedCluster};
+use crate::api::json;
 use crate::api::{ConditionStatus, ConditionType, KafkaUser};
 use crate::cli::error::{CommandError, CommandResult};
 use crate::cli::output;
@@ -86,7 +87,7 @@ where
         + std::fmt::Debug,
 {
     let object: K =
-        serde_json::from_value(object).map_err(|error| CommandError::Io(format!("build the {kind}"), error.into()))?;
+        json::typed(&object).map_err(|error| CommandError::Io(format!("build the {kind}"), error.into()))?;
     Ok(bounded(
         "create",
         kind,
