@@ -128,6 +128,14 @@ impl ReconcileError {
         matches!(self.category(), ErrorCategory::Forbidden | ErrorCategory::Invalid)
     }
 
+    /// Whether the API server can't parse, store or validate what a request contains. Other content could succeed.
+    pub(crate) fn is_about_content(&self) -> bool {
+        let Self::Kubernetes { source, .. } = self else {
+            return false;
+        };
+        matches!(source.as_ref(), kube::Error::Api(status) if matches!(status.code, 400 | 413 | 422))
+    }
+
     /// Whether the reconciliation must stop: this process isn't the leader, the data that it read is out of date, the
     /// API server can't be reached, or the system returns no random bytes.
     pub fn ends_reconciliation(&self) -> bool {

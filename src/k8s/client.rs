@@ -10,8 +10,9 @@ use std::time::Duration;
 use kube::Config;
 use kube::client::{Body, ClientBuilder};
 use kube::config::{Cluster, InferConfigError, KubeConfigOptions, Kubeconfig, KubeconfigError};
+use tower::util::MapRequestLayer;
 
-use super::proxy;
+use super::{proxy, yaml_escapes};
 
 /// For the TCP connection and the TLS handshake together.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -144,7 +145,9 @@ fn bounded(mut config: Config, read_timeout: Duration) -> Config {
 fn build(config: Config) -> Result<kube::Client, ClientError> {
     let url = config.cluster_url.to_string();
     match ClientBuilder::try_from(config) {
-        Ok(builder) => Ok(builder.build()),
+        Ok(builder) => Ok(builder
+            .with_layer(&MapRequestLayer::new(yaml_escapes::in_request))
+            .build()),
         Err(source) => Err(ClientError::Build {
             url,
             source: Box::new(source),

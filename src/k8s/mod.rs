@@ -28,3 +28,4 @@ pub(crate) mod resource_status;
 pub mod secrets;
 pub(crate) mod volume_sizes;
 pub(crate) mod watch_backoff;
+pub(crate) mod yaml_escapes;

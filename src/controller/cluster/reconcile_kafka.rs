@@ -5,7 +5,8 @@ use super::execute::executor::Executor;
 use super::problems::{Problems, notice_of};
 use super::snapshot::live::LiveReader;
 use super::{execute, observe, status_writer};
-use crate::api::{ConditionType, ProductionKafkaStatus, conditions};
+use crate::api::{ConditionType, ProductionKafka, ProductionKafkaStatus, conditions};
+use crate::controller::context::Context;
 use crate::controller::events::publish_event;
 use crate::controller::queue::requeue::{Requeue, retry};
 use crate::error::ReconcileError;
@@ -15,6 +16,7 @@ use crate::planner::cluster::certificates::bundle::ClusterCertificates;
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::plan::{confirm_restart, next_interval, plan};
 use crate::planner::cluster::snapshot::live::LiveState;
+use crate::planner::cluster::status::shortened::shortened;
 use crate::planner::cluster::{spec, status};
 use crate::runtime::metrics::Outcome;
 use kube::runtime::events::EventType;
@@ -55,14 +57,11 @@ pub async fn reconcile(
     let is_ready = conditions::is_true(&status.conditions, ConditionType::Ready);
     let again = next_interval(&executor.input, &plan, &status, executor.is_busy);
 
-    if let Some(disruption) = plan.disruption {
-        if status_writer::write_intent(context, &executor.input.resource, executor.cache, status).await? {
-            Box::pin(execute::disruption::execute(executor, disruption)).await?;
-        } else {
-            plan.events.clear();
-        }
-    } else {
-        status_writer::write(context, &executor.input.resource, executor.cache, status).await?;
+    let has_intent = plan.disruption.is_some();
+    if !write_status(executor, status, has_intent, &mut problems).await? {
+        plan.events.clear();
+    } else if let Some(disruption) = plan.disruption {
+        Box::pin(execute::disruption::execute(executor, disruption)).await?;
     }
 
     let input = &executor.input;
@@ -162,6 +161,53 @@ async fn status_with_budgets(
     );
     notices.push(notice_of(error));
     Ok(status::status(input, notices))
+}
+
+/// Returns whether a status is stored, and with it the intent. A failure doesn't end the reconciliation: the readings that
+/// follow may be what removes its cause.
+async fn write_status(
+    executor: &mut Executor<'_>,
+    status: ProductionKafkaStatus,
+    has_intent: bool,
+    problems: &mut Problems,
+) -> Result<bool, ReconcileError> {
+    let context = executor.context;
+    let input = &executor.input;
+    let cache = &mut *executor.cache;
+
+    let error = match try_write(context, &input.resource, cache, status.clone(), has_intent).await {
+        Ok(is_stored) => return Ok(is_stored),
+        Err(error) => error,
+    };
+    let names = &input.cluster.names;
+    let cause = error.chain();
+    tracing::warn!(namespace = %names.namespace, name = %names.cluster, error = cause, "can't write the status");
+
+    let may_shorten = error.is_about_content();
+    problems.or(Err(error), ())?;
+    if !may_shorten {
+        return Ok(false);
+    }
+
+    let shortened = shortened(status, &input.resource, &cause, input.now);
+    problems.or(
+        try_write(context, &input.resource, cache, shortened, has_intent).await,
+        false,
+    )
+}
+
+async fn try_write(
+    context: &Context,
+    resource: &ProductionKafka,
+    cache: &mut ClusterCache,
+    status: ProductionKafkaStatus,
+    has_intent: bool,
+) -> Result<bool, ReconcileError> {
+    if has_intent {
+        return status_writer::write_intent(context, resource, cache, status).await;
+    }
+    status_writer::write(context, resource, cache, status).await?;
+    Ok(true)
 }
 
 /// The result of a reconciliation. Errors that repeat are retried more and more rarely.

@@ -55,6 +55,8 @@ pub struct Call {
     pub content_type: String,
     pub metadata_only: bool,
     pub body: Value,
+    /// The body has a character that the API server's YAML parser rejects, or takes for a line break.
+    pub has_raw_control_character: bool,
 }
 
 impl fmt::Display for Call {
@@ -89,6 +91,7 @@ impl Call {
             content_type: header(http::header::CONTENT_TYPE),
             metadata_only: accept.contains("as=PartialObjectMetadata"),
             body: serde_json::from_slice(&bytes).unwrap_or(Value::Null),
+            has_raw_control_character: !bytes.is_ascii() && String::from_utf8_lossy(&bytes).contains(is_not_yaml),
             method: parts.method,
         }
     }
@@ -104,6 +107,12 @@ impl Call {
     pub fn manager(&self) -> &str {
         self.query.get("fieldManager").map(String::as_str).unwrap_or_default()
     }
+}
+
+/// As `yaml_parser_update_buffer` and `is_break` of go-yaml decide it.
+fn is_not_yaml(character: char) -> bool {
+    let is_allowed = matches!(character, ' '..='~' | '\u{a0}'..='\u{fffd}' | '\u{10000}'..);
+    !is_allowed || matches!(character, '\u{feff}' | '\u{2028}' | '\u{2029}')
 }
 
 /// Parses `/api/v1/namespaces/ns/plural/name/sub`, `/apis/group/version/plural/name`, …

@@ -13,6 +13,7 @@ mod nodes;
 mod quorum;
 mod replication;
 mod security_controls;
+pub(crate) mod shortened;
 pub mod summary;
 mod tiered_storage;
 mod upgradeable;

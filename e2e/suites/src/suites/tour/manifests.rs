@@ -78,6 +78,23 @@ pub fn take_effect(context: &Context, application: &Application<'_>) -> Result<(
     })
 }
 
+/// The API server reads the write of a status as YAML, which can't have these characters without an escape.
+pub fn control_characters(context: &Context) -> Result<()> {
+    const VALUE: &str = "a\u{7f}b\u{85}c\u{9f}d\u{2028}e\u{ffff}f";
+    const ESCAPED: &str = r"a\u007fb\u0085c\u009fd\u2028e\ufffff";
+
+    context.apply(&format!(
+        "apiVersion: productionkafka.dev/v1alpha1\nkind: KafkaTopic\nmetadata: {{name: odd, namespace: {NAMESPACE}}}\n\
+         spec: {{cluster: {CLUSTER}}}"
+    ))?;
+    // Not with an apply: kubectl doesn't escape them either.
+    let patch = format!(r#"{{"spec": {{"config": {{"compression.type": "{ESCAPED}"}}}}}}"#);
+    context.kubectl(&["-n", NAMESPACE, "patch", "pkt/odd", "--type=merge", "-p", &patch])?;
+
+    resources::wait_message(context, NAMESPACE, "pkt/odd", &[VALUE])?;
+    context.kubectl(&["-n", NAMESPACE, "delete", "pkt/odd"]).map(drop)
+}
+
 fn contains(text: &str, parts: &[&str]) -> Result<()> {
     ensure!(
         parts.iter().all(|part| text.contains(part)),

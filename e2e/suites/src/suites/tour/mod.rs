@@ -65,6 +65,9 @@ fn run(context: &Context) -> Result<Report> {
         report.test("manifests as people write them take effect without a restart", || {
             manifests::take_effect(context, &application)
         });
+        report.test("a status quotes a value with control characters", || {
+            manifests::control_characters(context)
+        });
         report.test(
             "the kubectl plugin shows the status, topics and logs, and writes a report",
             || {
