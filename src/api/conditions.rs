@@ -21,6 +21,7 @@ pub enum ConditionType {
     Complete,
     SwitchReady,
     TieredStorageHealthy,
+    PodEvicted,
 }
 
 impl ConditionType {
@@ -41,6 +42,7 @@ impl ConditionType {
             Self::Complete => "Complete",
             Self::SwitchReady => "SwitchReady",
             Self::TieredStorageHealthy => "TieredStorageHealthy",
+            Self::PodEvicted => "PodEvicted",
         }
     }
 }

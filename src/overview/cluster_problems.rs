@@ -50,6 +50,7 @@ pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> V
                     .map(|loss| of_cause(Cause::DataLost, &loss.message)),
             );
         }
+        all.extend(evicted_pod(status));
         all.extend(filling_disk(resource, status));
         all.extend(load(resource, status));
         all.extend(lag(status));
@@ -77,6 +78,13 @@ pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> V
         diagnosis.command = words.map(|words| command(&words, &resource.metadata));
     }
     all
+}
+
+fn evicted_pod(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
+    let mut conditions = status.conditions.iter();
+    let evicted = conditions
+        .find(|condition| condition.is(ConditionType::PodEvicted) && condition.status == ConditionStatus::True)?;
+    Some(Diagnosis::new(Health::Warning, &evicted.reason, &evicted.message))
 }
 
 fn expired_exception(status: &ProductionKafkaStatus) -> Option<Diagnosis> {

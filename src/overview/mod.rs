@@ -1,7 +1,7 @@
 //! The health of all resources, for `status` in the terminal and for the status page. It comes from their statuses
 //! alone, so it needs no access to Kafka or to Secrets.
 
-mod cluster;
+pub(crate) mod cluster;
 mod cluster_problems;
 pub mod dependents;
 pub mod entry;

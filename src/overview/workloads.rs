@@ -31,7 +31,9 @@ fn entry(kind: Kind, metadata: &ObjectMeta, runbook: Runbook, status: CommonStat
             ConditionStatus::False if condition.is(ConditionType::Ready) => status.unready,
             ConditionStatus::Unknown if condition.is(ConditionType::Ready) || (is_proof && is_ready) => Health::Unknown,
             ConditionStatus::False if is_proof => Health::Warning,
-            ConditionStatus::True if condition.is(ConditionType::Stalled) => Health::Warning,
+            ConditionStatus::True if condition.is_any(&[ConditionType::Stalled, ConditionType::PodEvicted]) => {
+                Health::Warning
+            }
             _ => continue,
         };
 

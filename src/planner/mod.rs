@@ -17,6 +17,7 @@ pub mod disk_replacement;
 pub mod feature_levels;
 pub mod hibernation;
 pub mod log_levels;
+pub(crate) mod pod_eviction;
 pub mod quorum;
 pub mod quotas;
 pub mod ready_state;

@@ -53,6 +53,11 @@ pub enum CommonReason {
     /// A pod of a backup or restore doesn't run: read the message and its log, and after `OOMKilled`, raise
     /// `spec.resources`.
     PodFailed,
+    /// Kubernetes has evicted a pod within the last hour, and has replaced it: [remove the
+    /// cause](troubleshooting.md#a-pod-was-evicted) that the message of the condition `PodEvicted` quotes.
+    PodEvicted,
+    /// The last eviction of a pod was more than an hour ago, and the message still describes it.
+    NoRecentEviction,
 }
 
 /// Reasons of a `KafkaTopic`.

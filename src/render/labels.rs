@@ -150,6 +150,22 @@ pub fn backup_labels(task: &str, name: &str, cluster: &str) -> Labels {
     ])
 }
 
+/// The kind of the resource that a pod with these labels belongs to. Its name is in the label [`INSTANCE`]. `None` for the
+/// pod of an ACL Job, whose failure the users report.
+pub(crate) fn owner_kind(labels: &Labels) -> Option<&'static str> {
+    if labels.contains_key(MIRRORS_TO) {
+        return Some("KafkaMirror");
+    }
+
+    match labels.get(NAME)?.as_str() {
+        "kafka" if labels.contains_key(NODE_ID) => Some("ProductionKafka"),
+        "kafka-backup" => Some("KafkaBackup"),
+        "kafka-restore" => Some("KafkaRestore"),
+        WORKER => Some("KafkaConnect"),
+        _ => None,
+    }
+}
+
 /// Selects the pods of all backups and restores of the cluster.
 pub fn backups_selector(names: &ClusterNames) -> Labels {
     map([(BACKUP_CLUSTER, &names.cluster)])

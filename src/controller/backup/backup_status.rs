@@ -10,6 +10,7 @@ use crate::error::ReconcileError;
 use crate::k8s::resource_status::write_status;
 use crate::model::names::ClusterKey;
 use crate::model::{principals, quantities};
+use crate::planner::pod_eviction;
 use crate::planner::ready_state::ReadyState;
 use crate::planner::reasons::BackupReason;
 use crate::runtime::metrics::{BackupGauges, BackupLabels};
@@ -85,12 +86,14 @@ pub async fn write(
         now,
     );
 
-    let new = KafkaBackupStatus {
+    let mut new = KafkaBackupStatus {
         observed_generation: generation,
         conditions: [state.conditions(&old.conditions, generation, now), complete].concat(),
         next_action: Some(state.message().to_owned()),
         ..figures
     };
+    let evicted = context.stores.eviction_condition(backup, &old.conditions, now);
+    pod_eviction::add(evicted, &mut new.conditions, &mut new.next_action);
 
     let seconds = |time: &Option<String>| time.as_ref()?.parse().ok().map(Timestamp::as_second);
     let last_complete_until = reports.first().and_then(|report| report.last_complete_until);

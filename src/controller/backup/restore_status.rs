@@ -7,6 +7,7 @@ use crate::backup::report::{RestoreReport, listed};
 use crate::controller::context::Context;
 use crate::error::ReconcileError;
 use crate::k8s::resource_status::write_status;
+use crate::planner::pod_eviction;
 use crate::planner::ready_state::ReadyState;
 use crate::planner::reasons::RestoreReason;
 
@@ -118,12 +119,14 @@ async fn store(
         now,
     );
 
-    let new = KafkaRestoreStatus {
+    let mut new = KafkaRestoreStatus {
         observed_generation: generation,
         conditions: [state.conditions(&old.conditions, generation, now), complete].concat(),
         next_action: Some(state.message().to_owned()),
         ..status
     };
+    let evicted = context.stores.eviction_condition(restore, &old.conditions, now);
+    pod_eviction::add(evicted, &mut new.conditions, &mut new.next_action);
 
     if new != old {
         write_status(context, restore, &new).await?;

@@ -3,13 +3,14 @@
 
 use super::cache::ClusterCache;
 use super::metrics;
-use crate::api::{ConditionStatus, ConditionType, ProductionKafka, ProductionKafkaStatus, RolloutPhase};
+use crate::api::{Condition, ConditionStatus, ConditionType, ProductionKafka, ProductionKafkaStatus, RolloutPhase};
 use crate::controller::context::Context;
 use crate::controller::events::publish_event;
 use crate::error::{ErrorCategory, ReconcileError};
 use crate::k8s::access::STATUS_MANAGER;
 use crate::k8s::request::bounded;
 use crate::planner::cluster::cause::Cause;
+use crate::planner::pod_eviction;
 use crate::runtime::metrics::Verb;
 use kube::api::{Api, Patch, PatchParams};
 use kube::runtime::events::EventType;
@@ -21,8 +22,9 @@ pub async fn write(
     context: &Context,
     resource: &ProductionKafka,
     cache: &mut ClusterCache,
-    wanted: ProductionKafkaStatus,
+    mut wanted: ProductionKafkaStatus,
 ) -> Result<(), ReconcileError> {
+    add_eviction(context, resource, cache, &mut wanted);
     metrics::publish(context, resource, &wanted, cache);
 
     let last = &mut cache.status.written;
@@ -46,8 +48,9 @@ pub async fn write_intent(
     context: &Context,
     resource: &ProductionKafka,
     cache: &mut ClusterCache,
-    wanted: ProductionKafkaStatus,
+    mut wanted: ProductionKafkaStatus,
 ) -> Result<bool, ReconcileError> {
+    add_eviction(context, resource, cache, &mut wanted);
     metrics::publish(context, resource, &wanted, cache);
 
     let last = &mut cache.status.written;
@@ -77,6 +80,19 @@ pub async fn write_intent(
         *last = Some(wanted);
     }
     Ok(true)
+}
+
+fn add_eviction(
+    context: &Context,
+    resource: &ProductionKafka,
+    cache: &ClusterCache,
+    wanted: &mut ProductionKafkaStatus,
+) {
+    let old = cache.status.written.as_ref().or(resource.status.as_ref());
+    let old = old.map_or(&[][..], |old| &old.conditions);
+
+    let evicted = context.stores.eviction_condition(resource, old, context.now());
+    pod_eviction::add(evicted, &mut wanted.conditions, &mut wanted.next_action);
 }
 
 /// Sends the status. With a `version`, only if that is still the resource's resourceVersion.
@@ -110,7 +126,11 @@ async fn put(
 }
 
 /// Conditions that report a problem when they're true.
-const WARNINGS: [ConditionType; 2] = [ConditionType::Stalled, ConditionType::DeletionHeld];
+const WARNINGS: [ConditionType; 3] = [
+    ConditionType::Stalled,
+    ConditionType::DeletionHeld,
+    ConditionType::PodEvicted,
+];
 
 /// Publishes an event for each condition whose status or reason has changed. `Reconciling` only repeats `Ready` and is
 /// left out.
@@ -143,7 +163,14 @@ async fn publish_events(
         .filter(|condition| !condition.is(ConditionType::Reconciling))
     {
         let before = old.and_then(|old| old.conditions.iter().find(|before| before.kind == condition.kind));
-        if before.is_some_and(|before| before.status == condition.status && before.reason == condition.reason) {
+        // Each further eviction has a time of its own.
+        let is_same = |before: &Condition| {
+            before.status == condition.status
+                && before.reason == condition.reason
+                && (before.last_transition_time == condition.last_transition_time
+                    || !before.is(ConditionType::PodEvicted))
+        };
+        if before.is_some_and(is_same) {
             continue;
         }
 

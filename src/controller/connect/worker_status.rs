@@ -9,6 +9,7 @@ use crate::error::ReconcileError;
 use crate::k8s::resource_status::write_status;
 use crate::model::connect::ConnectNames;
 use crate::model::names::ClusterKey;
+use crate::planner::pod_eviction;
 use crate::planner::ready_state::ReadyState;
 use crate::render::labels::CONNECT;
 use crate::runtime::metrics::{ConnectGauges, ConnectLabels};
@@ -46,7 +47,7 @@ pub async fn write(
 
     let connectors = observation.iter().flat_map(|observation| observation.connectors.keys());
     let others = connectors.filter(|connector| ConnectNames(&name).resource(connector).is_none());
-    let new = KafkaConnectStatus {
+    let mut new = KafkaConnectStatus {
         observed_generation: connect.metadata.generation,
         replicas: pods.all.len().try_into().ok(),
         ready_replicas: pods.ready().count().try_into().ok(),
@@ -61,6 +62,10 @@ pub async fn write(
         conditions: state.conditions(&old.conditions, connect.metadata.generation, context.now()),
         next_action: Some(state.message().to_owned()),
     };
+    let evicted = context
+        .stores
+        .eviction_condition(connect, &old.conditions, context.now());
+    pod_eviction::add(evicted, &mut new.conditions, &mut new.next_action);
 
     let is_awake = state.reason() != HIBERNATED;
     let gauges = ConnectGauges {

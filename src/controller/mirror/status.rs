@@ -5,12 +5,13 @@ use super::cache::MirrorCache;
 use super::ownership::Ownership;
 use super::snapshot::MirrorSnapshot;
 use super::{conditions, read_only_topics};
-use crate::api::{KafkaMirrorStatus, MirrorPhase};
+use crate::api::{Condition, KafkaMirrorStatus, MirrorPhase};
 use crate::controller::context::Context;
 use crate::controller::resource::is_older;
 use crate::error::ReconcileError;
 use crate::k8s::resource_status;
 use crate::mirror::report::LISTED;
+use crate::planner::pod_eviction;
 use jiff::Timestamp;
 use std::time::Duration;
 
@@ -23,21 +24,28 @@ pub(super) async fn write(
     seen: &MirrorSnapshot,
     cached: &mut MirrorCache,
 ) -> Result<(), ReconcileError> {
-    let Some(new) = changed(owner, seen, cached, context.now()) else {
+    let mirror = owner.mirror.as_ref();
+    let now = context.now();
+    let old = mirror.status.as_ref().map_or(&[][..], |old| &old.conditions);
+    let evicted = context.stores.eviction_condition(mirror, old, now);
+
+    let Some(new) = changed(owner, seen, evicted, cached, now) else {
         return Ok(());
     };
-    resource_status::write_status(context, owner.mirror.as_ref(), &new).await
+    resource_status::write_status(context, mirror, &new).await
 }
 
 /// The status to write, if there is one.
 pub(super) fn changed(
     owner: &Ownership,
     seen: &MirrorSnapshot,
+    evicted: Option<Condition>,
     cached: &mut MirrorCache,
     now: Timestamp,
 ) -> Option<KafkaMirrorStatus> {
     let old = owner.mirror.status.clone().unwrap_or_default();
     let mut new = status(owner, &old, seen, now);
+    pod_eviction::add(evicted, &mut new.conditions, &mut new.next_action);
 
     let with_old_numbers = KafkaMirrorStatus {
         complete_until: old.complete_until.clone(),

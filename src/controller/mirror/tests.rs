@@ -185,7 +185,7 @@ fn seen(mirror: &KafkaMirror, change: impl FnOnce(&mut Report)) -> MirrorSnapsho
 
 fn status_of(mirror: &KafkaMirror, seen: &MirrorSnapshot) -> KafkaMirrorStatus {
     let [owner] = owners([mirror.clone()]);
-    status::changed(&owner, seen, &mut MirrorCache::default(), at(NOW)).unwrap()
+    status::changed(&owner, seen, None, &mut MirrorCache::default(), at(NOW)).unwrap()
 }
 
 /// The status of `Ready`, `CaughtUp`, `Complete` and `SwitchReady`.
@@ -298,7 +298,7 @@ fn live_numbers_are_written_once_a_minute_and_only_while_something_is_wrong() {
         });
         let [owner] = owners([mirror.clone()]);
         seen.report.as_mut().unwrap().at = time;
-        let new = status::changed(&owner, &seen, &mut cached, at(NOW + second))?;
+        let new = status::changed(&owner, &seen, None, &mut cached, at(NOW + second))?;
         assert!(new.copied.is_some());
         let has = (new.counted_at.is_some(), new.complete_until.is_some());
         mirror.status = Some(new);

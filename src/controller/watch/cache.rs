@@ -6,8 +6,10 @@
 //! not decide whether to do something destructive.
 
 use super::endpoints::Slice;
+use super::evictions::Evictions;
 use crate::api::{
-    KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore, KafkaTopic, KafkaUser, ProductionKafka, Team,
+    Condition, KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore, KafkaTopic, KafkaUser,
+    ProductionKafka, Team,
 };
 use crate::k8s::limits::MemoryLimit;
 use crate::k8s::object_cache::{Table, Tables, WatchNamespace, feed, lock, rows_of};
@@ -17,11 +19,11 @@ use crate::model::Cluster;
 use crate::model::names::{ClusterKey, cluster_key};
 use crate::overview::snapshot::Observed;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
-use crate::planner::teams;
+use crate::planner::{pod_eviction, teams};
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::api::discovery::v1::EndpointSlice;
-use kube::ResourceExt;
 use kube::runtime::watcher::Event;
+use kube::{Resource, ResourceExt};
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 
@@ -30,6 +32,7 @@ pub struct WatchCache {
     /// Objects that the operator created.
     pub objects: Arc<OwnedObjects>,
     pods: Mutex<Tables<KafkaPod>>,
+    evictions: Evictions,
     /// EndpointSlices of Services.
     slices: Mutex<Tables<Slice>>,
     pub clusters: ResourceCache<ProductionKafka>,
@@ -127,6 +130,7 @@ impl WatchCache {
     pub fn pod_event(&self, scope: &WatchNamespace, event: Event<Pod>) -> Vec<ClusterKey> {
         let touched = match &event {
             Event::Apply(pod) | Event::InitApply(pod) | Event::Delete(pod) => {
+                self.evictions.note(pod);
                 cluster_of(&pod.metadata).into_iter().collect()
             }
             _ => Vec::new(),
@@ -213,6 +217,16 @@ impl WatchCache {
         lock(&self.pods)
             .values()
             .find_map(|table| table.rows.get(&key).cloned())
+    }
+
+    /// The condition `PodEvicted` of a resource whose last status has the conditions `old`.
+    pub(crate) fn eviction_condition<K: Resource<DynamicType = ()>>(
+        &self,
+        resource: &K,
+        old: &[Condition],
+        now: jiff::Timestamp,
+    ) -> Option<Condition> {
+        pod_eviction::next_condition(self.evictions.last_of(resource).as_ref(), old, now)
     }
 
     /// Whether the resource of the cluster asks for hibernation.

@@ -2,5 +2,6 @@
 
 pub mod cache;
 pub mod endpoints;
+mod evictions;
 pub mod fencing_poll;
 pub mod watches;

@@ -15,6 +15,8 @@ pub enum BackupEvent {
     /// It excludes topics and accepts a loss, perhaps while it runs.
     RestoreGetsPast,
     RestoreSucceeds,
+    /// The kubelet evicts this pod.
+    Evict(&'static str),
     /// By plural and name.
     Delete(&'static str, &'static str),
 }
@@ -34,6 +36,7 @@ pub fn events() -> impl Strategy<Value = BackupEvent> {
             BackupEvent::RestoreGetsPast,
             BackupEvent::RestoreSucceeds
         ]),
+        select(vec!["backup-all-0", "restore-all-0"]).prop_map(BackupEvent::Evict),
         select(objects).prop_map(|(plural, name)| BackupEvent::Delete(plural, name)),
     ]
 }
@@ -47,6 +50,7 @@ pub fn happen(simulation: &Simulation, event: &BackupEvent) {
             put(simulation, "KafkaRestore", spec);
         }
         BackupEvent::RestoreSucceeds => report(simulation, "restore", 0, json!({"phase": "Succeeded"})),
+        BackupEvent::Evict(pod) => simulation.evict_by_kubelet(pod),
         BackupEvent::Delete(plural, name) => simulation.delete(plural, name),
     }
 }

@@ -208,6 +208,23 @@ impl Simulation {
         });
     }
 
+    /// The kubelet evicts a pod, if it exists, and its StatefulSet deletes it.
+    pub fn evict_by_kubelet(&self, name: &str) {
+        if self.get("pods", name).is_none() {
+            return;
+        }
+
+        self.edit("pods", name, |pod| {
+            let now = crate::api::conditions::rfc3339(clock::now());
+            let status = &mut pod["status"];
+            status["phase"] = json!("Failed");
+            status["reason"] = json!("Evicted");
+            status["message"] = json!("Usage of EmptyDir volume \"tmp\" exceeds the limit \"256Mi\". ");
+            status["conditions"] = json!([{"type": "Ready", "status": "False", "lastTransitionTime": now}]);
+        });
+        self.delete("pods", name);
+    }
+
     /// A pod's Kafka process has ended again and again, and the kubelet waits before the next start.
     pub fn crash_loop(&self, pod: &str) {
         self.end_process(pod);
