@@ -87,6 +87,10 @@ pub struct AutomaticRebalance {
 pub struct TieredStorageState {
     /// The first tiered topic by name.
     pub topic: Option<String>,
+    /// For each broker setting that limits the age of remote records, the first tiered topic that inherits it. `None` if
+    /// that isn't known, as in the state of version 0.3.0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub inheriting: Option<BTreeMap<String, String>>,
 }
 
 /// Writes that are rejected because volumes are nearly full.

@@ -1,10 +1,12 @@
-//! Rules for the settings of tiered topics. A removed line or a reverted commit must not delete remote records.
+//! Rules for the settings of tiered topics. A removed line must not delete remote records.
 
 use super::ready_state::ReadyState;
 use super::reasons::TopicReason;
 use crate::kafka::tiered_topics::{COPY_DISABLE, DELETE_ON_DISABLE, ENABLE, LOCAL_RETENTION, is_true};
 use crate::model::{Cluster, ClusterState};
 use std::collections::{BTreeMap, BTreeSet};
+
+const CLEANUP_POLICY: &str = "cleanup.policy";
 
 type Config = BTreeMap<String, String>;
 
@@ -52,8 +54,13 @@ pub fn silent_deletion(wanted: &Config, current: &Config, applied: &BTreeSet<Str
              and {COPY_DISABLE} to true; to delete them, set it to false, and {DELETE_ON_DISABLE} to true"
         )
     } else {
+        // An empty policy keeps all records, whatever their retention is.
+        let keeps_all = current
+            .get(CLEANUP_POLICY)
+            .is_some_and(|policy| policy.trim().is_empty());
         let key = ["retention.ms", "retention.bytes"]
             .into_iter()
+            .chain(keeps_all.then_some(CLEANUP_POLICY))
             .find(|key| is_removed(key))?;
         format!(
             "spec.config[{key}]: without it, the cluster's default could delete records in the bucket: write the \
@@ -110,6 +117,17 @@ mod tests {
             "set by hand"
         );
         assert_eq!(silent_deletion(&config(""), &config("retention.ms=-1"), &applied), None);
+    }
+
+    #[test]
+    fn an_empty_cleanup_policy_cannot_be_removed() {
+        let wanted = config("remote.storage.enable=true");
+
+        for (policy, is_rejected) in [("", true), ("delete", false)] {
+            let current = config(&format!("remote.storage.enable=true cleanup.policy={policy}"));
+            let rejection = silent_deletion(&wanted, &current, &current.keys().cloned().collect());
+            assert_eq!(rejection.is_some(), is_rejected, "{policy}");
+        }
     }
 
     #[test]

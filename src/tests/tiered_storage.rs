@@ -235,3 +235,52 @@ fn a_reverted_commit_deletes_nothing_and_stops_no_broker() {
         simulation.assert_no_violations();
     });
 }
+
+fn retention_of_brokers(simulation: &Simulation) -> Option<String> {
+    simulation.kafka.state().defaults.get("log.retention.ms").cloned()
+}
+
+async fn set_config(simulation: &mut Simulation, config: Value) {
+    edit(simulation, |cluster| cluster["tuning"]["config"] = config);
+    minutes(simulation, 2).await;
+}
+
+#[test]
+fn the_retention_of_the_cluster_cannot_be_removed_while_a_tiered_topic_inherits_it() {
+    on_one_thread(async {
+        let simulation = &mut tiered_cluster().await;
+        let year = Some("31536000000".to_owned());
+        set_config(simulation, json!({"log.retention.hours": "8760"})).await;
+        assert_eq!(retention_of_brokers(simulation), year);
+
+        set_config(simulation, json!({})).await;
+        let stalled = simulation.condition(CLUSTER.0, CLUSTER.1, "Stalled").to_string();
+        assert!(
+            stalled.contains("log.retention.ms") && stalled.contains("tiered topic history"),
+            "{stalled}"
+        );
+        assert_eq!(retention_of_brokers(simulation), year);
+
+        let mut own = tiered();
+        own["retention.ms"] = json!(-1);
+        put_topic(simulation, &own);
+        minutes(simulation, 4).await;
+        assert_eq!(retention_of_brokers(simulation), None, "{}", status(simulation));
+    });
+}
+
+#[test]
+fn a_retention_that_is_written_or_that_grows_is_applied() {
+    on_one_thread(async {
+        let simulation = &mut tiered_cluster().await;
+
+        for (config, expected) in [
+            (json!({"log.retention.ms": "-1"}), Some("-1")),
+            (json!({"log.retention.hours": "24"}), Some("86400000")),
+            (json!({}), None),
+        ] {
+            set_config(simulation, config).await;
+            assert_eq!(retention_of_brokers(simulation).as_deref(), expected);
+        }
+    });
+}

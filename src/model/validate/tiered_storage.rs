@@ -2,10 +2,10 @@
 
 use super::facts::ValidationFacts;
 use super::findings::Findings;
-use super::{objects, workers};
+use super::{broker_config, objects, workers};
 use crate::api::{Plugin, ProductionKafkaSpec, TieredStorage};
 use crate::model::connect::SecretReference;
-use crate::model::tiered_storage::{PLUGIN_PREFIX, VOLUME_PREFIX};
+use crate::model::tiered_storage::{PLUGIN_PREFIX, RETENTION_SETTINGS, VOLUME_PREFIX};
 use std::collections::BTreeMap;
 
 const PATH: &str = "spec.tieredStorage";
@@ -15,6 +15,8 @@ pub fn check(spec: &ProductionKafkaSpec, facts: &ValidationFacts, findings: &mut
     let Some(storage) = &spec.tiered_storage else {
         return check_removal(facts, findings);
     };
+
+    check_removed_retention(spec, facts, findings);
 
     if !spec.monitoring.jmx_exporter {
         findings.add(
@@ -78,6 +80,44 @@ fn check_removal(facts: &ValidationFacts, findings: &mut Findings) {
                  tiering for each topic (docs/tiered-storage.md)"
             ),
         );
+    }
+}
+
+/// Kafka applies its default at once, and deletes the older segments from the bucket within a minute.
+fn check_removed_retention(spec: &ProductionKafkaSpec, facts: &ValidationFacts, findings: &mut Findings) {
+    let Some(accepted) = &facts.accepted else { return };
+    let Some(tiered) = facts
+        .state
+        .as_ref()
+        .and_then(|state| state.observed.tiered_storage.as_ref())
+    else {
+        return;
+    };
+
+    // These have `log.retention.hours` and `log.retention.minutes` as `log.retention.ms`.
+    let before = broker_config::of_user(&accepted.spec, &mut Findings::default());
+    let after = broker_config::of_user(spec, &mut Findings::default());
+
+    for setting in &RETENTION_SETTINGS {
+        let key = setting.broker_key;
+        let is_removed = before.get(key).is_some_and(|value| (setting.keeps_more)(value)) && !after.contains_key(key);
+
+        // Until the operator has read the topics' settings, any tiered topic may inherit the value.
+        let topic = match &tiered.inheriting {
+            Some(inheriting) => inheriting.get(key),
+            None => tiered.topic.as_ref(),
+        };
+
+        if is_removed && let Some(topic) = topic {
+            findings.add(
+                format!("spec.tuning.config[{key}]"),
+                format!(
+                    "is missing, so Kafka's default of {} would delete records of the tiered topic {topic} in the \
+                     bucket: restore the line, write the value that you want, or first give each tiered topic its own {}",
+                    setting.default, setting.topic_key
+                ),
+            );
+        }
     }
 }
 

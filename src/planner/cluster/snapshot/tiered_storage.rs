@@ -17,6 +17,8 @@ const LOADING_CHECKS_TO_REPORT: u8 = 5;
 pub struct TieredStorageSnapshot {
     /// `None` if they aren't known.
     pub topics: Option<Arc<TieredTopics>>,
+    /// By the key of a broker's retention setting, the first of `topics` that inherits it. `None` if that isn't known.
+    pub inheriting: Option<BTreeMap<String, String>>,
     /// Present in the reconciliation that has read it, if the topic exists.
     pub metadata_topic: Option<MetadataTopic>,
     /// The ready brokers.
