@@ -1,7 +1,7 @@
 //! Certificates over time, in the simulation: those of client listeners are renewed while brokers run, those between
 //! nodes are loaded with the next restart, and CAs are replaced without breaking the trust of any node or client.
 
-use super::simulation::{CLUSTER, Fault, Simulation, clock, on_one_thread, secrets, stride};
+use super::simulation::{CLUSTER, Fault, Simulation, clock, on_one_thread, sample, secrets, stride};
 use crate::pki::{self, AuthorityRequest, CertificateAuthority, KeyAlgorithm};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -439,12 +439,12 @@ fn a_ca_replacement_continues_after_the_operator_is_killed() {
     on_one_thread(async {
         let mut failures = Vec::new();
         let mut writes = usize::MAX;
-        let mut number = 1;
+        let mut number = sample(1..=stride(29), 29)[0];
         while number < writes {
             let mut simulation = Simulation::ready().await;
             let before = simulation.writes();
             ask(&simulation, "replace-cluster-ca");
-            let fault = if number % 2 == 0 {
+            let fault = if number.is_multiple_of(2) {
                 Fault::KillBefore
             } else {
                 Fault::KillUnanswered

@@ -34,6 +34,7 @@ mod stored;
 
 use futures::future::LocalBoxFuture;
 use std::ops::RangeInclusive;
+use std::sync::LazyLock;
 
 pub use apiserver::{Apiserver, State};
 pub use driver::{CLUSTER, Simulation};
@@ -70,11 +71,36 @@ pub fn stride(nightly: usize) -> usize {
     }
 }
 
-/// The writes at which a test injects a fault: the middle one of each [`stride`], so that a small sample isn't only the
-/// first write.
+/// The writes at which a test injects a fault: one of each [`stride`]. Which one depends on [`SAMPLE_SEED`], so that all
+/// writes are tried over time.
 pub fn sample(writes: RangeInclusive<usize>, nightly: usize) -> Vec<usize> {
+    println!("to try the same writes again, set SAMPLE_SEED={}", *SAMPLE_SEED);
+    one_of_each(writes, stride(nightly), *SAMPLE_SEED)
+}
+
+/// The variable of this name, or else the beginning of Git's hash of `src` in the last commit. So the same code gives the
+/// same result, also after a rebase. Outside of a repository it is 0.
+static SAMPLE_SEED: LazyLock<usize> = LazyLock::new(|| {
+    if let Ok(seed) = std::env::var("SAMPLE_SEED") {
+        return seed.parse().expect("SAMPLE_SEED is a number");
+    }
+
+    let mut git = std::process::Command::new("git");
+    git.args(["rev-parse", "HEAD:src"])
+        .current_dir(env!("CARGO_MANIFEST_DIR"));
+    let hash = git.output().map(|output| output.stdout).unwrap_or_default();
+    let digits = String::from_utf8_lossy(hash.get(..6).unwrap_or_default());
+    usize::from_str_radix(&digits, 16).unwrap_or(0)
+});
+
+fn one_of_each(writes: RangeInclusive<usize>, stride: usize, seed: usize) -> Vec<usize> {
     let all: Vec<usize> = writes.collect();
-    all.chunks(stride(nightly))
-        .map(|chunk| chunk[chunk.len() / 2])
-        .collect()
+    all.chunks(stride).map(|chunk| chunk[seed % chunk.len()]).collect()
+}
+
+#[test]
+fn consecutive_seeds_sample_every_write() {
+    let sampled: std::collections::BTreeSet<usize> = (100..107).flat_map(|seed| one_of_each(1..=30, 7, seed)).collect();
+
+    assert_eq!(sampled, (1..=30).collect());
 }
