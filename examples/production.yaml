@@ -10,6 +10,10 @@ apiVersion: v1
 kind: Namespace
 metadata:
   name: kafka
+  annotations:
+    # Argo CD and Flux never delete this namespace. That would erase the cluster with its volumes and CAs.
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
   labels:
     # Rejects pods that need more than the restricted profile. Kafka pods don't.
     pod-security.kubernetes.io/enforce: restricted

@@ -191,6 +191,32 @@ fn has_valid_names(yaml: &str) -> Result<()> {
 
 #[cfg(test)]
 mod tests {
+    use super::*;
+
+    /// A tool that deletes the namespace erases the cluster's volumes and CAs, whatever protects them.
+    #[test]
+    fn argo_cd_and_flux_keep_the_namespaces_of_the_examples() {
+        let mut count = 0;
+
+        for (file, text) in crate::checks::examples().unwrap() {
+            for namespace in objects(&text)
+                .unwrap()
+                .iter()
+                .filter(|object| object["kind"] == "Namespace")
+            {
+                let annotations = &namespace["metadata"]["annotations"];
+                assert_eq!(
+                    annotations["argocd.argoproj.io/sync-options"], "Prune=false,Delete=false",
+                    "{file}"
+                );
+                assert_eq!(annotations["kustomize.toolkit.fluxcd.io/prune"], "disabled", "{file}");
+                count += 1;
+            }
+        }
+
+        assert_ne!(count, 0);
+    }
+
     #[test]
     fn the_chart_has_a_copy_of_the_example() {
         assert_eq!(
