@@ -224,17 +224,17 @@ fn chosen(names: &[String]) -> Result<Vec<&'static Suite>> {
     if names.is_empty() {
         return Ok(suites::ALL.iter().collect());
     }
-    let find = |name: &String| {
-        let known = || {
-            suites::ALL
-                .iter()
-                .map(|suite| suite.name)
-                .collect::<Vec<_>>()
-                .join(", ")
-        };
-        suites::find(name).with_context(|| format!("no suite {name}; there are: {}", known()))
-    };
-    names.iter().map(find).collect()
+
+    let mut chosen = Vec::new();
+    for name in names {
+        let found = suites::find(name);
+        if found.is_empty() {
+            let known: Vec<&str> = suites::ALL.iter().map(|suite| suite.name).collect();
+            bail!("no suite {name}; there are: {}", known.join(", "));
+        }
+        chosen.extend(found);
+    }
+    Ok(chosen)
 }
 
 fn on_cluster(

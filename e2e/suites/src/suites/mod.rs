@@ -46,11 +46,27 @@ const FORMER_NAMES: [(&str, &str); 6] = [
     ("trust", "certificates"),
 ];
 
-/// Finds a suite by its current or former name.
-pub fn find(name: &str) -> Option<&'static Suite> {
+/// Names that select several suites.
+const GROUPS: [(&str, &[&str]); 1] = [(
+    "incidents",
+    &[
+        incidents::LOST_VOLUMES.name,
+        incidents::BROKERS.name,
+        incidents::ONE_BROKER.name,
+    ],
+)];
+
+/// The suite with this current or former name, or the suites of this group. Empty if the name is unknown.
+pub fn find(name: &str) -> Vec<&'static Suite> {
     let current = FORMER_NAMES.iter().find(|(former, _)| *former == name);
     let name = current.map_or(name, |(_, current)| current);
-    ALL.iter().find(|suite| suite.name == name)
+
+    let group = GROUPS.iter().find(|(group, _)| *group == name);
+    let members = group.map(|(_, members)| *members).unwrap_or_default();
+
+    ALL.iter()
+        .filter(|suite| suite.name == name || members.contains(&suite.name))
+        .collect()
 }
 
 const OPERATOR_RBAC: Suite = Suite {
@@ -81,7 +97,9 @@ pub const ALL: &[Suite] = &[
     observability::SUITE,
     rolling_updates::SUITE,
     quorum::SUITE,
-    incidents::SUITE,
+    incidents::LOST_VOLUMES,
+    incidents::BROKERS,
+    incidents::ONE_BROKER,
     capacity::SUITE,
     tiered_storage::SUITE,
     balance::SUITE,
@@ -119,6 +137,10 @@ pub const LAST: &str = OPERATOR_RBAC.name;
 mod tests {
     use super::*;
 
+    fn names(name: &str) -> Vec<&'static str> {
+        find(name).iter().map(|suite| suite.name).collect()
+    }
+
     #[test]
     fn the_suite_that_waits_for_the_second_cluster_runs_last() {
         assert_eq!(ALL.last().unwrap().name, LAST);
@@ -127,8 +149,18 @@ mod tests {
     #[test]
     fn former_names_of_suites_still_work() {
         for (former, current) in FORMER_NAMES {
-            assert_eq!(find(former).map(|suite| suite.name), Some(current));
+            assert_eq!(names(former), [current]);
         }
-        assert!(find("smoke").is_some() && find("nothing").is_none());
+        assert_eq!(names("mirror"), ["mirror"]);
+        assert!(names("nothing").is_empty());
+    }
+
+    #[test]
+    fn the_name_incidents_selects_all_of_its_parts() {
+        let all = ALL.iter().map(|suite| suite.name);
+        let parts: Vec<&str> = all.filter(|name| name.starts_with("incidents")).collect();
+
+        assert_eq!(parts.len(), 3);
+        assert_eq!(names("incidents"), parts);
     }
 }

@@ -1,4 +1,6 @@
 //! Incidents on brokers that hold data. Kafka's own tools write and count the records.
+//!
+//! Together the tests take longer than a shard may, so they are three suites. The name `incidents` selects all of them.
 
 mod bench;
 mod diagnosis;
@@ -16,20 +18,35 @@ use anyhow::Result;
 use fixture::{NAMESPACE, TestCluster};
 use local_cluster::versions::DEFAULT_KAFKA;
 
-pub const SUITE: Suite = Suite {
-    name: "incidents",
-    about: "lost and full volumes, stalled moves and failing brokers, with records",
+pub const LOST_VOLUMES: Suite = Suite {
+    name: "incidents-lost-volumes",
+    about: "lost volumes and older snapshots, with records",
     nodes: 1,
     kafka: &[DEFAULT_KAFKA],
     operator: true,
     namespaces: &[NAMESPACE],
-    run,
+    run: |context| run(context, OF_LOST_VOLUMES, three_brokers),
+    bench: None,
+};
+
+pub const BROKERS: Suite = Suite {
+    name: "incidents-brokers",
+    about: "stalled moves and failing brokers, with records",
+    run: |context| run(context, OF_BROKERS, three_brokers),
     bench: Some(bench::run),
+    ..LOST_VOLUMES
+};
+
+pub const ONE_BROKER: Suite = Suite {
+    name: "incidents-one-broker",
+    about: "full volumes, and the diagnosis of a single broker",
+    run: |context| run(context, OF_ONE_BROKER, one_broker),
+    ..LOST_VOLUMES
 };
 
 type Test = fn(&mut TestCluster<'_>) -> Result<()>;
 
-const WITH_THREE_BROKERS: &[(&str, Test)] = &[
+const OF_LOST_VOLUMES: &[(&str, Test)] = &[
     (
         "an empty broker doesn't erase the intact replicas",
         lost_volumes::empty_last_leader,
@@ -42,6 +59,9 @@ const WITH_THREE_BROKERS: &[(&str, Test)] = &[
         "one lost volume of two costs no record of the other",
         lost_volumes::one_of_two,
     ),
+];
+
+const OF_BROKERS: &[(&str, Test)] = &[
     (
         "a move allows drains and restarts, and a reverted scale-out ends",
         moves::reverted_scale_out,
@@ -77,7 +97,7 @@ const WITH_THREE_BROKERS: &[(&str, Test)] = &[
     ),
 ];
 
-const WITH_ONE_BROKER: &[(&str, Test)] = &[
+const OF_ONE_BROKER: &[(&str, Test)] = &[
     ("Kafka's tools run in a broker's pod", single_broker::tools),
     (
         "diagnosis: the metrics of connections and log recovery",
@@ -109,31 +129,32 @@ const WITH_ONE_BROKER: &[(&str, Test)] = &[
     ),
 ];
 
-fn run(context: &Context) -> Result<Report> {
+fn three_brokers(context: &Context) -> Result<TestCluster<'_>> {
+    TestCluster::start(context, 3, &["1Gi", "1Gi"])
+}
+
+fn one_broker(context: &Context) -> Result<TestCluster<'_>> {
+    TestCluster::start(context, 1, &["1Gi"])
+}
+
+/// Tests share a cluster until one of them fails.
+fn run(context: &Context, tests: &[(&str, Test)], start: fn(&Context) -> Result<TestCluster<'_>>) -> Result<Report> {
     let mut report = Report::of(context);
     if !context.is_local() {
         report.skip("incidents", "they need the processes and volumes of the local cluster");
         return Ok(report);
     }
 
-    run_each(&mut report, WITH_THREE_BROKERS, || {
-        TestCluster::start(context, 3, &["1Gi", "1Gi"])
-    });
-    run_each(&mut report, WITH_ONE_BROKER, || {
-        TestCluster::start(context, 1, &["1Gi"])
-    });
-    resources::end(context, NAMESPACE, report)
-}
-
-/// Tests share a cluster until one of them fails.
-fn run_each<'a>(report: &mut Report, tests: &[(&str, Test)], start: impl Fn() -> Result<TestCluster<'a>>) {
     let mut healthy = None;
     for (name, test) in tests {
         report.test(name, || {
-            let mut cluster = healthy.take().map_or_else(&start, Ok)?;
+            let mut cluster = healthy.take().map_or_else(|| start(context), Ok)?;
             test(&mut cluster)?;
             healthy = Some(cluster);
             Ok(())
         });
     }
+
+    drop(healthy);
+    resources::end(context, NAMESPACE, report)
 }
