@@ -27,6 +27,7 @@ pub mod operator;
 pub mod pack;
 pub mod packages;
 pub mod peers;
+pub mod prebuilt;
 pub mod released;
 pub mod servers;
 pub mod sources;
