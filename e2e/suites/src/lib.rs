@@ -1,5 +1,7 @@
 //! The end-to-end suites and benchmarks.
 
+pub mod checkout;
 pub mod harness;
 pub mod ledger;
+pub mod results;
 pub mod suites;
