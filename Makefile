@@ -18,8 +18,8 @@ demo: runner ## start a local Kubernetes cluster with the operator, a Kafka clus
 test: runner ## run all checks (format, lints, unit tests, charts), and a short tour on real Kafka
 	cargo e2e test tour --quick --check
 
-test-all: runner ## run the same checks, and all end-to-end suites on a new local cluster
-	cargo e2e test --check
+test-all: runner ## run deeper checks and all end-to-end suites, shard by shard; skips what has passed on this commit
+	cargo e2e test --check --resume
 
 lint: ## check the format, the lints, and the terms in documentation and messages
 	cargo fmt --all --check && cargo clippy --workspace --all-targets -- --deny warnings && cargo e2e check --part prose

@@ -3,6 +3,7 @@
 use clap::{Args, Parser, Subcommand};
 use local_cluster::args::{Target, UpArgs};
 use std::path::PathBuf;
+use std::str::FromStr;
 
 /// Runs a local Kubernetes cluster, builds images, and runs the end-to-end suites of the Production Kafka operator.
 #[derive(Debug, Parser)]
@@ -36,6 +37,16 @@ pub enum Command {
     Images,
     /// Run suites (default: all) on the running cluster, on a temporary one, or with --use-current-context on your own.
     Test(TestArgs),
+    /// List the shards, with their suites and planned minutes.
+    Shards,
+    /// Show when each suite last passed, on which commit and in what time, and a newer failure.
+    Results,
+    /// Compile this program and the operators that the suites need into a folder, for `test --built`.
+    Build {
+        /// Folder for the files. It is created if it doesn't exist.
+        #[arg(long)]
+        to: PathBuf,
+    },
     /// Run the benchmarks of suites. Prints one `name value unit` line per measurement.
     Bench(TestArgs),
     /// Quick tour: start a cluster, install the operator, create a Kafka cluster, write and read records.
@@ -67,6 +78,22 @@ pub enum Command {
 pub struct TestArgs {
     /// Suites to run (default: all).
     pub suites: Vec<String>,
+    /// Run one shard: I/N, `checks` for the checks of `make test-all`, or `last` for the suite that needs the results
+    /// of all others.
+    #[arg(long, conflicts_with_all = ["suites", "changed"])]
+    pub shard: Option<ShardName>,
+    /// Run the suites that the changes since the Git reference REF touch, including uncommitted and untracked files.
+    #[arg(long, value_name = "REF", conflicts_with = "suites")]
+    pub changed: Option<String>,
+    /// Leave out what has already passed on this commit.
+    #[arg(long)]
+    pub resume: bool,
+    /// Print what would run, and run nothing.
+    #[arg(long)]
+    pub dry_run: bool,
+    /// Use the operators in this folder of `cargo e2e build`, instead of compiling them.
+    #[arg(long, value_name = "FOLDER", conflicts_with = "image_loaded")]
+    pub built: Option<PathBuf>,
     /// Also run the tests that take too long for CI.
     #[arg(long)]
     pub full: bool,
@@ -74,6 +101,7 @@ pub struct TestArgs {
     #[arg(long, conflicts_with = "full")]
     pub quick: bool,
     /// Also run the checks that need no cluster: the quick ones first, the slow ones at the same time as the suites.
+    /// In a run of all suites, the slow ones cover more, and run before the suites.
     #[arg(long)]
     pub check: bool,
     /// Run only tests whose name contains TEXT, and the setup of their suite. Can be given several times.
@@ -82,13 +110,66 @@ pub struct TestArgs {
     /// Keep the cluster that was started for this run. On your own cluster: keep the created objects.
     #[arg(long)]
     pub keep: bool,
-    /// Run all suites one after the other on one cluster. With four or more cores they share two by default, which
-    /// needs about 12 GiB of memory.
+    /// Run all suites one after the other on one cluster, instead of each shard on a new one.
     #[arg(long, env = "E2E_ONE_CLUSTER")]
     pub one_cluster: bool,
     /// Use the operator image that the running cluster has, instead of building it again.
     #[arg(long)]
     pub image_loaded: bool,
+}
+
+impl TestArgs {
+    /// Whether no flag leaves out tests of the chosen suites.
+    pub const fn has_all_tests(&self) -> bool {
+        self.only.is_empty() && !self.quick
+    }
+}
+
+/// A part of `make test-all`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ShardName {
+    Checks,
+    /// `number` is between 1 and `count`.
+    Numbered {
+        number: usize,
+        count: usize,
+    },
+    Last,
+}
+
+impl FromStr for ShardName {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let numbered = || {
+            let (number, count) = text.split_once('/')?;
+            let number = number.parse().ok()?;
+            let count = count.parse().ok()?;
+            (1..=count)
+                .contains(&number)
+                .then_some(Self::Numbered { number, count })
+        };
+
+        match text {
+            "checks" => Ok(Self::Checks),
+            "last" => Ok(Self::Last),
+            _ => {
+                numbered().ok_or("write I/N with I between 1 and N, `checks` or `last`; `cargo e2e shards` lists them")
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+impl TestArgs {
+    /// The arguments of `cargo e2e test WORDS`.
+    pub fn parse(words: &str) -> Self {
+        let cli = Cli::try_parse_from(["e2e", "test"].into_iter().chain(words.split_whitespace())).unwrap();
+        let Command::Test(arguments) = cli.command else {
+            panic!("not test")
+        };
+        arguments
+    }
 }
 
 #[allow(clippy::struct_excessive_bools, reason = "each is a flag")]
@@ -182,6 +263,16 @@ mod tests {
     #[test]
     fn the_interface_is_consistent() {
         Cli::command().debug_assert();
+    }
+
+    #[test]
+    fn a_shard_is_a_number_within_its_count_or_a_name() {
+        assert_eq!("2/8".parse(), Ok(ShardName::Numbered { number: 2, count: 8 }));
+        assert_eq!("last".parse(), Ok(ShardName::Last));
+
+        for invalid in ["0/8", "9/8", "2", "2/", "-1/8", "first"] {
+            assert!(invalid.parse::<ShardName>().is_err(), "{invalid}");
+        }
     }
 
     #[test]

@@ -1,7 +1,6 @@
-//! Runs work at the same time as the suites, which spend half of their time waiting: other suites on a second cluster,
-//! and the slow checks. The checks get only idle CPU time (`SCHED_IDLE`), so that they don't slow down the suites.
+//! Runs the slow checks in another process, so that they can run at the same time as the suites, which spend half of
+//! their time waiting. The checks get only idle CPU time (`SCHED_IDLE`), so that they don't slow down the suites.
 
-use crate::cli::TestArgs;
 use anyhow::{Context as _, Result};
 use std::io::{self, BufRead as _, BufReader};
 use std::process::{Child, Command};
@@ -19,6 +18,15 @@ const THOROUGH: [(&str, &str); 2] = [("EVERY_WRITE", "1"), ("HISTORIES", "5000")
 /// Time for the output of a process that has ended. A child of it may keep the pipe open for ever.
 const LAST_OUTPUT_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// How much the slow checks cover.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Depth {
+    /// As in `make test`.
+    Usual,
+    /// As in `make test-all`.
+    Nightly,
+}
+
 /// Another process of this program. Each line of its output is printed at once, with a prefix.
 pub struct Beside {
     what: &'static str,
@@ -29,7 +37,7 @@ pub struct Beside {
 impl Beside {
     /// Starts the checks. With `--full`, the simulation is interrupted at every write and runs thousands of random
     /// histories, which takes more than an hour.
-    pub fn slow_checks(arguments: &TestArgs) -> Result<Self> {
+    pub fn slow_checks(depth: Depth, full: bool) -> Result<Self> {
         // The checks get their own session, because the kernel may share CPU time between sessions whatever their
         // priorities are.
         let mut command = Command::new("setsid");
@@ -37,34 +45,19 @@ impl Beside {
         command.arg(std::env::current_exe()?).args(["check", "--part", "slow"]);
 
         // A run of all suites has the time, and compiles Prometheus anyway.
-        if arguments.suites.is_empty() {
+        if depth == Depth::Nightly {
             command
                 .args(["--compile-promtool", "--install-from-git", "--long-tests"])
                 .envs(NIGHTLY);
         }
-        if arguments.full {
+        if full {
             command.envs(THOROUGH);
         }
 
         Self::start("slow checks", command)
     }
 
-    /// Runs suites on a running cluster that has the operator's image.
-    pub fn suites(cluster: &str, names: &[&str], arguments: &TestArgs) -> Result<Self> {
-        let mut command = Command::new("setpriv");
-        command.args(["--pdeathsig", "TERM"]).arg(std::env::current_exe()?);
-        command.args(["--name", cluster, "test", "--image-loaded"]).args(names);
-        if arguments.full {
-            command.arg("--full");
-        }
-        command.args(arguments.only.iter().map(|only| format!("--only={only}")));
-
-        Self::start("other suites", command)
-    }
-
     fn start(what: &'static str, mut command: Command) -> Result<Self> {
-        println!("the {what} run at the same time");
-
         let (reader, writer) = io::pipe()?;
         let child = command
             .stdout(writer.try_clone()?)

@@ -3,5 +3,6 @@
 pub mod checkout;
 pub mod harness;
 pub mod ledger;
+pub mod plan;
 pub mod results;
 pub mod suites;

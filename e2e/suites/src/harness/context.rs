@@ -7,8 +7,10 @@ use local_cluster::args::Target;
 use local_cluster::cluster::{Spec, enter};
 use local_cluster::{exec, paths};
 use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::Mutex;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
@@ -42,6 +44,12 @@ pub struct Context {
     pub only: Vec<String>,
     /// `None` on the caller's own cluster.
     pub audit: Option<Audit>,
+    /// The permissions that the operator has used in each suite that has passed, in this run or on this commit.
+    pub permissions_by_suite: BTreeMap<String, BTreeSet<String>>,
+    /// Whether all other suites should have passed by now, so that a missing one is a failure.
+    pub expects_all_suites: bool,
+    /// The permissions that the operator has used on clusters that the running suite has started itself.
+    pub(super) permissions_elsewhere: Mutex<BTreeSet<String>>,
 }
 
 impl Context {
@@ -58,6 +66,9 @@ impl Context {
             quick: false,
             only,
             audit,
+            permissions_by_suite: BTreeMap::new(),
+            expects_all_suites: false,
+            permissions_elsewhere: Mutex::default(),
         })
     }
 
@@ -65,11 +76,6 @@ impl Context {
     /// own.
     pub fn is_local(&self) -> bool {
         !self.target.use_current_context
-    }
-
-    /// Name of the local cluster on which other suites may run at the same time.
-    pub fn second_cluster(&self) -> String {
-        format!("{:.13}-second", self.target.name)
     }
 
     pub fn target(&self) -> &Target {

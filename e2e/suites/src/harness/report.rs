@@ -32,6 +32,8 @@ pub struct Report {
     /// The failed tests, each with its error.
     pub failed: Vec<String>,
     pub skipped: usize,
+    /// Names of the selected tests that have run. Setup steps aren't among them.
+    pub tested: Vec<String>,
     /// Run only tests whose name contains one of these texts. If empty, run all.
     only: Vec<String>,
     /// Whether to run the tests that take too long for CI.
@@ -56,12 +58,18 @@ impl Report {
         self.only.is_empty() || self.only.iter().any(|only| name.contains(only))
     }
 
-    /// Like [`Report::test`], for a step that other tests need. It always runs.
+    /// Runs a step that prepares the tests, whatever `--only` selects. It doesn't count as a test that has run.
     pub fn setup(&mut self, name: &str, check: impl FnOnce() -> Result<()>) -> bool {
-        let only = std::mem::take(&mut self.only);
-        let passed = self.test(name, check);
-        self.only = only;
-        passed
+        self.run(name, check)
+    }
+
+    /// Like [`Report::test`], for a test that later ones need. It runs even if `--only` doesn't select it.
+    pub fn prerequisite(&mut self, name: &str, check: impl FnOnce() -> Result<()>) -> bool {
+        if self.selects(name) {
+            self.test(name, check)
+        } else {
+            self.setup(name, check)
+        }
     }
 
     /// Runs one test, prints its result, and returns whether it passed or was left out. The suite continues after a
@@ -72,6 +80,11 @@ impl Report {
             return true;
         }
 
+        self.tested.push(name.to_owned());
+        self.run(name, check)
+    }
+
+    fn run(&mut self, name: &str, check: impl FnOnce() -> Result<()>) -> bool {
         let _step = progress::step(name);
         let started = Instant::now();
         let result = check();
@@ -135,6 +148,19 @@ mod tests {
     }
 
     #[test]
+    fn a_prerequisite_always_runs_and_is_a_test_only_if_it_is_selected() {
+        let mut report = Report {
+            only: vec!["grows".to_owned()],
+            ..Report::default()
+        };
+
+        assert!(report.prerequisite("a volume grows", || Ok(())));
+        assert!(!report.prerequisite("history 1", || Err(anyhow!("broken"))));
+
+        assert_eq!(report.tested, ["a volume grows"]);
+    }
+
+    #[test]
     fn a_long_test_runs_only_with_full() {
         let mut report = Report::default();
         assert!(report.long("rolls", "an hour", || Err(anyhow!("not asked for"))));
@@ -155,11 +181,12 @@ mod tests {
             ..Report::default()
         };
 
-        assert!(report.setup("start", || Ok(())));
+        assert!(report.setup("start before the drain", || Ok(())));
         assert!(report.test("upgrade", || Err(anyhow!("not asked for"))));
         assert!(!report.test("every node is drained", || Err(anyhow!("broken"))));
         assert!(report.test("a lost machine", || Ok(())));
 
         assert_eq!((report.passed, report.failed.len(), report.skipped), (2, 1, 1));
+        assert_eq!(report.tested, ["every node is drained", "a lost machine"]);
     }
 }

@@ -71,10 +71,12 @@ fn note(report: &mut Report, line: &str) {
         ["ok", seconds, name, _] => {
             println!("  ok      {name} ({seconds} s)");
             report.passed += 1;
+            report.tested.push(name.to_owned());
         }
         ["FAILED", seconds, name, reason] => {
             println!("  FAILED  {name} ({seconds} s): {reason}");
             report.failed.push(format!("{name}: {reason}"));
+            report.tested.push(name.to_owned());
         }
         ["skipped", _, name, reason] => report.skip(name, reason),
         _ => println!("{line}"),

@@ -1,4 +1,4 @@
-//! The list of all suites. Each suite has a file or folder here and a line in `ALL`.
+//! The list of all suites. Each suite has a file or folder here, a line in `ALL`, and an entry in `plan/table.yaml`.
 
 mod access;
 mod applications;
@@ -70,13 +70,16 @@ pub fn find(name: &str) -> Vec<&'static Suite> {
 }
 
 const OPERATOR_RBAC: Suite = Suite {
-    name: "operator-rbac",
+    name: LAST,
     about: "the operator's rights are those that the other suites saw it use",
     nodes: 3,
     kafka: &[::local_cluster::versions::DEFAULT_KAFKA],
     operator: true,
     namespaces: &[],
-    run: |context| operator_rbac::run(context, ALL, LONG),
+    run: |context| {
+        let others: Vec<&Suite> = ALL.iter().filter(|suite| suite.name != LAST).collect();
+        operator_rbac::run(context, &others)
+    },
     bench: None,
 };
 
@@ -121,17 +124,14 @@ pub const ALL: &[Suite] = &[
     OPERATOR_RBAC,
 ];
 
-/// The suites that run only with `--full`, or if they are named. They test nothing that a resource does.
-pub const LONG: &[&str] = &[ledger::SUITE.name, release::SUITE.name];
+/// The suites that run only with `--full`, or if they are named. All of their tests are long.
+pub const LONG: &[&str] = &[scale::SUITE.name];
 
 /// The suites that check how much memory the operator needs. They get an optimised build.
 pub const MEASURING: &[&str] = &[security::SUITE.name];
 
-/// The suites that run on a second cluster if all are asked for. They take about as long as the others.
-pub const ON_SECOND_CLUSTER: &[&str] = &[access::SUITE.name, rolling_updates::SUITE.name, quorum::SUITE.name];
-
-/// The suite that reads what all others have done, and so waits for the second cluster.
-pub const LAST: &str = OPERATOR_RBAC.name;
+/// The suite that reads what all others have done, and so runs after them.
+pub const LAST: &str = "operator-rbac";
 
 #[cfg(test)]
 mod tests {
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn the_suite_that_waits_for_the_second_cluster_runs_last() {
+    fn the_suite_that_reads_what_the_others_have_done_runs_last() {
         assert_eq!(ALL.last().unwrap().name, LAST);
     }
 

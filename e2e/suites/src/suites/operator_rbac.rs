@@ -1,14 +1,11 @@
 //! Compares the permissions of the operator's account with the requests that it sent in all other suites, according
-//! to the audit log. Unused permissions would only help an attacker.
+//! to the audit logs of their clusters. Unused permissions would only help an attacker.
 
-use crate::harness::audit::Entry;
 use crate::harness::suite::Suite;
-use crate::harness::{Audit, Context, Report, install};
+use crate::harness::{Context, Report, install, permissions};
 use anyhow::{Context as _, Result, ensure};
-use jiff::Timestamp;
-use local_cluster::cluster::Spec;
 use local_cluster::paths;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// The documentation page that lists the permissions.
@@ -68,19 +65,16 @@ const UNSEEN: [(&str, &str); 14] = [
     ),
 ];
 
-/// `long`: names of the suites that needn't have run.
-pub fn run(context: &Context, all: &[Suite], long: &[&str]) -> Result<Report> {
+/// `others`: the suites whose requests count.
+pub fn run(context: &Context, others: &[&Suite]) -> Result<Report> {
     let mut report = Report::of(context);
     let Some(audit) = &context.audit else {
         report.skip("the operator's permissions", "no audit log on this cluster");
         return Ok(report);
     };
 
-    let mut entries = audit.since(Timestamp::UNIX_EPOCH, install::ACCOUNT)?;
-    if let Ok(second) = Spec::read(&context.second_cluster()) {
-        entries.extend(Audit::at(&second.audit_log()).since(Timestamp::UNIX_EPOCH, install::ACCOUNT)?);
-    }
-    let used = used(&entries);
+    let mut used = permissions::in_log(audit)?;
+    used.extend(context.permissions_by_suite.values().flatten().cloned());
 
     install::operator(context, "")?;
     let granted = context.wait_until("the permissions are there", Duration::from_secs(20), || {
@@ -98,47 +92,49 @@ pub fn run(context: &Context, all: &[Suite], long: &[&str]) -> Result<Report> {
         Ok(())
     });
 
-    let is_excused = |right: &&String| UNSEEN.iter().any(|(unseen, _)| unseen == *right);
-    let unused: Vec<&String> = granted.difference(&used).filter(|right| !is_excused(right)).collect();
+    let is_excused = |right: &&str| UNSEEN.iter().any(|(unseen, _)| unseen == right);
+    let unused = granted.difference(&used).map(String::as_str);
+    let unused: Vec<&str> = unused.filter(|right| !is_excused(right)).collect();
     println!(
         "          {} permissions are granted; not used so far: {unused:?}",
         granted.len()
     );
 
-    // Only the suites that haven't run could explain an unused permission.
-    let name = "every permission was used";
-    if !unused.is_empty()
-        && let Some(missing) = first_missing_suite(all, long, &entries)
-    {
-        report.skip(name, &format!("suite {missing} hasn't run on this cluster"));
-    } else {
-        report.test(name, || {
-            ensure!(unused.is_empty(), "granted and never used: {unused:?}");
-            Ok(())
-        });
-    }
+    let missing = missing_logs(others, &context.permissions_by_suite);
+    test_all_are_used(&mut report, &unused, &missing, context.expects_all_suites);
     Ok(report)
 }
 
-/// A suite in whose namespaces the operator has sent no request.
-fn first_missing_suite(all: &[Suite], long: &[&str], entries: &[Entry]) -> Option<&'static str> {
-    let namespaces: BTreeSet<&str> = entries.iter().map(Entry::namespace).collect();
-    all.iter()
-        .filter(|suite| suite.operator && !suite.namespaces.is_empty() && !long.contains(&suite.name))
-        .find(|suite| !suite.namespaces.iter().any(|name| namespaces.contains(name)))
-        .map(|suite| suite.name)
+/// `missing`: the suites whose requests aren't known.
+fn test_all_are_used(report: &mut Report, unused: &[&str], missing: &[&str], expects_all_suites: bool) {
+    let name = "every permission was used";
+    let without_log = format!("no audit log of a passed run on this commit: {}", missing.join(", "));
+
+    // After a part of the suites, one of the others may explain an unused permission.
+    if !expects_all_suites && !unused.is_empty() && !missing.is_empty() {
+        report.skip(name, &without_log);
+        return;
+    }
+
+    report.test(name, || {
+        ensure!(missing.is_empty() || !expects_all_suites, without_log);
+        ensure!(unused.is_empty(), "granted and never used: {unused:?}");
+        Ok(())
+    });
 }
 
-/// The permissions that these requests need, as `verb kind`.
-fn used(entries: &[Entry]) -> BTreeSet<String> {
-    entries
+/// The suites with an operator whose requests aren't known.
+fn missing_logs(suites: &[&Suite], logs: &BTreeMap<String, BTreeSet<String>>) -> Vec<&'static str> {
+    let is_missing = |suite: &Suite| match logs.get(suite.name) {
+        // The operator sends requests for the resources in a suite's namespaces. Without any, a log wasn't read.
+        Some(used) => used.is_empty() && !suite.namespaces.is_empty(),
+        None => true,
+    };
+
+    suites
         .iter()
-        .filter(|entry| entry.object_ref.is_some())
-        .flat_map(|entry| {
-            // A server-side apply that creates an object also needs the permission to create it.
-            let made = entry.is_created().then(|| format!("create {}", entry.right()));
-            std::iter::once(format!("{} {}", entry.verb, entry.right())).chain(made)
-        })
+        .filter(|suite| suite.operator && is_missing(suite))
+        .map(|suite| suite.name)
         .collect()
 }
 
@@ -196,6 +192,64 @@ fn is_told(page: &str, granted: &BTreeSet<String>) -> Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn set(permissions: &[&str]) -> BTreeSet<String> {
+        permissions.iter().map(|permission| (*permission).to_owned()).collect()
+    }
+
+    fn suite(name: &'static str, operator: bool, namespaces: &'static [&'static str]) -> Suite {
+        Suite {
+            name,
+            about: "",
+            nodes: 0,
+            kafka: &[],
+            operator,
+            namespaces,
+            run: |_| Ok(Report::default()),
+            bench: None,
+        }
+    }
+
+    #[test]
+    fn a_log_is_missing_without_a_result_or_without_a_request() {
+        let suites = [
+            suite("logged", true, &["a"]),
+            suite("not run", true, &[]),
+            suite("unread cluster", true, &["b"]),
+            suite("plain processes", true, &[]),
+            suite("no operator", false, &["c"]),
+        ];
+        let logs = BTreeMap::from([
+            ("logged".to_owned(), set(&["get pods"])),
+            ("unread cluster".to_owned(), set(&[])),
+            ("plain processes".to_owned(), set(&[])),
+        ]);
+
+        assert_eq!(missing_logs(&suites.each_ref(), &logs), ["not run", "unread cluster"]);
+    }
+
+    #[test]
+    fn a_run_of_all_suites_fails_for_a_surplus_permission_or_a_missing_log() {
+        let surplus = ["list secrets"];
+        for (unused, missing, expects_all, passed_failed_skipped) in [
+            (&[][..], &[][..], true, (1, 0, 0)),
+            (&surplus, &[], true, (0, 1, 0)),
+            (&surplus, &["connect"], true, (0, 1, 0)),
+            (&[], &["connect"], true, (0, 1, 0)),
+            (&surplus, &[], false, (0, 1, 0)),
+            (&surplus, &["connect"], false, (0, 0, 1)),
+            (&[], &["connect"], false, (1, 0, 0)),
+        ] {
+            let mut report = Report::default();
+            test_all_are_used(&mut report, unused, missing, expects_all);
+
+            assert_eq!(
+                (report.passed, report.failed.len(), report.skipped),
+                passed_failed_skipped,
+                "{unused:?} {missing:?} {expects_all}"
+            );
+        }
+    }
 
     #[test]
     fn missing_and_additional_permissions_on_a_page_are_found() {

@@ -39,7 +39,7 @@ fn run(context: &Context) -> Result<Report> {
         let cluster = TestCluster::start(context, 3, &[volumes::SIZE])?;
         let application = Application::start(&cluster)?;
 
-        if report.setup(grows, || volumes::grow(&cluster, &application)) {
+        if report.prerequisite(grows, || volumes::grow(&cluster, &application)) {
             report.test(protects, || volumes::protect(&cluster, &application));
             report.test(replaces, || volumes::replace(&cluster));
         }

@@ -57,7 +57,7 @@ fn run(context: &Context) -> Result<Report> {
 
     let deadline = Instant::now() + Duration::from_mins(setting("CHAOS_MINUTES", 10)?);
     for seed in setting("CHAOS_SEED", 1)?.. {
-        let has_passed = report.setup(&format!("history {seed}"), || play(&cluster, seed));
+        let has_passed = report.prerequisite(&format!("history {seed}"), || play(&cluster, seed));
         if !has_passed || Instant::now() > deadline {
             break;
         }

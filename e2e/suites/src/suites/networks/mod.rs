@@ -7,7 +7,7 @@ mod ipv6;
 mod oauth;
 
 use crate::harness::suite::Suite;
-use crate::harness::{Context, Report};
+use crate::harness::{Context, Report, permissions};
 use anyhow::Result;
 use local_cluster::args::Target;
 use local_cluster::build::{operator, packages};
@@ -84,7 +84,11 @@ pub(super) fn on_own_cluster<T>(
         name: format!("{:.16}-net", context.target().name),
         ..context.target().clone()
     };
-    let tested = start(&target, flags).and_then(|own| tests(&own));
+    let tested = start(&target, flags).and_then(|own| {
+        let result = tests(&own)?;
+        permissions::keep(context, &own)?;
+        Ok(result)
+    });
     down::down(&target.name)?;
     tested
 }

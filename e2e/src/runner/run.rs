@@ -1,0 +1,188 @@
+//! Runs the slow checks and batches of suites. A failure doesn't stop the run, so that one run shows all problems.
+
+use super::build;
+use super::choice::CHECKS;
+use super::cluster::{self, Image};
+use super::journal::Journal;
+use super::summary::{self, Summary};
+use crate::checks::background::{Beside, Depth};
+use crate::cli::TestArgs;
+use anyhow::{Context as _, Result};
+use e2e_suites::harness::permissions::Recorder;
+use e2e_suites::harness::suite::Suite;
+use e2e_suites::harness::{Context, Report, resources};
+use e2e_suites::results::Outcome;
+use e2e_suites::suites;
+use local_cluster::args::Target;
+use local_cluster::progress;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::process::ExitCode;
+use std::time::Instant;
+
+pub struct Run<'a> {
+    target: &'a Target,
+    arguments: &'a TestArgs,
+    journal: Journal,
+    follows_all_suites: bool,
+    /// Of the suites that have passed. It also has those of this run whose results aren't kept.
+    permissions_by_suite: BTreeMap<String, BTreeSet<String>>,
+    summary: Summary,
+    begun: Instant,
+}
+
+impl<'a> Run<'a> {
+    pub fn new(target: &'a Target, arguments: &'a TestArgs, journal: Journal, follows_all_suites: bool) -> Self {
+        Self {
+            target,
+            arguments,
+            permissions_by_suite: journal.permissions_by_suite(),
+            journal,
+            follows_all_suites,
+            summary: Summary::default(),
+            begun: Instant::now(),
+        }
+    }
+
+    /// Runs the slow checks, and waits for them.
+    pub fn slow_checks(&mut self, depth: Depth) -> Result<()> {
+        let started = Instant::now();
+        let failures = Beside::slow_checks(depth, self.arguments.full)?.finish()?;
+        let took = started.elapsed();
+
+        let (outcome, word) = if failures.is_empty() {
+            (Outcome::Passed, "passed")
+        } else {
+            (Outcome::Failed, "failed")
+        };
+        self.summary
+            .lines
+            .push(format!("{CHECKS}: {word} ({} s)", took.as_secs()));
+        self.summary.failures.extend(failures);
+
+        if depth == Depth::Nightly {
+            self.journal.keep(CHECKS, outcome, took, BTreeSet::new())?;
+        }
+        Ok(())
+    }
+
+    /// Runs suites on one cluster, and the slow checks of depth `beside` at the same time.
+    pub fn batch(&mut self, suites: &[&'static Suite], built: Option<&Path>, beside: Option<Depth>) {
+        let started = Instant::now();
+        let earlier_failures = self.summary.failures.len();
+        let image = Image {
+            purpose: build::purpose(suites, self.arguments),
+            built,
+        };
+
+        let ran = cluster::run_on(self.target, self.arguments, suites, image, |context| {
+            let line = format!("cluster and images: {} s", started.elapsed().as_secs());
+            self.summary.lines.push(line);
+
+            let mut slow = None;
+            if let Some(depth) = beside {
+                println!("the slow checks run at the same time");
+                slow = Some(Beside::slow_checks(depth, self.arguments.full)?);
+            }
+
+            self.one_after_the_other(suites, context)?;
+            if let Some(slow) = slow {
+                self.summary.failures.extend(slow.finish()?);
+            }
+            Ok(self.summary.failures.len() == earlier_failures)
+        });
+
+        if let Err(error) = ran {
+            let names: Vec<&str> = suites.iter().map(|suite| suite.name).collect();
+            println!("error: {error:#}");
+            self.summary
+                .failures
+                .push(format!("run {}: {error:#}", names.join(", ")));
+        }
+    }
+
+    /// Prints the summary. The exit code is a failure if anything has failed, or if a test that was asked for hasn't run.
+    pub fn finish(self) -> ExitCode {
+        let is_local = !self.target.use_current_context;
+        let missing = self.summary.missing_tests(&self.arguments.only, is_local);
+        let Summary { lines, failures, .. } = self.summary;
+
+        if lines.len() > 2 {
+            let seconds = self.begun.elapsed().as_secs();
+            println!("all in all, {seconds} s:\n  {}", lines.join("\n  "));
+        }
+
+        // Their own lines may be far above, and CI systems often show only the end of a log.
+        for failure in failures.iter().chain(&missing) {
+            println!("failed: {failure:.600}");
+        }
+
+        if failures.is_empty() && missing.is_empty() {
+            ExitCode::SUCCESS
+        } else {
+            ExitCode::FAILURE
+        }
+    }
+
+    fn one_after_the_other(&mut self, suites: &[&'static Suite], context: &mut Context) -> Result<()> {
+        context.expects_all_suites = self.follows_all_suites;
+
+        let mut left_behind: &[&str] = &[];
+        for suite in suites {
+            // A failed suite keeps its pods for inspection, and they would take the cores from the next one.
+            for namespace in left_behind {
+                if let Err(error) = resources::discard(context, namespace) {
+                    println!("namespace {namespace} stays: {error:#}");
+                }
+            }
+
+            context.permissions_by_suite.clone_from(&self.permissions_by_suite);
+            let has_failed = self.suite(suite, context)? == Some(Outcome::Failed);
+            left_behind = if has_failed { suite.namespaces } else { &[] };
+        }
+        Ok(())
+    }
+
+    fn suite(&mut self, suite: &Suite, context: &Context) -> Result<Option<Outcome>> {
+        println!("suite {}: {}", suite.name, suite.about);
+        let started = Instant::now();
+        let recorder = Recorder::start(context)?;
+        let report = report_of(suite, context);
+        let took = started.elapsed();
+
+        let outcome = summary::outcome(&report);
+        println!("{}", summary::closing_line(suite.name, &report, took));
+        self.summary.add(suite.name, report, took);
+
+        let permissions = recorder.finish(context).context("read the audit log")?;
+        if outcome == Some(Outcome::Passed) && self.arguments.has_all_tests() {
+            self.permissions_by_suite
+                .insert(suite.name.to_owned(), permissions.clone());
+        } else {
+            self.permissions_by_suite.remove(suite.name);
+        }
+
+        // Without the other suites, the last one may skip its search for unused permissions. A resumed run must not
+        // take that for a pass.
+        let is_complete = suite.name != suites::LAST || self.follows_all_suites;
+        if let Some(outcome) = outcome
+            && is_complete
+        {
+            self.journal.keep(suite.name, outcome, took, permissions)?;
+        }
+        Ok(outcome)
+    }
+}
+
+/// Runs a suite. If it returns an error, that counts as one failed test.
+fn report_of(suite: &Suite, context: &Context) -> Report {
+    let _step = progress::step(format!("suite {}", suite.name));
+    match (suite.run)(context) {
+        Ok(report) => report,
+        Err(error) => {
+            let mut report = Report::default();
+            report.setup("suite runs to its end", || Err(error));
+            report
+        }
+    }
+}
