@@ -85,6 +85,21 @@ fn unpinned(workflow: &str) -> Vec<&str> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use e2e_suites::plan::{Table, shards};
+    use serde_json::{Value, json};
+
+    #[test]
+    fn the_nightly_matrix_has_every_shard() {
+        let text = fs::read_to_string(paths::repository().join(".github/workflows/ci.yml")).unwrap();
+        let workflow: Value = serde_saphyr::from_str(&text).unwrap();
+        let count = shards::numbered(&Table::read().unwrap()).unwrap().len();
+
+        assert_eq!(
+            workflow["jobs"]["shards"]["strategy"]["matrix"],
+            json!({"shard": (1..=count).collect::<Vec<_>>()}),
+            "the matrix in ci.yml must list the shards 1 to {count}"
+        );
+    }
 
     #[test]
     fn only_a_commit_counts_as_pinned() {
