@@ -80,6 +80,20 @@ suites:
     sources: [src/connect, src/controller/connect, src/planner/connector, examples/debezium-mysql.yaml,
       examples/dev.yaml, e2e/applications, docs/connect.md]
 
+  defaults:
+    minutes: 30
+    estimated: true
+    code: [defaults, networks/mod.rs]
+    sources: [src/render, examples/dev.yaml, README.md, docs/backup.md, docs/connect.md, docs/mirrors.md,
+      docs/troubleshooting.md]
+
+  install:
+    minutes: 25
+    estimated: true
+    code: [install.rs, readme.rs]
+    sources: [Cargo.toml, Cargo.lock, README.md, images/operator, e2e/local-cluster/src/build/buildah.rs,
+      e2e/local-cluster/src/build/from_git.rs, docs/tutorial.md]
+
   disaster:
     minutes: 12
     code: [disaster, connect/pipeline.rs, observability/dashboards.rs, observability/prometheus.rs]
