@@ -1,6 +1,6 @@
 # Each target only calls cargo, which does the work and prints what it does.
 
-.PHONY: help runner demo test test-all lint e2e bench crds
+.PHONY: help runner demo unit test test-all lint e2e bench crds
 .DEFAULT_GOAL := help
 
 help:
@@ -14,6 +14,13 @@ runner:
 
 demo: runner ## start a local Kubernetes cluster with the operator, a Kafka cluster, and a client that writes and reads records
 	cargo e2e demo
+
+# The tests in `src/tests` take eight times as long without optimisation, so they only run if TEST names them.
+UNIT = cargo test --profile dev --lib
+OUTSIDE_OF_SIMULATION = --exact $$($(UNIT) -- --list | sed -n '/^tests::/d; s/: test$$//p')
+
+unit: ## run the unit tests beside the code, without optimising it first; any others by name: make unit TEST=tests::docs
+	@$(UNIT) -- $(or $(TEST),$(OUTSIDE_OF_SIMULATION))
 
 test: runner ## run all checks (format, lints, unit tests, charts), and a short tour on real Kafka
 	cargo e2e test tour --quick --check
