@@ -1,6 +1,6 @@
 //! Remote records are deleted only on request, and then all of them.
 
-use super::fixture::{HISTORY, RESTART_TIMEOUT, SEGMENT_BYTES, TieredCluster};
+use super::fixture::{HISTORY, RESTART_TIMEOUT, SEGMENT_BYTES, TieredCluster, tuning};
 use super::operations::{SEGMENTS, write_segments};
 use crate::harness::resources;
 use crate::suites::incidents::fixture::{CLUSTER, NAMESPACE, TIMEOUT};
@@ -36,6 +36,38 @@ pub fn delete_topic(cluster: &TieredCluster<'_>) -> Result<()> {
     let objects = cluster.objects(SEGMENTS)?;
     ensure!(objects == 0, "{objects} objects are left");
     kafka.delete_topic("other")?;
+    cluster.wait_ready()
+}
+
+/// The topic `history` has a retention of its own, so only the new topic is in the way.
+pub fn removed_retention(cluster: &TieredCluster<'_>) -> Result<()> {
+    const TOPIC: &str = "without-retention";
+    let kafka = &cluster.kafka;
+    let keeps_all = || {
+        let defaults = kafka.admin.tool("kafka-configs.sh", "--describe --broker-defaults");
+        defaults.map(|defaults| defaults.contains("log.retention.ms=-1"))
+    };
+
+    kafka.edit(&json!({"tuning/config/log.retention.ms": -1}))?;
+    cluster.create_topic(TOPIC, 1, &json!({"remote.storage.enable": true}))?;
+    cluster
+        .context
+        .wait_until("the operator knows the topic", TIMEOUT, || {
+            let state = kafka.kubectl(&["get", "configmap", &format!("{CLUSTER}-identity"), "-o=yaml"])?;
+            Ok((state.contains(TOPIC) && keeps_all()?).then_some(()))
+        })?;
+
+    kafka.edit(&json!({"tuning": tuning()}))?;
+    kafka.wait_status(
+        "nextAction",
+        &format!("would delete records of the tiered topic {TOPIC}"),
+    )?;
+    ensure!(keeps_all()?, "Kafka has its default retention");
+
+    cluster.delete_topic(TOPIC)?;
+    cluster
+        .context
+        .wait_until("the edit is applied", TIMEOUT, || Ok((!keeps_all()?).then_some(())))?;
     cluster.wait_ready()
 }
 

@@ -28,7 +28,7 @@ pub const SUITE: Suite = Suite {
 type Test = fn(&TieredCluster<'_>) -> Result<()>;
 
 /// Each leaves the cluster as it has found it, apart from the upgrade and the last.
-const TESTS: [(&str, Test); 12] = [
+const TESTS: [(&str, Test); 13] = [
     ("no setting or log has the secret key", setup::secret_stays_hidden),
     (
         "a lost disk is filled five times as fast as without tiering",
@@ -44,6 +44,10 @@ const TESTS: [(&str, Test); 12] = [
     (
         "a mirror and a restore copy three times the target's disk",
         copies::mirror_and_restore,
+    ),
+    (
+        "a retention that a tiered topic inherits can't be removed",
+        deletion::removed_retention,
     ),
     ("a wrong class or checksum stops at one broker", faults::wrong_plugin),
     ("a drain copies only local records", operations::drain),
