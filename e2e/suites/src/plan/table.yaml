@@ -198,8 +198,8 @@ suites:
       examples/dev.yaml, images/operator, docs/tutorial.md]
 
   release:
-    # Most of it is the compilation of the release's binary, and of an unoptimised one for arm64.
-    minutes: 40
+    # Most of it is the compilation of two unoptimised binaries for the release, and of one for arm64.
+    minutes: 30
     estimated: true
     code: [release.rs, readme.rs]
     sources: [images/operator, e2e/local-cluster/src/build/oci.rs, e2e/local-cluster/src/build/operator.rs,

@@ -1,5 +1,7 @@
 //! Runs the release as its workflow does, with a registry on loopback. Then it installs what was pushed, with the commands of
 //! the release notes and outside of the checkout.
+//!
+//! Two optimised builds take longer than a shard, so the binary is only optimised with `--full`.
 
 use super::readme;
 use crate::harness::suite::Suite;
@@ -28,6 +30,13 @@ pub const SUITE: Suite = Suite {
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
+/// Variables with which Cargo compiles the profile `image` in minutes.
+const UNOPTIMISED: [(&str, &str); 3] = [
+    ("CARGO_PROFILE_IMAGE_OPT_LEVEL", "0"),
+    ("CARGO_PROFILE_IMAGE_LTO", "off"),
+    ("CARGO_PROFILE_IMAGE_CODEGEN_UNITS", "16"),
+];
+
 fn run(context: &Context) -> Result<Report> {
     let mut report = Report::of(context);
     if !context.is_local() {
@@ -38,10 +47,14 @@ fn run(context: &Context) -> Result<Report> {
     let work = tempfile::tempdir()?;
     let (address, _registry) = registry(context, work.path())?;
     let files = work.path().join("release");
-    if report.test(
-        "release: the image and the charts are pushed, with the binary that the benchmarks measure",
-        || publish(&address, work.path()),
-    ) {
+    if report.test("release: the image and the charts are pushed", || {
+        publish(context, &address, work.path())
+    }) {
+        report.long(
+            "release: its binary is the one that the benchmarks measure",
+            "an optimised build",
+            || is_measured_binary(&files),
+        );
         report.test(
             "release: the commands of the notes install the charts, up to a record",
             || {
@@ -91,16 +104,23 @@ fn program() -> String {
     format!("productionkafka-linux-{}", pack::architecture())
 }
 
-fn publish(registry: &str, work: &Path) -> Result<()> {
+fn publish(context: &Context, registry: &str, work: &Path) -> Result<()> {
     let common = format!("release --tag v{VERSION} --image-repository {registry}/Owner/productionkafka-operator");
     for step in [
         "--only-image --to built",
         "--built built --to release --push --without-advisories",
     ] {
         let mut release = Command::new(std::env::current_exe()?);
+        if !context.full {
+            release.envs(UNOPTIMISED);
+        }
         exec::run(release.args(common.split(' ').chain(step.split(' '))).current_dir(work))?;
     }
-    let released = digest::file(&work.join("release").join(program()))?;
+    Ok(())
+}
+
+fn is_measured_binary(files: &Path) -> Result<()> {
+    let released = digest::file(&files.join(program()))?;
     ensure!(
         released == digest::file(&operator::binary_for_release()?)?,
         "the benchmarks measure another binary"
@@ -139,10 +159,8 @@ fn arm64() -> Result<()> {
         .args(["-c", &words.join(" ")])
         .env("TARGETARCH", "arm64")
         .env("PROFILE", "image")
+        .envs(UNOPTIMISED)
         .env_remove("CARGO_TARGET_DIR");
-    for (setting, value) in [("OPT_LEVEL", "0"), ("LTO", "off"), ("CODEGEN_UNITS", "16")] {
-        shell.env(format!("CARGO_PROFILE_IMAGE_{setting}"), value);
-    }
     exec::quietly(shell.current_dir(&folder))?;
     let mut emulated = Command::new(debian::program("qemu-user-static", "qemu-aarch64-static")?);
     emulated
