@@ -46,9 +46,7 @@ impl Beside {
 
         // A run of all suites has the time, and compiles Prometheus anyway.
         if depth == Depth::Nightly {
-            command
-                .args(["--compile-promtool", "--install-from-git", "--long-tests"])
-                .envs(NIGHTLY);
+            command.args(["--compile-promtool", "--long-tests"]).envs(NIGHTLY);
         }
         if full {
             command.envs(THOROUGH);
