@@ -3,6 +3,8 @@
 name: kind
 
 on:
+  push:
+    branches: [main]
   pull_request:
   workflow_dispatch:
 
