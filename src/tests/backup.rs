@@ -217,3 +217,20 @@ fn the_values_of_alerts_stay_while_a_report_has_less_or_cannot_be_read() {
         );
     });
 }
+
+#[test]
+fn a_backup_without_its_pod_is_not_ready_although_its_last_report_is_recent() {
+    on_one_thread(async {
+        let simulation = &mut Simulation::ready().await;
+        put(simulation, "KafkaBackup", json!({"interval": "1h"}));
+        report(simulation, "backup", 0, json!({"completeUntil": clock::now()}));
+        says(simulation, BACKUPS, "all", "Ready").await;
+
+        simulation.delete("pods", "backup-all-0");
+        simulation.work_without_kubernetes(20).await;
+
+        let ready = simulation.condition(BACKUPS, "all", "Ready");
+        assert_eq!(ready["reason"], "PodFailed", "{ready}");
+        says(simulation, BACKUPS, "all", "Ready").await;
+    });
+}

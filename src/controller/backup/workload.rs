@@ -5,9 +5,10 @@ use crate::backup::settings::{Request, Schedule, Settings, Task};
 use crate::controller::cluster::certificates;
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
+use crate::controller::resource::is_older;
 use crate::controller::workers::{Pods, Secrets};
 use crate::k8s::apply::{self, HashedObject};
-use crate::k8s::secrets;
+use crate::k8s::{eviction, secrets};
 use crate::model::principals::{self, Names};
 use crate::model::validate::backup as validate;
 use crate::model::validate::findings::Findings;
@@ -19,9 +20,14 @@ use crate::render::backup::{
     BackupInput, {self as render},
 };
 use crate::render::workers::Group;
+use jiff::Timestamp;
 use k8s_openapi::api::core::v1::ObjectReference;
 use kube::{Resource, ResourceExt};
 use serde::de::DeserializeOwned;
+use std::time::Duration;
+
+/// A StatefulSet replaces a pod within this time, unless Kubernetes rejects the new one.
+const POD_CREATION_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub struct Workload<'a> {
     pub group: Group,
@@ -39,6 +45,8 @@ pub struct Workload<'a> {
 pub struct WorkloadCache {
     certificate: Option<StoredLeaf>,
     secrets: Secrets,
+    /// Since when a pod has been missing.
+    missing_since: Option<Timestamp>,
 }
 
 /// What is known of the pods.
@@ -149,6 +157,9 @@ impl<'a> Workload<'a> {
         if let Some(failure) = Pods::observe(context, &self.group, &self.reference).await.failure() {
             running = running.and(Err(ReadyState::waiting(CommonReason::PodFailed, &failure)));
         }
+        if running.is_ok() {
+            running = self.check_pods_exist(context, cache).await;
+        }
 
         let mut reports = Vec::new();
         for pod in 0..self.replicas {
@@ -169,6 +180,28 @@ impl<'a> Workload<'a> {
         }
 
         Observation { running, reports }
+    }
+
+    /// The last report of a pod stays in Kafka after the pod is gone, so it doesn't prove that anything runs.
+    async fn check_pods_exist(&self, context: &Context, cache: &mut WorkloadCache) -> Result<(), ReadyState> {
+        let Group { namespace, name, .. } = &self.group;
+        let mut pods = (0..self.replicas).map(|number| self.group.pod(number));
+        let Some(pod) = pods.find(|pod| context.stores.pod(namespace, pod).is_none()) else {
+            cache.missing_since = None;
+            return Ok(());
+        };
+
+        let since = *cache.missing_since.get_or_insert(context.now());
+        if is_older(Some(since), POD_CREATION_TIMEOUT, context.now())
+            && let Some(refusal) = eviction::dry_run_replacement(context, namespace, name, None, None).await?
+        {
+            let message = format!("Kubernetes doesn't create pod {pod}: {refusal}; correct that, or spec.resources");
+            return Err(ReadyState::waiting(CommonReason::PodFailed, &message));
+        }
+
+        let message =
+            format!("wait: Kubernetes hasn't created pod {pod}; if this lasts, see the events of StatefulSet {name}");
+        Err(ReadyState::waiting(CommonReason::Starting, &message))
     }
 
     async fn apply(

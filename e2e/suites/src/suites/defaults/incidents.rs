@@ -1,12 +1,13 @@
-//! Full volumes and an unusual group name, on the pods that have run with their defaults.
+//! Full volumes, a rejected pod and an unusual group name, on the pods that have run with their defaults.
 
 use super::manifests::{NAMESPACE, SOURCE, TARGET};
 use super::records::Applications;
-use crate::harness::Context;
 use crate::harness::plugin::Plugin;
+use crate::harness::{Context, resources};
 use anyhow::{Context as _, Result, ensure};
 use local_cluster::cluster::Spec;
 use local_cluster::exec;
+use serde_json::json;
 use std::process::Command;
 use std::time::Duration;
 
@@ -47,6 +48,26 @@ pub fn group_with_control_character(context: &Context, applications: &Applicatio
     })
 }
 
+/// A LimitRange rejects the backup's next pod.
+pub fn rejected_pod(context: &Context) -> Result<()> {
+    let limits = json!({
+        "apiVersion": "v1", "kind": "LimitRange", "metadata": {"name": "small", "namespace": NAMESPACE},
+        "spec": {"limits": [{"type": "Container", "max": {"ephemeral-storage": "2Gi"}}]},
+    });
+    context.apply(&limits.to_string())?;
+    context.kubectl(&["-n", NAMESPACE, "delete", "pod", "backup-all-0"])?;
+
+    resources::wait_message(
+        context,
+        NAMESPACE,
+        "pkb/all",
+        &["PodFailed", "maximum ephemeral-storage"],
+    )?;
+
+    context.kubectl(&["-n", NAMESPACE, "delete", "limitrange", "small"])?;
+    resources::wait_ready(context, NAMESPACE, "pkb/all", NOTICED).map(drop)
+}
+
 /// Fills a volume of each pod beyond its `sizeLimit`. The eviction must still be reported once the next pod is ready.
 pub fn evictions(plugin: &Plugin<'_>) -> Result<()> {
     let context = plugin.context;
@@ -70,11 +91,14 @@ pub fn evictions(plugin: &Plugin<'_>) -> Result<()> {
         context.wait_ready_pods(NAMESPACE, &selector, 1, NOTICED)?;
     }
 
-    let status = plugin.eventually(
-        "status",
-        3,
-        &["evicted pod backup-all-0", &format!("evicted pod {broker}")],
-    )?;
+    // The command explains only the first problem, which may be another one, such as the computer's full disk.
+    let status = plugin.eventually("status", 3, &["PodEvicted"])?;
+    let has_row = |name: &str| {
+        status
+            .lines()
+            .any(|row| row.contains(name) && row.contains("PodEvicted"))
+    };
+    ensure!(has_row("kafka/all") && has_row(TARGET), "{status}");
     println!("{status}");
     Ok(())
 }

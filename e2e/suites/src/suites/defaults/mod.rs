@@ -69,6 +69,9 @@ fn tests(context: &Context, report: &mut Report) -> Result<()> {
     report.test("the status reports the evictions of a backup and a broker", || {
         incidents::evictions(&plugin)
     });
+    report.test("the status reports a backup whose pod Kubernetes rejects", || {
+        incidents::rejected_pod(context)
+    });
     Ok(())
 }
 
