@@ -3,7 +3,7 @@
 
 use super::diagnosis::{self, kinds};
 use super::{Context, Report, install};
-use anyhow::{Result, bail};
+use anyhow::{Result, bail, ensure};
 pub use json_patch::merge;
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -137,4 +137,21 @@ pub fn example(file: &str, name: &str, patch: &Value) -> Result<Value> {
         }
     }
     bail!("examples/{file} has no resource {name}")
+}
+
+/// Waits until the backup `all` has everything that was written before `time`.
+pub fn wait_saved(context: &Context, namespace: &str, time: jiff::Timestamp, timeout: Duration) -> Result<()> {
+    context.wait_until("the backup is complete", timeout, || {
+        let backup = context.kubectl_json(&["-n", namespace, "get", "pkb/all"])?;
+        let until = backup
+            .pointer("/status/completeUntil")
+            .and_then(|until| until.as_str()?.parse().ok());
+
+        ensure!(
+            until > Some(time) && diagnosis::holds(&backup, "Complete"),
+            "{}",
+            diagnosis::summary(&backup)
+        );
+        Ok(Some(()))
+    })
 }

@@ -10,7 +10,7 @@ mod records;
 use super::networks;
 use crate::harness::plugin::Plugin;
 use crate::harness::suite::Suite;
-use crate::harness::{Context, Report, diagnosis, install};
+use crate::harness::{Context, Report, diagnosis, install, resources};
 use anyhow::{Result, ensure};
 use local_cluster::versions::DEFAULT_KAFKA;
 use manifests::{NAMESPACE, SOURCE, TARGET, WORKER, WORKER_VERSION};
@@ -97,7 +97,7 @@ fn under_load(plugin: &Plugin<'_>, report: &mut Report) -> Result<()> {
         })
     });
     report.test(RESTORE, || {
-        wait_saved(context, written_at)?;
+        resources::wait_saved(context, NAMESPACE, written_at, CAUGHT_UP)?;
         restore(plugin, &applications)
     });
     report.test(NO_RESTART, || is_undisturbed(context, &pods_before));
@@ -147,23 +147,6 @@ fn connector_has_all(context: &Context) -> Result<()> {
         ensure!(
             printed == format!("{RECORDS}\n{RECORDS}\n"),
             "distinct lines and all lines: {printed}"
-        );
-        Ok(Some(()))
-    })
-}
-
-/// Waits until the backup has everything that was written before `time`.
-fn wait_saved(context: &Context, time: jiff::Timestamp) -> Result<()> {
-    context.wait_until("the backup is complete", CAUGHT_UP, || {
-        let resource = context.kubectl_json(&["-n", NAMESPACE, "get", "pkb/all"])?;
-        let until = resource
-            .pointer("/status/completeUntil")
-            .and_then(|until| until.as_str()?.parse().ok());
-
-        ensure!(
-            until > Some(time) && diagnosis::holds(&resource, "Complete"),
-            "{}",
-            diagnosis::summary(&resource)
         );
         Ok(Some(()))
     })

@@ -1,10 +1,10 @@
 //! The backup `all`, and the S3 server that has its bucket.
 
+use crate::harness::Context;
 use crate::harness::plugin::Plugin;
 use crate::harness::resources::{self, example};
 use crate::harness::server_pod::{self, S3};
-use crate::harness::{Context, diagnosis};
-use anyhow::{Result, ensure};
+use anyhow::Result;
 use jiff::Timestamp;
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -26,19 +26,7 @@ pub fn manifest(namespace: &str, server: &str, mut spec: Value) -> Result<String
 }
 
 pub fn wait_saved(context: &Context, namespace: &str) -> Result<()> {
-    let now = Timestamp::now();
-    context.wait_until("the backup is complete", READY, || {
-        let backup = context.kubectl_json(&["-n", namespace, "get", "pkb/all"])?;
-        let until = backup
-            .pointer("/status/completeUntil")
-            .and_then(|time| time.as_str()?.parse().ok());
-        ensure!(
-            until > Some(now) && diagnosis::holds(&backup, "Complete"),
-            "{}",
-            diagnosis::summary(&backup)
-        );
-        Ok(Some(()))
-    })
+    resources::wait_saved(context, namespace, Timestamp::now(), READY)
 }
 
 /// The part that the suite `tour` runs. Returns the number of restored records.
