@@ -79,7 +79,11 @@ fn coarse(days: i32) -> i32 {
 
 /// Growth in bytes per day; `None` if the volume doesn't grow or there aren't enough samples.
 fn growth(samples: &VecDeque<(i64, u64)>) -> Option<f64> {
-    let first = samples.front().filter(|_| is_enough(samples))?.0;
+    if !is_enough(samples) {
+        return None;
+    }
+
+    let (first, _) = *samples.front()?;
     let count = float(u64::try_from(samples.len()).ok()?);
     let at = |second: i64| float((second - first).unsigned_abs());
     let mean_time = samples.iter().map(|(second, _)| at(*second)).sum::<f64>() / count;
