@@ -140,6 +140,22 @@ fn high_minimum(found: &ExistingTopic, config: &BTreeMap<String, String>) -> Opt
     })
 }
 
+/// Kafka deletes only whole segments, and never the one that it writes to.
+fn retention_below_segment(config: &BTreeMap<String, String>, cluster: &Cluster) -> Option<String> {
+    const KAFKAS_SEGMENT_BYTES: u64 = 1 << 30;
+
+    let retention: u64 = config.get("retention.bytes")?.trim().parse().ok()?;
+    let segment = config.get("segment.bytes").or(cluster.config.get("log.segment.bytes"));
+    let segment = segment.map_or(Some(KAFKAS_SEGMENT_BYTES), |bytes| bytes.trim().parse().ok())?;
+
+    (retention < segment).then(|| {
+        format!(
+            "; warning: retention.bytes is {retention}, but each partition can grow by a segment of {segment} bytes \
+             before Kafka deletes anything: lower segment.bytes"
+        )
+    })
+}
+
 fn unclean_elections(config: &BTreeMap<String, String>) -> Option<String> {
     let value = config.get("unclean.leader.election.enable")?;
     let warning = "; warning: with unclean.leader.election.enable, a replica that is out of sync can become the leader, \
@@ -211,6 +227,7 @@ pub fn next_step(
     };
     let warnings = [
         high_minimum(found, config),
+        retention_below_segment(config, cluster),
         unclean_elections(config),
         topic_tiering::warning(config, cluster),
     ];
@@ -351,6 +368,23 @@ mod tests {
             describe(as_made).contains("as specified"),
             "a factor that isn't named is left as it is"
         );
+    }
+
+    #[test]
+    fn a_size_limit_below_one_segment_gets_a_warning() {
+        let mut cluster = valid_cluster();
+        let warns = |cluster: &Cluster, settings: &[(&str, &str)]| {
+            let config = settings.iter().map(|(key, value)| ((*key).into(), (*value).into()));
+            retention_below_segment(&config.collect(), cluster).is_some()
+        };
+        let small = ("retention.bytes", "20000000");
+
+        assert!(warns(&cluster, &[small]));
+        assert!(!warns(&cluster, &[small, ("segment.bytes", "5000000")]));
+        assert!(!warns(&cluster, &[("retention.bytes", "-1")]));
+
+        cluster.config.insert("log.segment.bytes".into(), "5000000".into());
+        assert!(!warns(&cluster, &[small]));
     }
 
     #[test]

@@ -10,12 +10,13 @@ use crate::runtime::telemetry::with_causes;
 use serde::Serialize;
 
 /// Settings that are shown even if the topic doesn't set them.
-const MAIN_SETTINGS: [&str; 5] = [
+const MAIN_SETTINGS: [&str; 6] = [
     "cleanup.policy",
     "max.message.bytes",
     "min.insync.replicas",
     "retention.bytes",
     "retention.ms",
+    "segment.bytes",
 ];
 
 #[derive(Debug, clap::Args)]
