@@ -49,7 +49,9 @@ pub async fn reconcile(
         // The actions have changed the cluster, so the restart is decided again from new reads.
         executor.input.live = LiveState::default();
         executor.is_busy = true;
+        let events = plan.events;
         plan = decide(executor, confirm_restart, &mut problems).await?;
+        plan.events.extend(events);
         act(executor, &mut plan, &mut problems).await?;
     }
 
@@ -60,15 +62,16 @@ pub async fn reconcile(
     let has_intent = plan.disruption.is_some();
     if !write_status(executor, status, has_intent, &mut problems).await? {
         plan.events.clear();
+        plan.restart_events.clear();
     } else if let Some(disruption) = plan.disruption {
         Box::pin(execute::disruption::execute(executor, disruption)).await?;
     }
 
     let input = &executor.input;
     if input.report.refused_restart.is_some() {
-        plan.events.clear();
+        plan.restart_events.clear();
     }
-    for event in plan.events {
+    for event in plan.events.into_iter().chain(plan.restart_events) {
         let Event {
             is_warning,
             reason,

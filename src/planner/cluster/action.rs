@@ -115,8 +115,9 @@ pub struct Plan {
     /// In order. If one fails, the others are still executed.
     pub actions: Vec<Action>,
     pub disruption: Option<Disruption>,
-    /// Published unless Kubernetes rejects the disruption.
     pub events: Vec<Event>,
+    /// Published unless Kubernetes rejects the restart.
+    pub(crate) restart_events: Vec<Event>,
     pub report: Report,
     /// When to plan again, if something is in progress.
     pub(super) again: Option<Duration>,

@@ -34,9 +34,11 @@ const ALLOW_PERCENT: i32 = 90;
 /// Without writes nothing fills any more. So they are only allowed again once there is this much more room, in points.
 const MIN_RELIEF: i32 = 5;
 
-/// For more topics than this, one ACL for all topics is created.
-const MAX_TOPICS: usize = 500;
-const ALL_TOPICS: &str = "*";
+/// A volume that lasts this long lets a broker return from a restart or a drain.
+const RESTART_TIME: Seconds = Seconds(600);
+
+/// The names of the denied topics are saved in a ConfigMap, which holds 1 MiB.
+const MAX_NAME_BYTES: usize = 128 << 10;
 
 pub fn denial(topic: &str) -> AclBinding {
     AclBinding {
@@ -124,6 +126,13 @@ struct Loss<'a> {
     volumes: &'a BTreeSet<VolumeId>,
 }
 
+/// What a topic has on those volumes, and writes to them each second.
+struct TopicLoad<'a> {
+    name: &'a str,
+    bytes: u64,
+    rate: u64,
+}
+
 impl Loss<'_> {
     /// Whether a broker's replica is on one of the volumes. If its place isn't known, it may be.
     fn holds(&self, partition: &Partition, broker: i32) -> bool {
@@ -140,11 +149,21 @@ impl Loss<'_> {
         self.volumes.contains(&VolumeId { node, index: 0 })
     }
 
+    /// Whether brokers that are away have time to return. After a denial, the volumes only last because of it.
+    fn outlasts_restart(&self) -> bool {
+        let lasts = |id: &VolumeId| {
+            let volume = self.input.volume_usage(id.node, id.index);
+            volume.is_some_and(|volume| !volume.is_full_within(RESTART_TIME))
+        };
+        self.input.state.observed.denied_writes.is_none() && self.volumes.iter().all(lasts)
+    }
+
     fn stops_partitions(&self) -> bool {
         let cluster = &self.input.cluster;
         let factor = usize::try_from(cluster.replication_factor).unwrap_or_default();
         let minimum = usize::try_from(cluster.min_in_sync_replicas).unwrap_or_default();
         let has_begun = self.input.state.observed.denied_writes.is_some();
+        let outlasts_restart = self.outlasts_restart();
 
         // A topic with fewer replicas was made to tolerate less, and isn't worth the writes of all others.
         let partitions = self.placement.partitions.iter();
@@ -152,42 +171,70 @@ impl Loss<'_> {
             .filter(|partition| partition.replicas.len() >= factor)
             .any(|partition| {
                 let is_lost = |broker: &&i32| self.stops_node(**broker) || self.holds(partition, **broker);
-                let lost = partition.isr.iter().filter(is_lost).count();
+                let in_sync = if outlasts_restart {
+                    &partition.replicas
+                } else {
+                    &partition.isr
+                };
+                let lost = in_sync.iter().filter(is_lost).count();
 
                 // A broker that has stopped meanwhile must not get writes as soon as it returns.
                 let is_affected = lost > 0 || has_begun && partition.replicas.iter().any(|broker| is_lost(&broker));
-                is_affected && partition.isr.len() - lost < minimum
+                is_affected && in_sync.len() - lost < minimum
             })
     }
 
     fn stops_quorum(&self) -> bool {
         let nodes = self.input.nodes();
         let controllers = || nodes.iter().filter(|node| node.roles.controller);
-        let survives =
-            |node: &&Node<'_>| !self.stops_node(node.id) && self.input.pod(node).is_some_and(|pod| pod.ready);
+        let runs = |node: &Node<'_>| self.outlasts_restart() || self.input.pod(node).is_some_and(|pod| pod.ready);
+        let survives = |node: &&Node<'_>| !self.stops_node(node.id) && runs(node);
 
         controllers().any(|node| self.stops_node(node.id))
             && controllers().filter(survives).count() <= controllers().count() / 2
     }
 
-    /// The topics that fill the volumes, with their bytes there.
-    fn topics(&self) -> BTreeMap<&str, u64> {
+    /// The topics that fill the volumes.
+    fn topics(&self) -> Vec<TopicLoad<'_>> {
         let mut topics = BTreeMap::new();
         for partition in &self.placement.partitions {
+            let name = partition.id.topic.as_str();
             for _ in partition
                 .replicas
                 .iter()
                 .filter(|broker| self.holds(partition, **broker))
             {
-                *topics.entry(partition.id.topic.as_str()).or_default() += partition.bytes;
+                let topic = topics.entry(name).or_insert(TopicLoad {
+                    name,
+                    bytes: 0,
+                    rate: 0,
+                });
+                topic.bytes += partition.bytes;
+                topic.rate += partition.traffic.produced;
             }
         }
-        topics
+        topics.into_values().collect()
+    }
+
+    /// Those that grow fastest come first, as long as the cluster state has room for their names.
+    fn topics_to_deny<'d>(&'d self, denied: &'d DeniedWrites) -> BTreeSet<&'d str> {
+        let mut wanted: BTreeSet<&str> = denied.topics.iter().map(String::as_str).collect();
+        let mut bytes: usize = wanted.iter().map(|name| name.len()).sum();
+
+        let mut topics = self.topics();
+        topics.retain(|topic| !is_spared(topic.name) && !wanted.contains(topic.name));
+        topics.sort_by_key(|topic| Reverse((topic.rate, topic.bytes)));
+
+        wanted.extend(topics.iter().map(|topic| topic.name).take_while(|name| {
+            bytes += name.len();
+            bytes <= MAX_NAME_BYTES
+        }));
+        wanted
     }
 
     fn first_denial(&self) -> DeniedWrites {
-        let mut topics: Vec<(&str, u64)> = self.topics().into_iter().collect();
-        topics.sort_by_key(|(_, bytes)| Reverse(*bytes));
+        let mut topics = self.topics();
+        topics.sort_by_key(|topic| Reverse(topic.bytes));
 
         let usages = self
             .volumes
@@ -197,10 +244,15 @@ impl Loss<'_> {
             until_percent: usages
                 .map(|volume| volume.percent() - MIN_RELIEF)
                 .fold(ALLOW_PERCENT, i32::min),
-            largest_topics: topics.iter().take(3).map(|(topic, _)| (*topic).to_owned()).collect(),
+            largest_topics: topics.iter().take(3).map(|topic| topic.name.to_owned()).collect(),
             ..DeniedWrites::default()
         }
     }
+}
+
+/// Connect workers that may not write their status report a failed task as running, and nothing restarts it.
+fn is_spared(topic: &str) -> bool {
+    belongs_to_cluster(topic) || topic.starts_with("__connect-")
 }
 
 fn deny(loss: &Loss<'_>, plan: &mut Plan) {
@@ -213,15 +265,7 @@ fn deny(loss: &Loss<'_>, plan: &mut Plan) {
     let mut denied = before.cloned().unwrap_or_else(|| loss.first_denial());
     denied.volumes.extend(loss.volumes);
 
-    let mut wanted: BTreeSet<&str> = loss
-        .topics()
-        .into_keys()
-        .filter(|topic| !belongs_to_cluster(topic))
-        .collect();
-    wanted.extend(denied.topics.iter().map(String::as_str));
-    if wanted.len() > MAX_TOPICS || wanted.contains(ALL_TOPICS) {
-        wanted = [ALL_TOPICS].into();
-    }
+    let wanted = loss.topics_to_deny(&denied);
 
     // An equal ACL that somebody else has created isn't recorded, so it stays afterwards.
     let missing = wanted.into_iter().filter(|topic| !existing.contains(&denial(topic)));

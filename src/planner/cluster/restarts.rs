@@ -93,7 +93,7 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     let backoff = refusal.as_ref().and_then(|refusal| refusal.backoff(input.now));
     plan.again_in(backoff.unwrap_or(again));
     if backoff.is_none() {
-        plan.events = rolling_update_events::events(&decision, &state, &mut plan.report.blocked_by, input.now);
+        plan.restart_events = rolling_update_events::events(&decision, &state, &mut plan.report.blocked_by, input.now);
         plan.report.rollout = rollout;
         plan.disruption = plan.disruption.take().or(disruption);
     }

@@ -156,3 +156,56 @@ fn no_acl_is_left_wherever_the_operator_is_killed() {
         }
     }
 }
+
+fn has_event(simulation: &Simulation, reason: &str) -> bool {
+    format!("{:?}", simulation.api.state().events).contains(reason)
+}
+
+#[test]
+fn the_topics_of_workers_and_backups_stay_open_however_many_topics_are_denied() {
+    on_one_thread(async {
+        let mut simulation = protected().await;
+        let spared = ["__connect-pipes.status", "__productionkafka-backup-x"].map(str::to_owned);
+        for name in (0..501).map(|index| format!("topic-{index}")).chain(spared) {
+            simulation
+                .kafka
+                .state()
+                .put_topic(&name, vec![BROKERS.into()], BTreeMap::new());
+        }
+
+        find_filled(&mut simulation, &BROKERS, 99).await;
+        let denied = denied_topics(&simulation);
+        assert_eq!(denied.len(), 502);
+        assert!(!denied.iter().any(|topic| topic.starts_with(['_', '*'])));
+    });
+}
+
+#[test]
+fn a_broker_that_is_away_causes_a_denial_only_if_the_full_volume_may_not_last() {
+    on_one_thread(async {
+        let mut simulation = protected().await;
+        find_filled(&mut simulation, &[100], 97).await;
+        simulation.kafka.state().dead = [101].into();
+        simulation.end_process("orders-brokers-101-0");
+        readings(&mut simulation, 2).await;
+        assert!(!has_event(&simulation, "WritesDenied"));
+
+        fill(&simulation, &[100], 99);
+        readings(&mut simulation, 1).await;
+        assert_eq!(denied_topics(&simulation), ["payments"]);
+    });
+}
+
+#[test]
+fn the_end_of_a_denial_has_its_event_also_while_a_restart_is_due() {
+    on_one_thread(async {
+        let mut simulation = protected().await;
+        find_filled(&mut simulation, &BROKERS, 99).await;
+
+        edit(&simulation, &json!({"capacity": {"protectDisks": false}}));
+        super::edit_brokers(&simulation, &json!({"resources": {"limits": {"memory": "3Gi"}}}));
+        readings(&mut simulation, 1).await;
+        assert!(!simulation.disruptions().is_empty());
+        assert!(has_event(&simulation, "WritesAllowed"));
+    });
+}
