@@ -23,8 +23,15 @@ pub fn keep_size(live: &DynamicObject, wanted: &mut Value) {
 
     let is_unfulfilled =
         last_requested == bytes(live) && capacity.is_some_and(|capacity| Some(capacity) <= bytes(wanted));
-    if bytes(live) > bytes(wanted) && !is_unfulfilled {
+    if bytes(live) <= bytes(wanted) {
+        return;
+    }
+
+    if !is_unfulfilled {
         *wanted = live.clone();
+    } else if let Some(capacity) = capacity.filter(|capacity| Some(*capacity) == bytes(wanted)) {
+        // Kubernetes only lowers a request to a size above the volume's (`ValidatePersistentVolumeClaimUpdate`).
+        *wanted = format!("{}Mi", capacity / quantities::MIB + 1).into();
     }
 }
 
@@ -69,6 +76,8 @@ mod tests {
         for (request, asked_last, has, wanted, expected) in [
             ("10Ti", "10Ti", Some("100Gi"), "1Ti", "1Ti"),
             ("10Ti", "10Ti", Some("10Ti"), "1Ti", "10Ti"),
+            ("800Mi", "800Mi", Some("400Mi"), "400Mi", "401Mi"),
+            ("401Mi", "400Mi", Some("400Mi"), "400Mi", "401Mi"),
             ("10Ti", "10Ti", None, "1Ti", "10Ti"),
             // Somebody else has enlarged the PVC.
             ("10Ti", "100Gi", Some("100Gi"), "200Gi", "10Ti"),

@@ -146,6 +146,9 @@ pub enum Cause {
     /// A volume is nearly full.
     /// [Make room](runbooks/disk-full.md).
     VolumeFull,
+    /// The storage provider doesn't enlarge a volume.
+    /// Fix the cause that the message quotes, or [take the request back](full-disks.md#let-volumes-grow).
+    VolumeCannotGrow,
     /// ACLs of users can't be changed.
     /// Fix the cause that the message quotes.
     AclsFailing,
@@ -246,7 +249,9 @@ impl Cause {
             | Self::ListenerChanging
             | Self::DeletionHeld => row(WAIT, Effect::None, READY),
             Self::VolumeDeleted | Self::Settled => row(ACT, Effect::None, READY),
-            Self::VolumeFull | Self::DataLost | Self::TieredStorageFailing => row(FIX, Effect::None, READY),
+            Self::VolumeFull | Self::VolumeCannotGrow | Self::DataLost | Self::TieredStorageFailing => {
+                row(FIX, Effect::None, READY)
+            }
             Self::AclsFailing => row(RETRY, Effect::None, READY),
         }
     }

@@ -4,21 +4,25 @@
 //! sees no drift.
 
 use super::action::{Event, Plan};
-use super::cause::Notice;
+use super::cause::{Cause, Notice};
 use super::input::ClusterInput;
 use super::snapshot::ClaimSize;
 use super::state_change::StateChange;
+use crate::model::age::is_recent;
 use crate::model::observed_state::{GrownVolume, GrownVolumes};
 use crate::model::quantities::{MIB, parse_bytes};
 use crate::model::{Node, Pool};
 use crate::planner::capacity::Volume;
 use crate::render;
+use jiff::SignedDuration;
 
 const GIB: u64 = 1 << 30;
 /// From this size on, a step ends at a whole GiB, as most providers do.
 const LARGE: u64 = 4 * GIB;
 /// A file system has at least this part of its volume, in percent. Before a step, it had at most 80 % of the new size.
 const FILE_SYSTEM_PERCENT: u64 = 85;
+/// Most drivers report a lack of room or quota only in an event, and keep trying.
+const RESIZE_TIMEOUT: SignedDuration = SignedDuration::from_mins(10);
 
 /// One volume of all nodes of a pool.
 struct PoolVolume<'a> {
@@ -72,36 +76,45 @@ pub fn obstacle(input: &ClusterInput, notices: &[Notice]) -> Option<String> {
     pool_volumes(input).iter().find_map(|volume| volume.obstacle(notices))
 }
 
+/// A PVC that doesn't get the size that it requests, with or without `maxSize`.
+pub(crate) fn failed_resize(input: &ClusterInput) -> Option<Notice> {
+    let message = pool_volumes(input)
+        .iter()
+        .find_map(|volume| volume.failed_resize(&[]))?;
+    Some(Cause::VolumeCannotGrow.with(message))
+}
+
 /// What to do about full volumes.
 pub fn remedy(input: &ClusterInput, notices: &[Notice]) -> String {
-    obstacle(input, notices).unwrap_or_else(|| "raise their size, shorten retention or add brokers".to_owned())
+    let shared = || pool_volumes(input).iter().find_map(PoolVolume::full_shared_file_system);
+    obstacle(input, notices)
+        .or_else(shared)
+        .unwrap_or_else(|| "raise their size, shorten retention or add brokers".to_owned())
 }
 
 /// How many bytes a volume can still gain by itself.
 pub fn reserve(input: &ClusterInput, volume: &Volume) -> u64 {
-    let has_node = |pool: &&Pool| {
-        let first = input.state.pools.get(&pool.name);
-        first.is_some_and(|first| pool.ids(*first).any(|id| id == volume.node))
-    };
-    let pool = input.cluster.pools.iter().find(has_node);
+    let reserve = || {
+        let has_max_size = |pool: &Pool| pool.volumes.iter().any(|volume| volume.max_size.is_some());
+        input.cluster.pools.iter().find(|pool| has_max_size(pool))?;
 
-    let mut claims = pool.into_iter().flat_map(|pool| pool.volumes.iter().enumerate());
-    let claim = claims.find(|(index, _)| render::log_dir(*index) == volume.path);
-    let max_size = claim.and_then(|(_, claim)| parse_bytes(claim.max_size.as_ref()?));
-    max_size.map_or(0, |max_size| max_size.saturating_sub(volume.total.0))
+        let node = input.node(volume.node)?;
+        let index = (0..node.pool.volumes.len()).find(|index| render::log_dir(*index) == volume.path)?;
+        let max_size = parse_bytes(node.pool.volumes.get(index)?.max_size.as_ref()?)?;
+
+        let is_stuck = |claim: NodeClaim<'_>| claim.failure(input).is_some() || claim.shares_file_system(volume);
+        (!claim(input, &node, index).is_some_and(is_stuck)).then(|| max_size.saturating_sub(volume.total.0))
+    };
+    reserve().unwrap_or(0)
 }
 
-/// The volumes that can grow or have grown.
 fn pool_volumes(input: &ClusterInput) -> Vec<PoolVolume<'_>> {
+    let nodes = input.nodes();
     let mut all = Vec::new();
     for pool in &input.cluster.pools {
-        for (index, volume) in pool.volumes.iter().enumerate() {
-            if volume.max_size.is_none() && input.state.observed.grown_volume(pool, index).is_none() {
-                continue;
-            }
-
-            let nodes = input.nodes().into_iter().filter(|node| node.pool.name == pool.name);
-            let claims = nodes.filter_map(|node| claim(input, &node, index)).collect();
+        for index in 0..pool.volumes.len() {
+            let nodes = nodes.iter().filter(|node| node.pool.name == pool.name);
+            let claims = nodes.filter_map(|node| claim(input, node, index)).collect();
             all.push(PoolVolume {
                 input,
                 pool,
@@ -123,6 +136,28 @@ fn claim<'a>(input: &'a ClusterInput, node: &Node<'_>, index: usize) -> Option<N
         capacity: parse_bytes(&size.capacity)?,
         size,
     })
+}
+
+impl NodeClaim<'_> {
+    /// Why the storage provider hasn't enlarged the volume.
+    fn failure(&self, input: &ClusterInput) -> Option<String> {
+        let hanging = || {
+            let since = self.size.unfulfilled_since?;
+            (!is_recent(since, RESIZE_TIMEOUT, input.now)).then(|| {
+                let minutes = RESIZE_TIMEOUT.as_mins();
+                format!(
+                    "it still has {} after {minutes} minutes, and its events say why",
+                    self.size.capacity
+                )
+            })
+        };
+        self.size.error.clone().or_else(hanging)
+    }
+
+    /// Whether the volume is a folder on a much larger disk, as with kind, k3s or NFS. A larger PVC adds no room there.
+    const fn shares_file_system(&self, usage: &Volume) -> bool {
+        usage.total.0 / 2 > self.capacity
+    }
 }
 
 impl PoolVolume<'_> {
@@ -179,7 +214,8 @@ impl PoolVolume<'_> {
 
     /// A PVC whose last step the provider or Kubernetes has refused. No larger request follows.
     fn refused(&self) -> Option<&NodeClaim<'_>> {
-        let is_refused = |claim: &&NodeClaim<'_>| claim.size.error.is_some() || claim.size.requested < self.bytes();
+        let is_refused =
+            |claim: &&NodeClaim<'_>| claim.failure(self.input).is_some() || claim.size.requested < self.bytes();
         self.claims.iter().find(is_refused)
     }
 
@@ -189,6 +225,9 @@ impl PoolVolume<'_> {
         let shortages = complete.filter_map(|claim| {
             let usage = self.input.volume_usage(claim.node, self.index);
             let usage = usage.filter(|usage| usage.total.0 >= claim.capacity / 100 * FILE_SYSTEM_PERCENT);
+            if usage.is_some_and(|usage| claim.shares_file_system(usage)) {
+                return None;
+            }
 
             let is_short = usage.is_some_and(|usage| self.is_short(usage)) || self.blocks_start(claim.node);
             is_short.then(|| Shortage {
@@ -216,22 +255,51 @@ impl PoolVolume<'_> {
         self.index == 0 && full_at > self.grown().map(|grown| grown.at)
     }
 
-    fn obstacle(&self, notices: &[Notice]) -> Option<String> {
-        let max_size = self.max_size()?;
+    fn failed_resize(&self, notices: &[Notice]) -> Option<String> {
+        // A request that was taken back stays 1 MiB above the volume's size.
+        let mut short = self
+            .claims
+            .iter()
+            .filter(|claim| claim.capacity.saturating_add(MIB) < self.bytes());
+        let field = if self.grown().is_some_and(|grown| grown.size == self.size()) {
+            "maxSize"
+        } else {
+            "size"
+        };
 
-        for claim in &self.claims {
+        short.find_map(|claim| {
             let rejection = notices.iter().find(|notice| notice.message.contains(&claim.name));
             let rejection = rejection.filter(|_| claim.size.requested < self.bytes());
-            if let Some(cause) = claim.size.error.as_ref().or(rejection.map(|notice| &notice.message)) {
-                return Some(format!(
-                    "PVC {} can't grow to {}; fix the cause, or lower {}.maxSize to take the request back: {cause}",
-                    claim.name,
-                    self.size(),
-                    self.path()
-                ));
-            }
+            let cause = claim.failure(self.input).or_else(|| Some(rejection?.message.clone()))?;
+            Some(format!(
+                "PVC {} can't grow to {}; fix the cause, or lower {}.{field} to take the request back: {cause}",
+                claim.name,
+                self.size(),
+                self.path()
+            ))
+        })
+    }
+
+    fn full_shared_file_system(&self) -> Option<String> {
+        self.claims.iter().find_map(|claim| {
+            let usage = self.input.volume_usage(claim.node, self.index)?;
+            let is_full = usage.percent() >= self.input.cluster.thresholds.disk_critical_percent;
+            (is_full && claim.shares_file_system(usage)).then(|| {
+                format!(
+                    "PVC {} has {}, but is on a file system of {} that others may fill too: make room there, because \
+                     a larger size adds none",
+                    claim.name, claim.size.capacity, usage.total
+                )
+            })
+        })
+    }
+
+    fn obstacle(&self, notices: &[Notice]) -> Option<String> {
+        if let Some(failure) = self.failed_resize(notices) {
+            return Some(failure);
         }
 
+        let max_size = self.max_size()?;
         let shortage = self.shortage()?;
         (shortage.capacity >= parse_bytes(max_size)?).then(|| {
             format!(

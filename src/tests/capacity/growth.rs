@@ -185,3 +185,80 @@ fn an_attributes_class_reaches_the_pvcs_without_a_restart() {
         assert!(simulation.disruptions().is_empty());
     });
 }
+
+#[test]
+fn a_refused_size_is_reported_without_max_size_and_can_be_reverted() {
+    on_one_thread(async {
+        let mut simulation = growing("2Gi").await;
+        simulation.api.state().max_volume_bytes = Some(2 << 30);
+        set_volume(&simulation, &json!({"size": "4Gi"}));
+        readings(&mut simulation, 1).await;
+
+        let next = status(&simulation)["nextAction"].to_string();
+        assert!(
+            next.contains("volumes[0].size") && next.contains("the pool is exhausted"),
+            "{next}"
+        );
+        assert!(sufficient(&simulation).contains("VolumeCannotGrow"));
+
+        set_volume(&simulation, &json!({"size": "2Gi"}));
+        simulation.settle().await.unwrap();
+        assert_eq!(sizes(&simulation), ["2049Mi"; 3]);
+        assert_eq!(status(&simulation)["nextAction"], "nothing to do");
+        simulation.stay_quiet().await.unwrap();
+    });
+}
+
+#[test]
+fn a_resize_that_hangs_without_an_error_is_reported() {
+    on_one_thread(async {
+        let mut simulation = growing("9Gi").await;
+        simulation.api.state().max_volume_bytes = None;
+        fill(&simulation, &BROKERS, 75);
+        readings(&mut simulation, 3).await;
+        assert_eq!(status(&simulation)["nextAction"], "nothing to do");
+
+        readings(&mut simulation, 10).await;
+        assert_eq!(status(&simulation)["cause"], "VolumeCannotGrow");
+        assert!(
+            sufficient(&simulation).contains("still has 2Gi"),
+            "{}",
+            sufficient(&simulation)
+        );
+    });
+}
+
+#[test]
+fn a_volume_on_a_shared_file_system_does_not_grow() {
+    on_one_thread(async {
+        let mut simulation = growing("9Gi").await;
+        simulation.api.state().max_volume_bytes = None;
+        for size in simulation.kafka.state().replication.sizes.values_mut() {
+            *size = 100 << 30;
+        }
+        fill(&simulation, &BROKERS, 90);
+        readings(&mut simulation, 3).await;
+
+        assert_eq!(sizes(&simulation), ["2Gi"; 3]);
+        assert!(
+            sufficient(&simulation).contains("others may fill"),
+            "{}",
+            sufficient(&simulation)
+        );
+    });
+}
+
+#[test]
+fn capacity_is_unknown_while_a_volume_is_offline() {
+    on_one_thread(async {
+        let mut simulation = growing("9Gi").await;
+        simulation.kafka.state().failed_disks.insert(101);
+        readings(&mut simulation, 2).await;
+
+        let condition = sufficient(&simulation);
+        assert!(
+            condition.contains("Unknown") && condition.contains("101 are offline"),
+            "{condition}"
+        );
+    });
+}

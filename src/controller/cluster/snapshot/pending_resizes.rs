@@ -19,6 +19,8 @@ use std::collections::BTreeMap;
 
 /// Condition of a PVC whose volume has grown and whose file system hasn't yet.
 const RESIZE_PENDING: &str = "FileSystemResizePending";
+/// Condition of a PVC whose request the storage driver has got.
+const RESIZING: &str = "Resizing";
 /// Conditions with the error of a storage driver.
 const RESIZE_ERRORS: [&str; 2] = ["ControllerResizeError", "NodeResizeError"];
 const MAX_ERROR_CHARS: usize = 400;
@@ -50,28 +52,41 @@ impl Resizes {
         let parameters = ListParams::default().labels(&format!("{}={cluster}", labels::CLUSTER));
         let listed = api.list(&parameters);
         if let Ok(listed) = bounded("list", "PersistentVolumeClaim", namespace, cluster, listed).await {
-            let waits = |claim: &PersistentVolumeClaim| Some((claim.name_any(), pending_since(claim)?));
+            let waits = |claim: &PersistentVolumeClaim| Some((claim.name_any(), true_since(claim, RESIZE_PENDING)?));
             self.waiting = listed.items.iter().filter_map(waits).collect();
-            let sized = |claim: &PersistentVolumeClaim| Some((claim.name_any(), size(claim)?));
+            let sized = |claim: &PersistentVolumeClaim| {
+                let name = claim.name_any();
+                let size = size(claim, self.sizes.get(&name), context.now())?;
+                Some((name, size))
+            };
             self.sizes = listed.items.iter().filter_map(sized).collect();
             self.read = versions;
         }
     }
 }
 
-fn pending_since(claim: &PersistentVolumeClaim) -> Option<Timestamp> {
+fn true_since(claim: &PersistentVolumeClaim, kind: &str) -> Option<Timestamp> {
     let conditions = claim.status.as_ref()?.conditions.as_ref()?;
-    let pending = conditions.iter().find(|condition| condition.type_ == RESIZE_PENDING)?;
+    let pending = conditions.iter().find(|condition| condition.type_ == kind)?;
     (pending.status == "True").then_some(pending.last_transition_time.as_ref()?.0)
 }
 
-fn size(claim: &PersistentVolumeClaim) -> Option<ClaimSize> {
+fn size(claim: &PersistentVolumeClaim, before: Option<&ClaimSize>, now: Timestamp) -> Option<ClaimSize> {
     let mut conditions = claim.status.as_ref()?.conditions.iter().flatten();
     let failed = conditions.find(|condition| condition.status == "True" && RESIZE_ERRORS.contains(&&*condition.type_));
 
+    let requested = quantities::parse_bytes(&request(claim)?)?;
+    let capacity = capacity(claim)?;
+
+    // A file system that waits for the next pod gets a restart instead.
+    let is_unfulfilled = quantities::parse_bytes(&capacity)? < requested && true_since(claim, RESIZE_PENDING).is_none();
+    let first_seen = before.filter(|before| before.requested == requested);
+    let first_seen = first_seen.and_then(|before| before.unfulfilled_since).unwrap_or(now);
+
     Some(ClaimSize {
-        requested: quantities::parse_bytes(&request(claim)?)?,
-        capacity: capacity(claim)?,
+        requested,
+        capacity,
+        unfulfilled_since: is_unfulfilled.then(|| true_since(claim, RESIZING).unwrap_or(now).min(first_seen)),
         error: failed.map(|failed| first_chars(failed.message.as_ref().unwrap_or(&failed.type_), MAX_ERROR_CHARS)),
     })
 }

@@ -134,6 +134,8 @@ pub struct ClaimSize {
     pub capacity: String,
     /// Why the storage provider doesn't enlarge it.
     pub error: Option<String>,
+    /// Since when the storage provider has had this request, if the volume is still smaller.
+    pub unfulfilled_since: Option<Timestamp>,
 }
 
 /// Why one pod isn't ready.

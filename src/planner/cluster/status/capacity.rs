@@ -123,6 +123,16 @@ pub fn sufficient(input: &ClusterInput, notices: &[Notice]) -> Verdict {
         return Verdict::no("WorkloadTooLarge", bounded(&message));
     }
 
+    // Kafka reports no size for an offline directory, and a full volume is the usual cause.
+    let usage = input.snapshot.volumes.usage.as_deref();
+    if let Some(offline) = usage
+        .map(|usage| &usage.failed_dirs)
+        .filter(|offline| !offline.is_empty())
+    {
+        let brokers = node_list(offline.keys().take(10));
+        return Verdict::not_observed(format!("volumes of broker {brokers} are offline, and may be full"));
+    }
+
     let volumes = fullest.map(|_| format!("no volume is {limit} % full"));
     let workload = input.cluster.workload.map(|_| "the stated workload fits".to_owned());
     let known: Vec<String> = volumes.into_iter().chain(workload).collect();

@@ -222,8 +222,8 @@ fn failed_disk(input: &ClusterInput, node: &Node<'_>, dirs: &[String]) -> String
     };
 
     format!(
-        "Kafka has taken {which} offline after an error. The replicas on it are offline; other disks work. Repair the \
-         disk and run {}; or use `replace` to start with an empty one",
+        "Kafka has taken {which} offline after an error. The replicas on it are offline; other disks work. Enlarge the \
+         volume if it is full, or else repair the disk, and run {}; or use `replace` to start with an empty one",
         restart_command(input, node)
     )
 }
