@@ -45,6 +45,7 @@ mod tests;
 pub mod tiered_topics;
 pub mod tls;
 pub mod topic_id;
+pub(crate) mod unclean_election;
 pub mod views;
 mod wire;
 

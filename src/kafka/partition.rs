@@ -2,6 +2,7 @@
 //!
 //! A partition is always identified by topic name and number. This module does no I/O.
 
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
 
@@ -65,13 +66,32 @@ pub struct LogDirReplica {
     pub future: bool,
 }
 
-/// The end of a log. Of two replicas, the greater one has the newer records: a longer log of an earlier epoch ends with
-/// records that were never acknowledged (KIP-966).
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+/// The end of a log.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct LogEnd {
     /// -1 if it is unknown.
     pub epoch: i32,
     pub offset: i64,
+}
+
+impl LogEnd {
+    pub(crate) const UNKNOWN_EPOCH: i32 = -1;
+
+    /// Compares two replicas by the leader epoch and the offset of their last batch. A longer log of an earlier epoch
+    /// ends with records that were never acknowledged (KIP-966). A log without records has no epoch.
+    pub(crate) fn is_after(self, other: Self) -> bool {
+        if self.epoch < 0 || other.epoch < 0 {
+            self.offset > other.offset
+        } else {
+            self > other
+        }
+    }
+
+    /// The broker with the fullest log. Of equal ones, it is the first.
+    pub(crate) fn fullest(logs: impl IntoIterator<Item = (i32, Self)>) -> Option<(i32, Self)> {
+        logs.into_iter()
+            .reduce(|best, next| if next.1.is_after(best.1) { next } else { best })
+    }
 }
 
 pub type LogEnds = BTreeMap<TopicPartition, LogEnd>;

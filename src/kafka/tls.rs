@@ -8,7 +8,8 @@ use std::sync::Arc;
 
 use rustls::client::{Resumption, WantsClientCert};
 use rustls::crypto::aws_lc_rs;
-use rustls::{ClientConfig, ConfigBuilder, RootCertStore};
+use rustls::server::WebPkiClientVerifier;
+use rustls::{ClientConfig, ConfigBuilder, RootCertStore, ServerConfig};
 use rustls_pki_types::pem::{self, PemObject};
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 use thiserror::Error;
@@ -57,19 +58,42 @@ impl ClientIdentity {
     }
 
     pub fn client_config_with(&self, trust: Trust) -> Result<Arc<ClientConfig>, TlsError> {
-        let key = PrivateKeyDer::from_pem_slice(self.key.expose()).map_err(|source| TlsError::Pem {
-            what: "client key",
-            source: Arc::new(source),
-        })?;
-
         let mut config = trusting(&self.ca, trust)?
-            .with_client_auth_cert(certificates(&self.chain, "client certificate")?, key)
+            .with_client_auth_cert(certificates(&self.chain, "client certificate")?, self.private_key()?)
             .map_err(|source| TlsError::Refused {
                 what: "client certificate and key",
                 source,
             })?;
         config.resumption = Resumption::disabled();
         Ok(Arc::new(config))
+    }
+
+    /// A server that presents this certificate, and requires one of the same CA from its clients.
+    pub(crate) fn server_config(&self) -> Result<ServerConfig, TlsError> {
+        let refused = |source| TlsError::Refused {
+            what: "server certificate and key",
+            source,
+        };
+        let provider = Arc::new(aws_lc_rs::default_provider());
+
+        let roots = Arc::new(roots(&self.ca, Trust::Given)?);
+        let clients = WebPkiClientVerifier::builder_with_provider(roots, Arc::clone(&provider))
+            .build()
+            .map_err(|error| refused(rustls::Error::General(error.to_string())))?;
+
+        ServerConfig::builder_with_provider(provider)
+            .with_safe_default_protocol_versions()
+            .map_err(refused)?
+            .with_client_cert_verifier(clients)
+            .with_single_cert(certificates(&self.chain, "server certificate")?, self.private_key()?)
+            .map_err(refused)
+    }
+
+    fn private_key(&self) -> Result<PrivateKeyDer<'static>, TlsError> {
+        PrivateKeyDer::from_pem_slice(self.key.expose()).map_err(|source| TlsError::Pem {
+            what: "client key",
+            source: Arc::new(source),
+        })
     }
 }
 

@@ -13,7 +13,8 @@ pub const BLOCKED_EXIT_CODE: u8 = 75;
 /// The words by which the operator recognises the message of a broker whose first volume is full.
 pub const VOLUME_FULL: &str = "is full; enlarge the volume";
 
-/// Annotation of a pod that lets its broker start although other replicas may lose records.
+/// Annotation of a pod that lets its broker start once although other replicas may lose records. Its value is `true` or a
+/// time, and a new value counts again.
 pub const ACCEPT_DATA_LOSS: &str = "productionkafka.dev/accept-data-loss";
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -57,6 +58,12 @@ impl StartCheck {
     /// Whether the broker has another one to compare its logs with, and must do so.
     pub fn applies_to(&self, broker: i32) -> bool {
         self.brokers.contains_key(&broker) && self.brokers.len() > 1 && !self.loss_accepted.contains(&broker)
+    }
+
+    /// Leaves out new brokers, whose pods may not even have a Kubernetes node yet.
+    pub(crate) fn brokers_with_records(&self) -> BTreeSet<i32> {
+        let ids = self.brokers.keys().copied();
+        ids.filter(|broker| self.has_used(*broker, 0)).collect()
     }
 
     /// Whether the broker has served with a volume at this index.

@@ -27,6 +27,7 @@ pub mod revoked_certificates;
 pub mod rolling_update;
 pub mod scram_password;
 pub mod security_controls;
+pub(crate) mod start_decision;
 pub mod teams;
 pub mod topic;
 pub mod topic_config;

@@ -1,7 +1,8 @@
 //! Chooses the next leader of a partition that has no in-sync replica left.
 
 use super::broker_start::WaitingReplicas;
-use crate::kafka::{PartitionState, ReplicaLogs};
+pub use crate::kafka::unclean_election::with_first;
+use crate::kafka::{LogEnd, PartitionState, ReplicaLogs};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -36,11 +37,20 @@ pub enum Election {
 
 impl ElectionInput {
     pub fn end_offset(&self, partition: &PartitionState, broker: i32) -> Option<i64> {
+        self.end(partition, broker).map(|end| end.offset)
+    }
+
+    pub(crate) fn end(&self, partition: &PartitionState, broker: i32) -> Option<LogEnd> {
         let id = partition.id();
-        match self.running.get(&id).and_then(|logs| logs.get(&broker)) {
-            Some(log) => Some(log.end.offset),
-            None => Some(self.waiting.get(&broker)?.get(&id.to_string())?.end_offset),
+        if let Some(log) = self.running.get(&id).and_then(|logs| logs.get(&broker)) {
+            return Some(log.end);
         }
+
+        let replica = self.waiting.get(&broker)?.get(&id.to_string())?;
+        Some(LogEnd {
+            epoch: replica.epoch,
+            offset: replica.end_offset,
+        })
     }
 
     pub fn choose(&self, partition: &PartitionState) -> Election {
@@ -59,12 +69,10 @@ impl ElectionInput {
         }
 
         let running = self.running.get(&id).cloned().unwrap_or_default();
-        let newest = running.iter().max_by_key(|(broker, log)| {
-            let was_leader = Some(**broker) == last_leader;
-            let is_first_online = Some(**broker) == partition.first_online();
-            (log.end, was_leader, is_first_online)
-        });
-        let Some((&best, log)) = newest else {
+        let mut ends: Vec<(i32, LogEnd)> = running.iter().map(|(broker, log)| (*broker, log.end)).collect();
+        // Of equal logs, Kafka would take these by itself.
+        ends.sort_by_key(|(broker, _)| (Some(*broker) != last_leader, Some(*broker) != partition.first_online()));
+        let Some((best, best_end)) = LogEnd::fullest(ends) else {
             return Election::NoReplicaRuns;
         };
 
@@ -73,10 +81,7 @@ impl ElectionInput {
             .replicas
             .iter()
             .filter(|broker| !running.contains_key(broker) && !self.abandoned.contains(broker));
-        let may_have_more = |broker: i32| {
-            self.end_offset(partition, broker)
-                .is_none_or(|end| end > log.end.offset)
-        };
+        let may_have_more = |broker: i32| self.end(partition, broker).is_none_or(|end| end.is_after(best_end));
         if let Some(&broker) = stopped.find(|broker| may_have_more(**broker)) {
             return Election::WaitFor { broker };
         }
@@ -90,13 +95,6 @@ impl ElectionInput {
             _ => Election::Elect { broker: best },
         }
     }
-}
-
-/// An unclean election takes the first replica that runs, so the chosen one has to be the first.
-pub fn with_first(replicas: &[i32], leader: i32) -> Vec<i32> {
-    let mut replicas = replicas.to_vec();
-    replicas.sort_by_key(|broker| *broker != leader);
-    replicas
 }
 
 #[cfg(test)]
@@ -114,6 +112,7 @@ mod tests {
                     "a-0".to_owned(),
                     WaitingReplica {
                         end_offset,
+                        epoch: 4,
                         blocks_start,
                     },
                 )]
@@ -128,6 +127,13 @@ mod tests {
             (
                 &[(2, 4, 100), (3, 5, 90)],
                 waiting(0, true),
+                vec![],
+                Election::Elect { broker: 3 },
+            ),
+            // The longer log of the broker that waits ends with records that were never acknowledged.
+            (
+                &[(2, 4, 100), (3, 5, 90)],
+                waiting(800, true),
                 vec![],
                 Election::Elect { broker: 3 },
             ),

@@ -10,6 +10,7 @@ use clap::Subcommand;
 pub use error::NodeInitError;
 
 pub(crate) mod args;
+mod checkpoint;
 mod config_files;
 mod configure;
 mod dns;
@@ -18,7 +19,9 @@ mod first_start;
 mod format;
 mod format_decision;
 mod kernel_limits;
+mod log_copy;
 mod log_directories;
+mod log_exchange;
 mod node_address;
 mod own_vote;
 mod prepare;
@@ -26,8 +29,10 @@ mod properties;
 mod replica_check;
 mod segments;
 mod start;
+mod start_messages;
 mod storage_plugin;
 mod storage_tool;
+mod stored_logs;
 #[cfg(test)]
 mod tests;
 mod trim;

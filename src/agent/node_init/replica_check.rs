@@ -1,88 +1,141 @@
-//! Compares the logs of a broker that is about to start with those of the brokers that run.
+//! Compares the logs of a broker that is about to start with those of the other brokers.
 //!
-//! The pod asks Kafka itself, so the check also works while the operator is down.
+//! The pod asks them itself, so the check also works while the operator is down.
 
+use super::NodeInitError;
+use super::log_exchange::{LogExchange, Tls};
 use super::properties::NodeConfig;
-use super::{NodeInitError, segments};
-use crate::agent::probe::node::{BROKER_PORT, transport};
-use crate::kafka::{ClientOptions, Endpoint, Endpoints, KafkaAdmin as _, KafkaClient, PartitionState};
+use super::stored_logs::{self, StoredReplicas};
+use crate::agent::probe::node::{BROKER_PORT, identity, transport};
+use crate::kafka::{
+    ClientOptions, Endpoint, Endpoints, KafkaAdmin as _, KafkaClient, KafkaError, PartitionState, Target,
+};
 use crate::model::start_check::StartCheck;
-use crate::planner::broker_start::{self, LocalLog, StartObstacle, WaitingReplica, WaitingReplicas};
-use std::fs;
-use std::path::{Path, PathBuf};
+use crate::planner::broker_start::{LocalLog, StartObstacle};
+use crate::planner::start_decision::{FullerReplica, KafkaFacts, KnownLogs, StartDecision, StartInput, VolumeFacts};
+use crate::runtime::server::AdminServer;
+use std::collections::BTreeMap;
+use std::net::Ipv6Addr;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
 
 const TLS_DIRECTORY: &str = "/etc/kafka/tls";
-/// Kafka creates this file in each log directory when it starts.
-const CHECKPOINT: &str = "recovery-point-offset-checkpoint";
 
 pub struct ReplicaCheck<'a> {
-    pub broker: i32,
-    pub config: &'a NodeConfig,
-    pub cluster: &'a StartCheck,
+    broker: i32,
+    config: &'a NodeConfig,
+    stored: StoredReplicas,
     /// An earlier check has found that another replica has more records.
-    pub was_behind: bool,
-    pub attempt: usize,
+    was_behind: bool,
+    attempts: usize,
+    /// Present once another broker may need this one's logs, or the other way round.
+    exchange: Option<Arc<LogExchange>>,
 }
 
-#[derive(Default)]
-pub struct Comparison {
-    pub obstacles: Vec<StartObstacle>,
-    pub without_leader: WaitingReplicas,
-}
+impl<'a> ReplicaCheck<'a> {
+    pub fn new(config: &'a NodeConfig, was_behind: bool) -> Self {
+        Self {
+            broker: config.node_id.cast_signed(),
+            config,
+            stored: StoredReplicas::default(),
+            was_behind,
+            attempts: 0,
+            exchange: None,
+        }
+    }
 
-impl ReplicaCheck<'_> {
-    pub async fn run(&self) -> Result<Comparison, NodeInitError> {
-        let mut comparison = Comparison::default();
-        let client = self.client().await?;
-        let mut partitions = match client.partitions_with_elr().await {
-            Ok(view) => view.partitions,
-            Err(error) => {
-                if self.may_be_snapshot() || self.has_lost_a_volume() {
-                    comparison
-                        .obstacles
-                        .push(StartObstacle::Unreachable { cause: error.explain() });
-                }
-                return Ok(comparison);
-            }
+    pub async fn run(&mut self, cluster: &StartCheck, waited: Duration) -> Result<StartDecision, NodeInitError> {
+        self.stored = StoredReplicas::list(&self.config.directories);
+        let volumes = self.volume_facts(cluster);
+        let client = self.client(cluster).await?;
+        self.attempts += 1;
+
+        let kafka = self.ask_kafka(&client, volumes).await.map_err(|error| error.explain());
+        let input = StartInput {
+            broker: self.broker,
+            brokers: cluster.brokers_with_records(),
+            volumes,
+            kafka: kafka.as_ref().map_err(String::as_str),
+            waited,
         };
+
+        // A broker that has offered to copy goes on with that, because the others wait for it.
+        if input.needs_peers() || self.exchange.is_some() && volumes.lacks_only_ends() {
+            self.exchange(cluster, volumes).await?.catch_up().await;
+        }
+        let known = self.exchange.as_ref().map(|exchange| exchange.known().clone());
+        let known = known.unwrap_or_default();
+        let decision = input.decide(&known, |partition| self.local_log(partition, volumes, &known));
+
+        if !decision.obstacles.is_empty() {
+            // Brokers that have crashed would otherwise wait for this one, too.
+            self.exchange(cluster, volumes).await?;
+        }
+        if let Err(error) = elect(&client, &decision.elections).await {
+            eprintln!("can't elect the fuller replicas: {}", error.explain());
+        }
+
+        let is_behind = |obstacle: &StartObstacle| matches!(obstacle, StartObstacle::FewerRecords { .. });
+        self.was_behind |= decision.obstacles.iter().any(is_behind);
+        Ok(decision)
+    }
+
+    fn volume_facts(&self, cluster: &StartCheck) -> VolumeFacts {
+        let has_crashed = self.stored.has_crashed;
+        let mut directories = self.config.directories.iter().enumerate();
+
+        VolumeFacts {
+            has_crashed,
+            // A crash explains a short log. After a clean shutdown, only an older volume does.
+            may_be_snapshot: self.was_behind && !has_crashed || cluster.recreated_claims.contains(&self.broker),
+            has_lost_one: directories
+                .any(|(index, path)| cluster.has_used(self.broker, index) && stored_logs::is_unused(path)),
+        }
+    }
+
+    async fn ask_kafka(&self, client: &KafkaClient, volumes: VolumeFacts) -> Result<KafkaFacts, KafkaError> {
+        let mut partitions = client.partitions_with_elr().await?.partitions;
         partitions.retain(|partition| partition.replicas.contains(&self.broker));
 
-        let awaited = partitions
-            .iter()
-            .filter(|partition| partition.waits_for() == Some(self.broker));
-        let (logs, errors) = client.replica_logs(&awaited.cloned().collect::<Vec<_>>()).await;
+        let mut compared = partitions.clone();
+        compared.retain(|partition| volumes.compares(self.broker, partition));
+        for partition in &mut compared {
+            partition.replicas.retain(|broker| *broker != self.broker);
+        }
+        let (logs, errors) = client.replica_logs(&compared).await;
         for (broker, error) in errors {
             eprintln!("broker {broker} doesn't report its logs: {}", error.explain());
         }
 
-        for partition in &partitions {
-            let Some(local) = self.local_log(partition) else {
-                continue;
-            };
-            let obstacle = broker_start::obstacle(self.broker, local, partition, &logs);
-            if partition.leader.is_none() {
-                let replica = WaitingReplica {
-                    end_offset: local.end_offset,
-                    blocks_start: obstacle.is_some(),
-                };
-                comparison.without_leader.insert(partition.id().to_string(), replica);
-            }
-            comparison.obstacles.extend(obstacle);
-        }
-        Ok(comparison)
+        // Brokers forward this request to the active controller.
+        let may_block_quorum = self.config.is_controller && (volumes.has_lost_one || volumes.may_be_snapshot);
+        let lacks_quorum = may_block_quorum && client.describe_quorum(Target::Brokers).await.is_err();
+
+        Ok(KafkaFacts {
+            partitions,
+            logs,
+            lacks_quorum,
+        })
     }
 
-    async fn client(&self) -> Result<KafkaClient, NodeInitError> {
-        let others = self.cluster.brokers.iter().filter(|(id, _)| **id != self.broker);
-        let mut brokers: Vec<Endpoint> = others
-            .map(|(id, host)| Endpoint {
+    fn peers(&self, cluster: &StartCheck) -> BTreeMap<i32, Endpoint> {
+        let others = cluster.brokers.iter().filter(|(id, _)| **id != self.broker);
+        let endpoints = others.map(|(id, host)| {
+            let endpoint = Endpoint {
                 node_id: Some(*id),
                 address: format!("{host}:{BROKER_PORT}"),
                 server_name: host.clone(),
-            })
-            .collect();
+            };
+            (*id, endpoint)
+        });
+        endpoints.collect()
+    }
+
+    async fn client(&self, cluster: &StartCheck) -> Result<KafkaClient, NodeInitError> {
+        let mut brokers: Vec<Endpoint> = self.peers(cluster).into_values().collect();
         // Otherwise the same dead brokers could use up the time of every attempt.
-        let first = self.attempt.checked_rem(brokers.len()).unwrap_or(0);
+        let first = self.attempts.checked_rem(brokers.len()).unwrap_or(0);
         brokers.rotate_left(first);
 
         let options = ClientOptions {
@@ -103,78 +156,66 @@ impl ReplicaCheck<'_> {
         ))
     }
 
-    fn may_be_snapshot(&self) -> bool {
-        self.was_behind || self.cluster.recreated_claims.contains(&self.broker)
+    /// The first call reads the ends of all logs, and begins to answer the other brokers.
+    async fn exchange(
+        &mut self,
+        cluster: &StartCheck,
+        volumes: VolumeFacts,
+    ) -> Result<Arc<LogExchange>, NodeInitError> {
+        if let Some(exchange) = &self.exchange {
+            return Ok(Arc::clone(exchange));
+        }
+
+        let identity = identity(Path::new(TLS_DIRECTORY))
+            .await
+            .map_err(|error| NodeInitError::Certificate(error.into()))?;
+        let tls = Tls::new(&identity).map_err(|error| NodeInitError::Certificate(error.into()))?;
+        let exchange = LogExchange::new(tls, self.peers(cluster), &self.stored, volumes.lacks_only_ends());
+        let exchange = Arc::new(exchange);
+
+        match AdminServer::bind((Ipv6Addr::UNSPECIFIED, BROKER_PORT).into()).await {
+            Ok(server) => {
+                tokio::spawn(Arc::clone(&exchange).serve(server.into_listener()));
+            }
+            Err(error) => eprintln!("other brokers can't copy records from this one: {error}"),
+        }
+        Ok(Arc::clone(self.exchange.insert(exchange)))
     }
 
-    fn has_lost_a_volume(&self) -> bool {
-        let mut directories = self.config.directories.iter().enumerate();
-        directories.any(|(index, path)| {
-            self.cluster.has_used(self.broker, index) && matches!(path.join(CHECKPOINT).try_exists(), Ok(false))
-        })
-    }
-
-    /// `None` if the replica may be on a volume that can't be read. Kafka then keeps it offline, and creates no empty
-    /// one.
-    fn local_log(&self, partition: &PartitionState) -> Option<LocalLog> {
-        let Some(directory) = self.directory_of(partition) else {
-            let is_missing = self.config.directories.iter().all(|path| fs::read_dir(path).is_ok());
-            return is_missing.then_some(LocalLog {
-                end_offset: 0,
-                may_be_stale: true,
-            });
+    fn local_log(&self, partition: &PartitionState, volumes: VolumeFacts, known: &KnownLogs) -> Option<LocalLog> {
+        let Some(replica) = self.stored.of(partition) else {
+            return (!self.stored.has_unreadable_volume).then_some(LocalLog::MISSING);
         };
 
-        // Only the ends of partitions without a leader are compared.
-        let end_offset = if partition.leader.is_none() {
-            segments::end_offset(&directory).ok()?
-        } else {
-            0
+        let mut local = LocalLog {
+            may_be_stale: volumes.may_be_snapshot,
+            ..LocalLog::MISSING
         };
-        Some(LocalLog {
-            end_offset,
-            may_be_stale: self.may_be_snapshot(),
-        })
-    }
-
-    /// A snapshot may have the directory of an earlier topic with the same name.
-    fn directory_of(&self, partition: &PartitionState) -> Option<PathBuf> {
-        let topic_id = partition.topic_id.to_string();
-        let is_of_other_topic = |path: &Path| {
-            fs::read_to_string(path.join("partition.metadata")).is_ok_and(|text| !text.contains(&topic_id))
-        };
-
-        let mut paths = self
-            .config
-            .directories
-            .iter()
-            .map(|path| path.join(partition.id().to_string()));
-        paths.find(|path| path.is_dir() && !is_of_other_topic(path))
+        // Only the ends of partitions without a leader are compared and reported.
+        if partition.leader.is_none() {
+            let end = match known.own.get(&partition.id().to_string()) {
+                Some(log) => log.end,
+                None => replica.valid_end().ok()?.end,
+            };
+            local.end_offset = end.offset;
+            local.epoch = end.epoch;
+        }
+        Some(local)
     }
 }
 
-pub fn explain(obstacle: &StartObstacle, cluster: &StartCheck) -> String {
-    match obstacle {
-        StartObstacle::FewerRecords {
-            partition,
-            own_end,
-            broker,
-            end,
-        } => format!(
-            "it would lead {partition} and erase records: its log ends at offset {own_end}, and that of broker \
-             {broker} at {end}; run `kubectl productionkafka elect {} -n {}`",
-            cluster.cluster, cluster.namespace
-        ),
-        StartObstacle::ReplicaUnknown { partition, broker } => format!(
-            "it would lead {partition}, but may have lost records that broker {broker} has; start that broker, \
-             or see docs/runbooks/lost-replicas.md"
-        ),
-        StartObstacle::InSync { partition } => format!(
-            "it may have lost records of {partition}, and Kafka still counts it as in sync; check the controllers"
-        ),
-        StartObstacle::Unreachable { cause } => format!(
-            "a volume is empty or was restored, and no other broker answers; start them, or see \
-             docs/runbooks/lost-replicas.md ({cause})"
-        ),
+async fn elect(client: &KafkaClient, elections: &[FullerReplica]) -> Result<(), KafkaError> {
+    if elections.is_empty() {
+        return Ok(());
     }
+
+    let moves = client.list_partition_reassignments().await?;
+    for FullerReplica { partition, broker } in elections {
+        let id = partition.id();
+        match client.force_leader(partition, *broker, moves.contains_key(&id)).await? {
+            None => println!("elected broker {broker} for {id}, because it has more records"),
+            Some(cause) => eprintln!("can't elect broker {broker} for {id}: {cause}"),
+        }
+    }
+    Ok(())
 }

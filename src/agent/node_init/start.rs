@@ -6,10 +6,13 @@
 use super::args::ConfigureArgs;
 use super::log_directories::METADATA_PARTITION;
 use super::properties::NodeConfig;
-use super::replica_check::{self, Comparison, ReplicaCheck};
-use super::{NodeInitError, format, own_vote, trim};
+use super::replica_check::ReplicaCheck;
+use super::{NodeInitError, format, own_vote, start_messages, trim};
 use crate::model::start_check::{self, StartCheck, VOLUME_FULL};
-use crate::planner::broker_start::{REPORT_PREFIX, StartObstacle};
+use crate::planner::broker_start::{REASONS_PREFIX, REPORT_PREFIX, StartObstacle, WaitReasons};
+use crate::planner::start_decision::StartDecision;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
 use std::fs;
 use std::io::ErrorKind;
 use std::path::Path;
@@ -18,13 +21,24 @@ use std::time::{Duration, Instant};
 const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 /// Kafka notices a stopped broker within 9 s, and shorter waits need nobody's attention.
 const REPORT_AFTER: Duration = Duration::from_secs(15);
+/// A report interrupts the exchange with the other brokers, which mostly ends by itself.
+const REPORT_CRASH_AFTER: Duration = Duration::from_secs(45);
 const TERMINATION_LOG: &str = "/dev/termination-log";
 
-#[derive(Clone, Copy, PartialEq, Eq, strum::Display, strum::EnumString)]
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 enum BlockReason {
     VolumeFull,
     FewerRecords,
     OtherBrokers,
+    Crash,
+}
+
+/// What the next container needs to know about the wait.
+#[derive(Default, Serialize, Deserialize)]
+struct Marker {
+    reported: Option<BlockReason>,
+    /// For other brokers. It isn't a point in time, because the pod may outlive another power cut.
+    waited: Duration,
 }
 
 struct Block {
@@ -46,68 +60,81 @@ pub async fn prepare(args: &ConfigureArgs) -> Result<(), NodeInitError> {
 
 async fn wait(args: &ConfigureArgs, config: &NodeConfig, starting: &Path) -> Result<(), NodeInitError> {
     // The pod's temporary volume outlives the container.
-    let marker = args.to.with_file_name("start-blocked");
-    let reported: Option<BlockReason> = fs::read_to_string(&marker).ok().and_then(|text| text.parse().ok());
-    let mut was_behind = matches!(reported, Some(BlockReason::FewerRecords | BlockReason::OtherBrokers));
+    let marker_path = args.to.with_file_name("start-blocked");
+    let marker = fs::read(&marker_path)
+        .ok()
+        .and_then(|bytes| serde_json::from_slice(&bytes).ok());
+    let Marker { reported, mut waited } = marker.unwrap_or_default();
+
+    let was_behind = matches!(reported, Some(BlockReason::FewerRecords | BlockReason::OtherBrokers));
+    let mut check = ReplicaCheck::new(config, was_behind);
     let began = Instant::now();
 
-    for attempt in 0.. {
+    loop {
+        let checked = Instant::now();
         let cluster = read_start_check(&starting.with_file_name(start_check::FILE))?;
-        let check = ReplicaCheck {
-            broker: config.node_id.cast_signed(),
-            config,
-            cluster: &cluster,
-            was_behind,
-            attempt,
+        let block = match full_volume(config) {
+            None if cluster.applies_to(config.node_id.cast_signed()) => {
+                replica_block(&check.run(&cluster, waited).await?, &cluster)
+            }
+            block => block,
         };
-        let Some(block) = find_block(&check).await? else { break };
-        was_behind |= block.reason == BlockReason::FewerRecords;
+        let Some(block) = block else { break };
 
         let message = format!("the broker doesn't start, because {}", block.message);
         println!("{message}\n{}", block.details);
-        if reported != Some(block.reason) && began.elapsed() > REPORT_AFTER {
-            write(&marker, &block.reason.to_string())?;
+        let patience = if block.reason == BlockReason::Crash {
+            REPORT_CRASH_AFTER
+        } else {
+            REPORT_AFTER
+        };
+        if reported != Some(block.reason) && began.elapsed() > patience {
+            let reported = Some(block.reason);
+            write(&marker_path, &json!(Marker { reported, waited }).to_string())?;
             write(Path::new(TERMINATION_LOG), &message)?;
             return Err(NodeInitError::StartBlocked(message));
         }
 
         // Each check reads all partitions, so a long wait checks less often.
         tokio::time::sleep((began.elapsed() / 20).clamp(CHECK_INTERVAL, REPORT_AFTER)).await;
+        if block.reason != BlockReason::VolumeFull {
+            waited += checked.elapsed();
+        }
     }
 
-    write(&marker, "")
+    write(&marker_path, "")
 }
 
-async fn find_block(check: &ReplicaCheck<'_>) -> Result<Option<Block>, NodeInitError> {
-    // Kafka can run without its other volumes, but not without this one.
-    let directory = &check.config.metadata_directory;
-    if trim::is_full(directory) {
-        return Ok(Some(Block {
-            reason: BlockReason::VolumeFull,
-            message: format!(
-                "{} {VOLUME_FULL}, or see docs/runbooks/disk-full.md",
-                directory.display()
-            ),
-            details: String::new(),
-        }));
-    }
+/// Kafka can run without its other volumes, but not without the one with the metadata log.
+fn full_volume(config: &NodeConfig) -> Option<Block> {
+    let directory = &config.metadata_directory;
+    trim::is_full(directory).then(|| Block {
+        reason: BlockReason::VolumeFull,
+        message: format!(
+            "{} {VOLUME_FULL}, or see docs/runbooks/disk-full.md",
+            directory.display()
+        ),
+        details: String::new(),
+    })
+}
 
-    if !check.cluster.applies_to(check.broker) {
-        return Ok(None);
-    }
+fn replica_block(decision: &StartDecision, cluster: &StartCheck) -> Option<Block> {
+    let obstacle = decision.obstacles.iter().min()?;
+    let reason = match obstacle {
+        // The broker has just elected the fuller replicas itself.
+        StartObstacle::FewerRecords { .. } if !decision.elections.is_empty() => BlockReason::Crash,
+        StartObstacle::FewerRecords { .. } => BlockReason::FewerRecords,
+        StartObstacle::BrokerAbsent { .. } | StartObstacle::BrokerCopying { .. } => BlockReason::Crash,
+        _ => BlockReason::OtherBrokers,
+    };
 
-    let Comparison {
-        obstacles,
-        without_leader,
-    } = check.run().await?;
-    Ok(obstacles.iter().min().map(|obstacle| Block {
-        reason: match obstacle {
-            StartObstacle::FewerRecords { .. } => BlockReason::FewerRecords,
-            _ => BlockReason::OtherBrokers,
-        },
-        message: replica_check::explain(obstacle, check.cluster),
-        details: format!("{REPORT_PREFIX}{}", serde_json::json!(without_leader)),
-    }))
+    let replicas = json!(decision.without_leader);
+    let reasons = json!(WaitReasons::of(&decision.obstacles));
+    Some(Block {
+        reason,
+        message: start_messages::explain(obstacle, cluster),
+        details: format!("{REPORT_PREFIX}{replicas}\n{REASONS_PREFIX}{reasons}"),
+    })
 }
 
 /// A new cluster has no such file.

@@ -63,15 +63,19 @@ pub(crate) async fn read(path: &Path) -> Result<Vec<u8>, ProbeError> {
     })
 }
 
-/// Mutual TLS with the node's certificate in this directory.
-pub(crate) async fn transport(dir: &Path) -> Result<Transport, ProbeError> {
+/// The node's certificate and key in this directory.
+pub(crate) async fn identity(dir: &Path) -> Result<ClientIdentity, ProbeError> {
     let pem = read(&dir.join("node.pem")).await?;
-    let identity = ClientIdentity {
+    Ok(ClientIdentity {
         ca: read(&dir.join("cluster-ca.crt")).await?,
         key: Secret::new(pem.clone()),
         chain: pem,
-    };
+    })
+}
 
+/// Mutual TLS with the node's certificate in this directory.
+pub(crate) async fn transport(dir: &Path) -> Result<Transport, ProbeError> {
+    let identity = identity(dir).await?;
     let config = identity.client_config().map_err(|source| ProbeError::Tls {
         dir: dir.to_owned(),
         source,

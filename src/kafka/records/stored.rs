@@ -39,7 +39,8 @@ pub struct StoredBatch {
 }
 
 impl StoredBatch {
-    fn parse(mut bytes: Bytes) -> Result<Self, Unreadable> {
+    /// `bytes` are one whole batch, with its offset and length.
+    pub(crate) fn parse(mut bytes: Bytes) -> Result<Self, Unreadable> {
         let first = bytes.clone().get_i64();
         let damaged = Unreadable::Damaged { last: first };
 

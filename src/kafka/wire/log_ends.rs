@@ -15,16 +15,13 @@ use std::collections::{BTreeMap, HashSet};
 const CONSUMER: BrokerId = BrokerId(-1);
 /// With this replica id, followers answer too, and don't stop at the high watermark.
 const DEBUGGING: BrokerId = BrokerId(-2);
-const MAX_TIMESTAMP: i64 = -3;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum OffsetQuery {
     /// Of the leader, with its epoch.
     HighWatermark,
-    /// Of any replica. The epoch says nothing about its records.
+    /// Of any replica, with the present leader epoch. Its last record may be of any earlier one.
     LogEnd,
-    /// The record of any replica with the largest timestamp, with the epoch in which it was written.
-    NewestRecord,
 }
 
 pub(crate) struct ListEnds<'a> {
@@ -52,11 +49,6 @@ impl Api for ListEnds<'_> {
 
         if self.query != OffsetQuery::HighWatermark {
             request.replica_id = DEBUGGING;
-        }
-        if self.query == OffsetQuery::NewestRecord {
-            for partition in request.topics.iter_mut().flat_map(|topic| &mut topic.partitions) {
-                partition.timestamp = MAX_TIMESTAMP;
-            }
         }
         Ok(request)
     }

@@ -73,6 +73,11 @@ impl AdminServer {
         }
     }
 
+    /// For a protocol other than HTTP.
+    pub(crate) fn into_listener(self) -> TcpListener {
+        self.listener
+    }
+
     pub fn local_addr(&self) -> std::io::Result<SocketAddr> {
         self.listener.local_addr()
     }

@@ -1,5 +1,6 @@
 //! Events of brokers that hold records, and what the person on call does about them.
 
+use crate::kafka::TopicPartition;
 use crate::model::start_check::ACCEPT_DATA_LOSS;
 use crate::tests::simulation::{CLUSTER, Simulation, brokers, metadata_claim, replication};
 use proptest::prelude::*;
@@ -15,6 +16,12 @@ pub enum RecordEvent {
     PowerFailure {
         last: usize,
         volume: VolumeFate,
+    },
+    /// All brokers crash, and each loses another unflushed end of its logs.
+    PowerCut {
+        last: usize,
+        /// Chooses the broker that keeps all records of each partition.
+        fullest: usize,
     },
 }
 
@@ -33,6 +40,7 @@ pub fn events() -> impl Strategy<Value = RecordEvent> {
         1 => Just(RecordEvent::CancelRebalance),
         1 => Just(RecordEvent::StallCopies),
         2 => (0..4_usize, fates).prop_map(|(last, volume)| RecordEvent::PowerFailure { last, volume }),
+        2 => (0..4_usize, 0..3_usize).prop_map(|(last, fullest)| RecordEvent::PowerCut { last, fullest }),
     ]
 }
 
@@ -75,6 +83,26 @@ pub fn power_failure(simulation: &Simulation, last: usize, volume: VolumeFate) {
     if volume == VolumeFate::OlderSnapshot {
         let new = uid();
         simulation.kafka.state().replication.volumes.insert(new, snapshot);
+    }
+}
+
+pub fn power_cut(simulation: &Simulation, last: usize, fullest: usize) {
+    power_failure(simulation, last, VolumeFate::Intact);
+
+    let mut state = simulation.kafka.state();
+    state.replication.abandoned.clear();
+    for (partition, replicas) in (0..).zip(state.topics["payments"].replicas.clone()) {
+        let id = TopicPartition::new("payments", partition);
+        let rotation = fullest + usize::try_from(partition).unwrap();
+
+        for (lost, broker) in (0..)
+            .step_by(4)
+            .zip(replicas.iter().cycle().skip(rotation).take(replicas.len()))
+        {
+            if let Some(records) = state.replication.records(*broker, &id) {
+                state.replication.store(*broker, &id, (records - lost).max(0));
+            }
+        }
     }
 }
 

@@ -269,6 +269,10 @@ impl World {
                 self.settle().await?;
                 records::power_failure(&self.simulation, last, volume);
             }
+            RecordEvent::PowerCut { last, fullest } => {
+                self.settle().await?;
+                records::power_cut(&self.simulation, last, fullest);
+            }
         }
         Ok(())
     }

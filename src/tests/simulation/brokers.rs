@@ -1,16 +1,31 @@
 //! Connects the pods of brokers with their replicas: the check before each start, and the command `elect`.
 
-use super::kafka::{Kafka, node_id};
+use super::clock;
+use super::kafka::{Kafka, KafkaState, node_id};
 use super::partition::Election;
+use super::replicas::Replication;
 use super::replication;
 use super::request::Key;
-use crate::kafka::PartitionState;
+use crate::kafka::{LogEnd, PartitionState};
 use crate::model::start_check::{self, StartCheck};
-use crate::planner::broker_start::{self, LocalLog, StartObstacle, WaitingReplica, WaitingReplicas};
+use crate::planner::broker_start::{LocalLog, StartObstacle, WaitingReplicas};
+use crate::planner::start_decision::{
+    KafkaFacts, KnownLogs, Peer, StartInput, StoredLog, StoredLogs, TIME_LIMIT, VolumeFacts,
+};
 use crate::planner::unclean_election::{self, ElectionInput};
 use crate::render::labels;
 use serde_json::Value;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+/// The check in a pod whose broker doesn't start yet.
+#[derive(Clone, Default)]
+pub struct WaitingPod {
+    uid: String,
+    since: i64,
+    known: KnownLogs,
+    replicas: WaitingReplicas,
+}
 
 /// Lets Kafka notice which brokers run, and returns them.
 pub fn update(kafka: &Kafka) -> Vec<i32> {
@@ -69,19 +84,10 @@ pub fn start(kafka: &Kafka, pod: &Value) -> Result<(), StartObstacle> {
     let broker = node_id(pod);
     let check = start_check(kafka);
     let volumes = volumes(kafka, pod);
-    let is_alone = update(kafka).is_empty();
+    update(kafka);
 
     if check.applies_to(broker) {
-        let is_lost = |(index, uid)| {
-            check.has_used(broker, index) && !kafka.state().replication.volumes.contains_key::<String>(uid)
-        };
-        if !is_alone {
-            compare(kafka, broker, &volumes, &check)?;
-        } else if check.recreated_claims.contains(&broker) || volumes.iter().enumerate().any(is_lost) {
-            return Err(StartObstacle::Unreachable {
-                cause: "no broker runs".into(),
-            });
-        }
+        compare(kafka, pod, &volumes, &check)?;
     }
 
     let mut state = kafka.state();
@@ -90,58 +96,156 @@ pub fn start(kafka: &Kafka, pod: &Value) -> Result<(), StartObstacle> {
     Ok(())
 }
 
-fn compare(kafka: &Kafka, broker: i32, volumes: &[String], check: &StartCheck) -> Result<(), StartObstacle> {
-    let partitions = partitions(kafka);
+fn compare(kafka: &Kafka, pod: &Value, volumes: &[String], check: &StartCheck) -> Result<(), StartObstacle> {
+    let broker = node_id(pod);
+    forget_ended_pods(kafka);
+    let facts = kafka_facts(kafka, broker);
     let mut state = kafka.state();
-    let mut obstacles = Vec::new();
-    let mut waiting = WaitingReplicas::new();
 
-    for partition in partitions
-        .iter()
-        .filter(|partition| partition.replicas.contains(&broker))
-    {
+    let is_used = |uid: &String| state.replication.volumes.contains_key(uid);
+    let volume_facts = VolumeFacts {
+        has_crashed: state.replication.crashed.contains(&broker) && volumes.iter().any(is_used),
+        may_be_snapshot: check.recreated_claims.contains(&broker),
+        has_lost_one: (0..)
+            .zip(volumes)
+            .any(|(index, uid)| check.has_used(broker, index) && !is_used(uid)),
+    };
+    let mut waiting = state.waiting.remove(&broker).unwrap_or_else(|| WaitingPod {
+        uid: pod["metadata"]["uid"].as_str().unwrap().to_owned(),
+        since: clock::seconds(),
+        ..WaitingPod::default()
+    });
+    let input = StartInput {
+        broker,
+        brokers: check.brokers_with_records(),
+        volumes: volume_facts,
+        kafka: facts.as_ref().ok_or("no broker runs"),
+        waited: Duration::from_secs((clock::seconds() - waiting.since).unsigned_abs()),
+    };
+
+    waiting.known.own = stored_logs(&state, volumes, volume_facts);
+    if volume_facts.lacks_only_ends() {
+        catch_up(&mut state, broker, volumes, &mut waiting.known);
+    }
+    let decision = input.decide(&waiting.known, |partition| {
         let records = state.replication.records_on(volumes, &partition.id());
-        let end_offset = records.unwrap_or(0);
-        let may_be_stale = records.is_none() || check.recreated_claims.contains(&broker);
-        let obstacle = broker_start::obstacle(
-            broker,
-            LocalLog {
-                end_offset,
-                may_be_stale,
-            },
-            partition,
-            &state.replication.logs(partition),
-        );
-        waiting.insert(
-            partition.id().to_string(),
-            WaitingReplica {
-                end_offset,
-                blocks_start: obstacle.is_some(),
-            },
-        );
-        obstacles.extend(obstacle);
+        Some(records.map_or(LocalLog::MISSING, |end_offset| LocalLog {
+            end_offset,
+            epoch: 0,
+            may_be_stale: volume_facts.may_be_snapshot,
+        }))
+    });
+
+    if input.waited >= TIME_LIMIT {
+        let Replication { active, abandoned, .. } = &mut state.replication;
+        let absent = input.brokers.iter().filter(|id| !waiting.known.peers.contains_key(id));
+        abandoned.extend(absent.filter(|id| **id != broker && !active.contains(id)));
+    }
+    for election in &decision.elections {
+        force_leader(&mut state, &election.partition, election.broker);
     }
 
+    waiting.replicas = decision.without_leader;
     state.waiting.insert(broker, waiting);
-    obstacles.into_iter().min().map_or(Ok(()), Err)
+    decision.obstacles.into_iter().min().map_or(Ok(()), Err)
+}
+
+fn forget_ended_pods(kafka: &Kafka) {
+    let pods = kafka.api.state().list("pods");
+    let mut state = kafka.state();
+    let dead = state.dead.clone();
+    state.waiting.retain(|broker, waiting| {
+        !dead.contains(broker) && pods.iter().any(|(_, pod)| pod["metadata"]["uid"] == waiting.uid)
+    });
+}
+
+/// `None` if no broker runs.
+fn kafka_facts(kafka: &Kafka, broker: i32) -> Option<KafkaFacts> {
+    let mut partitions = partitions(kafka);
+    partitions.retain(|partition| partition.replicas.contains(&broker));
+    let running = kafka.brokers_up();
+    let state = kafka.state();
+
+    // A broker that has crashed doesn't wait for one that only lags, because that one reports its logs.
+    let mut answering = state.replication.active.clone();
+    if state.replication.crashed.contains(&broker) {
+        answering.extend(running.iter().copied().filter(|id| state.lagging.contains(id)));
+    }
+    let logs = partitions
+        .iter()
+        .flat_map(|partition| state.replication.logs_of(partition, &answering))
+        .collect();
+
+    (!running.is_empty()).then_some(KafkaFacts {
+        partitions,
+        logs,
+        lacks_quorum: false,
+    })
+}
+
+fn stored_logs(state: &KafkaState, volumes: &[String], facts: VolumeFacts) -> StoredLogs {
+    let replicas = volumes.iter().filter_map(|uid| state.replication.volumes.get(uid));
+    let logs = replicas.flatten().filter_map(|(id, &offset)| {
+        let log = StoredLog {
+            topic_id: state.topics.get(&id.topic)?.id.to_string(),
+            end: LogEnd { epoch: 0, offset },
+            accepts_copies: facts.lacks_only_ends(),
+        };
+        Some((id.to_string(), log))
+    });
+    logs.collect()
+}
+
+/// What `LogExchange::catch_up` does.
+fn catch_up(state: &mut KafkaState, broker: i32, volumes: &[String], known: &mut KnownLogs) {
+    let peer = |logs: &StoredLogs| Peer {
+        logs: logs.clone(),
+        is_waiting: true,
+    };
+    known.peers.values_mut().for_each(|peer| peer.is_waiting = false);
+    let waiting = state.waiting.iter();
+    known.peers.extend(waiting.map(|(id, pod)| (*id, peer(&pod.known.own))));
+
+    for missing in known.copies() {
+        known.own.get_mut(&missing.partition).unwrap().end = missing.end;
+        let own = state
+            .replication
+            .volumes
+            .iter_mut()
+            .filter(|(uid, _)| volumes.contains(uid));
+        let mut replicas = own.flat_map(|(_, replicas)| replicas);
+        let (_, records) = replicas.find(|(id, _)| id.to_string() == missing.partition).unwrap();
+        *records = missing.end.offset;
+    }
+
+    for pod in state.waiting.values_mut() {
+        pod.known.peers.insert(broker, peer(&known.own));
+    }
 }
 
 /// What `elect --yes` does.
 pub fn elect(kafka: &Kafka) {
     for partition in partitions(kafka).iter().filter(|partition| partition.leader.is_none()) {
         let mut state = kafka.state();
+        let waiting: BTreeMap<_, _> = state
+            .waiting
+            .iter()
+            .map(|(id, pod)| (*id, pod.replicas.clone()))
+            .collect();
         let input = ElectionInput {
             running: state.replication.logs(partition),
-            waiting: state.waiting.clone(),
+            waiting,
             abandoned: BTreeSet::new(),
         };
         if let unclean_election::Election::Elect { broker } = input.choose(partition) {
-            let target = unclean_election::with_first(&partition.replicas, broker);
-            if replication::reassign(&mut state, &partition.id(), &target).is_ok()
-                || partition.first_online() == Some(broker)
-            {
-                replication::elect(&mut state, &partition.id(), Election::Unclean);
-            }
+            force_leader(&mut state, partition, broker);
         }
+    }
+}
+
+fn force_leader(state: &mut KafkaState, partition: &PartitionState, broker: i32) {
+    let target = unclean_election::with_first(&partition.replicas, broker);
+    if replication::reassign(state, &partition.id(), &target).is_ok() || partition.first_online() == Some(broker) {
+        replication::elect(state, &partition.id(), Election::Unclean);
     }
 }

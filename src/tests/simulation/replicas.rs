@@ -21,6 +21,8 @@ pub struct Replication {
     /// Brokers that can lead and follow.
     pub active: BTreeSet<i32>,
     pub crashed: BTreeSet<i32>,
+    /// Brokers that another one has waited for in vain. They lose the records that only they have.
+    pub abandoned: BTreeSet<i32>,
     /// Otherwise preferred leaders are restored at once, as with a short `leader.imbalance.check.interval.seconds`.
     pub keeps_leaders: bool,
 }
@@ -106,11 +108,15 @@ impl Replication {
     }
 
     pub fn logs(&self, partition: &PartitionState) -> ReplicaLogs {
+        self.logs_of(partition, &self.active)
+    }
+
+    pub fn logs_of(&self, partition: &PartitionState, brokers: &BTreeSet<i32>) -> ReplicaLogs {
         let id = partition.id();
         let logs = partition
             .replicas
             .iter()
-            .filter(|broker| self.active.contains(broker))
+            .filter(|broker| brokers.contains(broker))
             .map(|broker| {
                 let offset = self.records(*broker, &id).unwrap_or(0);
                 (

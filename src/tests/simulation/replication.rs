@@ -119,7 +119,7 @@ fn fetch(state: &mut KafkaState, id: &TopicPartition, broker: i32, max_records: 
         return false;
     }
 
-    if own > end {
+    if own > end && !state.replication.abandoned.contains(&broker) {
         state.note_violation(&format!(
             "erased records: broker {broker} truncates {id} from {own} to {end}"
         ));

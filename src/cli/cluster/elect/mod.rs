@@ -1,18 +1,16 @@
 //! `elect`: shows what each replica of the offline partitions has, and makes the one with the most records the leader.
 
+mod waiting;
+
 use super::selected::{ClusterArgs, SelectedCluster};
 use crate::cli::error::{CommandError, CommandResult, exit_code};
 use crate::cli::output;
 use crate::cli::terminal::{Progress, plain, table};
-use crate::k8s::request::bounded;
-use crate::kafka::{KafkaAdmin as _, KafkaClient, KafkaError, PartitionState, Reassignment};
-use crate::planner::broker_start::{REPORT_PREFIX, WaitingReplicas};
-use crate::planner::cluster::snapshot::pod::KafkaPod;
-use crate::planner::unclean_election::{Election, ElectionInput, with_first};
-use k8s_openapi::api::core::v1::Pod;
-use kube::api::LogParams;
+use crate::kafka::{KafkaAdmin as _, KafkaClient, PartitionState};
+use crate::planner::unclean_election::{Election, ElectionInput};
 use serde::Serialize;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use waiting::{BrokerWait, WaitingBroker};
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Exit codes: 0 elected, or without --yes possible; 3 a partition stays offline; 1 an error.")]
@@ -22,7 +20,7 @@ pub struct Args {
     /// Only partitions of this topic.
     #[arg(long)]
     topic: Option<String>,
-    /// Abandon the records that only these stopped brokers have.
+    /// Abandon the records that only these stopped brokers have. Brokers that wait only for them then start.
     #[arg(long, value_name = "ID", value_delimiter = ',')]
     without: Vec<i32>,
     /// Elect. Without it, the command changes nothing.
@@ -37,6 +35,8 @@ struct OfflinePartition {
     last_leader: Option<i32>,
     /// By broker. `None` if it is unknown.
     end_offsets: BTreeMap<i32, Option<i64>>,
+    /// The leader epoch of the last batch, by broker. `None` if it is unknown, or if the log is empty.
+    epochs: BTreeMap<i32, Option<i32>>,
     #[serde(flatten)]
     election: Election,
     elected: bool,
@@ -46,10 +46,54 @@ struct OfflinePartition {
 pub async fn run(args: Args) -> CommandResult {
     let progress = Progress::start("comparing the replicas");
     let cluster = SelectedCluster::open(&args.cluster).await?;
-    let kafka = cluster.kafka().await?;
-    let waiting = waiting_replicas(&cluster).await?;
+    let waiting = waiting::brokers(&cluster).await?;
+    let abandoned: BTreeSet<i32> = args.without.iter().copied().collect();
 
-    let mut partitions = kafka.partitions_with_elr().await?.partitions;
+    let mut notes = Vec::new();
+    let rows = match partitions(&cluster).await {
+        Ok((kafka, partitions)) => Some(elect_all(&args, &kafka, partitions, &waiting, &mut notes).await?),
+        // After a power cut, all brokers may wait for one that stays away.
+        Err(_) if waiting.iter().any(WaitingBroker::waits_for_others) && waiting::runs_no_broker(&cluster) => None,
+        Err(error) => return Err(error),
+    };
+
+    let repaired = rows.iter().flatten().filter(|row| row.gets_leader());
+    let repaired: BTreeSet<String> = repaired.map(|row| row.partition.clone()).collect();
+    let mut waits = Vec::new();
+    for broker in waiting.iter().filter(|broker| broker.waits_for_others()) {
+        waits.push(broker.end_wait(&cluster, &abandoned, &repaired, args.yes).await?);
+    }
+    drop(progress);
+
+    if args.cluster.output.is_json() {
+        let items = rows.as_deref().unwrap_or_default();
+        output::json(&serde_json::json!({"items": items, "waitingBrokers": waits}));
+    } else {
+        output::styled(text(rows.as_deref(), &waits));
+    }
+    for note in notes {
+        output::note(plain(note));
+    }
+
+    let stays_offline = rows.iter().flatten().any(|row| row.stays_offline(&waits));
+    Ok(exit_code(
+        stays_offline || rows.is_none() && !waits.iter().any(|wait| wait.can_start),
+    ))
+}
+
+async fn partitions(cluster: &SelectedCluster) -> Result<(KafkaClient, Vec<PartitionState>), CommandError> {
+    let kafka = cluster.kafka().await?;
+    let partitions = kafka.partitions_with_elr().await?.partitions;
+    Ok((kafka, partitions))
+}
+
+async fn elect_all(
+    args: &Args,
+    kafka: &KafkaClient,
+    mut partitions: Vec<PartitionState>,
+    waiting: &[WaitingBroker],
+    notes: &mut Vec<String>,
+) -> Result<Vec<OfflinePartition>, CommandError> {
     if let Some(topic) = &args.topic {
         partitions.retain(|partition| partition.topic == *topic);
         if partitions.is_empty() {
@@ -57,12 +101,19 @@ pub async fn run(args: Args) -> CommandResult {
         }
     }
     partitions.retain(|partition| partition.leader.is_none());
+
     let (running, errors) = kafka.replica_logs(&partitions).await;
+    for (broker, error) in errors {
+        notes.push(format!("broker {broker} doesn't report its logs: {}", error.explain()));
+    }
     let moves = kafka.list_partition_reassignments().await?;
     let input = ElectionInput {
         running,
-        waiting,
-        abandoned: args.without.into_iter().collect(),
+        waiting: waiting
+            .iter()
+            .map(|broker| (broker.id, broker.replicas.clone()))
+            .collect(),
+        abandoned: args.without.iter().copied().collect(),
     };
 
     let mut rows = Vec::new();
@@ -71,88 +122,14 @@ pub async fn run(args: Args) -> CommandResult {
         if args.yes
             && let Election::Elect { broker } = row.election
         {
-            let result = elect(&kafka, partition, broker, moves.get(&partition.id())).await;
+            let is_moving = moves.contains_key(&partition.id());
+            let result = kafka.force_leader(partition, broker, is_moving).await;
             row.error = result.unwrap_or_else(|error| Some(error.explain()));
             row.elected = row.error.is_none();
         }
         rows.push(row);
     }
-    drop(progress);
-
-    if args.cluster.output.is_json() {
-        output::json(&serde_json::json!({"items": rows}));
-    } else {
-        output::styled(text(&rows));
-    }
-    for (broker, error) in errors {
-        output::note(plain(format_args!(
-            "broker {broker} doesn't report its logs: {}",
-            error.explain()
-        )));
-    }
-    Ok(exit_code(rows.iter().any(OfflinePartition::stays_offline)))
-}
-
-/// Brokers whose start is blocked answer no requests, but log what they have.
-async fn waiting_replicas(cluster: &SelectedCluster) -> Result<BTreeMap<i32, WaitingReplicas>, CommandError> {
-    let api = cluster.api::<Pod>();
-    let last_lines = LogParams {
-        container: Some("kafka".into()),
-        tail_lines: Some(10),
-        ..LogParams::default()
-    };
-
-    let mut waiting = BTreeMap::new();
-    for pod in cluster
-        .pods
-        .iter()
-        .map(KafkaPod::of)
-        .filter(|pod| pod.start_blocked.is_some())
-    {
-        let log = bounded(
-            "read the log of",
-            "Pod",
-            &pod.namespace,
-            &pod.name,
-            api.logs(&pod.name, &last_lines),
-        )
-        .await?;
-        let report = log
-            .lines()
-            .rev()
-            .find_map(|line| serde_json::from_str::<WaitingReplicas>(line.strip_prefix(REPORT_PREFIX)?).ok());
-        waiting.extend(pod.node_id.zip(report));
-    }
-    Ok(waiting)
-}
-
-/// Returns Kafka's reason if it rejects a step.
-async fn elect(
-    kafka: &KafkaClient,
-    partition: &PartitionState,
-    leader: i32,
-    moving: Option<&Reassignment>,
-) -> Result<Option<String>, KafkaError> {
-    let id = partition.id();
-
-    if partition.replicas.first() != Some(&leader) {
-        // With all present replicas as the target, only their order changes, also during a move.
-        let target = BTreeMap::from([(id.clone(), Some(with_first(&partition.replicas, leader)))]);
-        let outcomes = kafka.alter_partition_reassignments(target, moving.is_some()).await?;
-
-        // Kafka rejects a target with a cordoned broker, but the present order may be good enough.
-        if let Some(error) = outcomes.into_values().find_map(Result::err)
-            && partition.first_online() != Some(leader)
-        {
-            return Ok(Some(error.to_string()));
-        }
-    }
-
-    let outcomes = kafka.elect_unclean_leaders(vec![id]).await?;
-    Ok(outcomes
-        .into_values()
-        .find_map(Result::err)
-        .map(|error| error.to_string()))
+    Ok(rows)
 }
 
 impl OfflinePartition {
@@ -165,17 +142,34 @@ impl OfflinePartition {
                 .iter()
                 .map(|broker| (*broker, input.end_offset(partition, *broker)))
                 .collect(),
+            epochs: partition
+                .replicas
+                .iter()
+                .map(|broker| {
+                    let epoch = input.end(partition, *broker).map(|end| end.epoch);
+                    (*broker, epoch.filter(|epoch| *epoch >= 0))
+                })
+                .collect(),
             election: input.choose(partition),
             elected: false,
             error: None,
         }
     }
 
-    fn stays_offline(&self) -> bool {
-        self.error.is_some() || !matches!(self.election, Election::Elect { .. } | Election::NotNeeded { .. })
+    /// Also in a dry run.
+    fn gets_leader(&self) -> bool {
+        self.error.is_none() && matches!(self.election, Election::Elect { .. })
     }
 
-    fn action(&self) -> String {
+    fn stays_offline(&self, waits: &[BrokerWait]) -> bool {
+        match self.election {
+            Election::NotNeeded { .. } => false,
+            Election::WaitFor { broker } => !can_start(waits, broker),
+            _ => !self.gets_leader(),
+        }
+    }
+
+    fn action(&self, waits: &[BrokerWait]) -> String {
         if let Some(error) = &self.error {
             return format!("failed: {error}");
         }
@@ -186,30 +180,50 @@ impl OfflinePartition {
                 format!("{verb} {broker}; any records from offset {end} on are lost")
             }
             Election::NotNeeded { broker } => format!("none: {broker} leads again when it starts"),
-            Election::WaitFor { broker } => format!("{broker} may have more: start it, or add --without {broker}"),
+            Election::WaitFor { broker } if can_start(waits, broker) => {
+                format!("{broker} has more; if the partition stays offline after its start, repeat this command")
+            }
+            Election::WaitFor { broker } => {
+                // Abandoning a broker that only waits would lose its records for no reason.
+                match waits.iter().find(|wait| wait.broker == broker) {
+                    Some(_) => format!("{broker} has more, and waits for another broker"),
+                    None => format!("{broker} may have more: start it, or add --without {broker}"),
+                }
+            }
             Election::RestartFirst { broker } => format!("Kafka would elect {broker}: delete its pod first"),
             Election::NoReplicaRuns => "start a broker that has a replica".to_owned(),
         }
     }
 }
 
-fn text(partitions: &[OfflinePartition]) -> String {
-    if partitions.is_empty() {
-        return "no partition is offline\n".into();
-    }
+fn can_start(waits: &[BrokerWait], broker: i32) -> bool {
+    waits.iter().any(|wait| wait.broker == broker && wait.can_start)
+}
 
+/// `partitions` is `None` if no broker runs.
+fn text(partitions: Option<&[OfflinePartition]>, waits: &[BrokerWait]) -> String {
+    let partitions = match partitions {
+        None => "no broker runs\n".to_owned(),
+        Some([]) => "no partition is offline\n".to_owned(),
+        Some(partitions) => partition_table(partitions, waits),
+    };
+    let waits: String = waits.iter().map(|wait| format!("{wait}\n")).collect();
+    partitions + &waits
+}
+
+fn partition_table(partitions: &[OfflinePartition], waits: &[BrokerWait]) -> String {
     let or_unknown = |number: Option<i64>| number.map_or("unknown".to_owned(), |number| number.to_string());
     let rows = partitions.iter().map(|row| {
-        let ends: Vec<String> = row
-            .end_offsets
-            .iter()
-            .map(|(broker, end)| format!("{broker}: {}", or_unknown(*end)))
-            .collect();
+        let ends = row.end_offsets.iter().map(|(broker, end)| {
+            let epoch = row.epochs.get(broker).copied().flatten();
+            let epoch = epoch.map(|epoch| format!(" (epoch {epoch})")).unwrap_or_default();
+            format!("{broker}: {}{epoch}", or_unknown(*end))
+        });
         [
             plain(&row.partition),
             plain(or_unknown(row.last_leader.map(i64::from))),
-            plain(ends.join(", ")),
-            plain(row.action()),
+            plain(ends.collect::<Vec<_>>().join(", ")),
+            plain(row.action(waits)),
         ]
     });
     table(Some(["PARTITION", "LAST LEADER", "END OFFSETS", "ACTION"]), rows)

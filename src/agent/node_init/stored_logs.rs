@@ -1,0 +1,97 @@
+//! The replicas on the volumes of a broker that doesn't run yet.
+
+use super::checkpoint::{self, RECOVERY_POINTS};
+use super::log_directories::METADATA_PARTITION;
+use super::segments::{self, ValidEnd};
+use crate::kafka::PartitionState;
+use std::collections::BTreeMap;
+use std::fs;
+use std::io;
+use std::path::{Path, PathBuf};
+
+/// Kafka writes this file once it has flushed all logs of a directory, and deletes it when it starts.
+const CLEAN_SHUTDOWN: &str = ".kafka_cleanshutdown";
+
+#[derive(Clone, Debug)]
+pub struct Replica {
+    pub path: PathBuf,
+    /// `None` if Kafka hasn't written it yet.
+    pub topic_id: Option<String>,
+    /// The offset up to which the log is flushed; `None` after a clean shutdown.
+    pub recovery_point: Option<i64>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct StoredReplicas {
+    /// By name of the partition.
+    pub replicas: BTreeMap<String, Replica>,
+    pub has_crashed: bool,
+    /// Then nobody knows which replicas are on it.
+    pub has_unreadable_volume: bool,
+}
+
+impl Replica {
+    pub fn valid_end(&self) -> io::Result<ValidEnd> {
+        segments::valid_end(&self.path, self.recovery_point)
+    }
+}
+
+impl StoredReplicas {
+    /// Reads none of the segments.
+    pub fn list(directories: &[PathBuf]) -> Self {
+        let mut stored = Self::default();
+        for directory in directories {
+            if let Err(error) = stored.add(directory) {
+                eprintln!("can't read the log directory {}: {error}", directory.display());
+                stored.has_unreadable_volume = true;
+            }
+        }
+        stored
+    }
+
+    /// A snapshot may have the directory of an earlier topic with the same name.
+    pub fn of(&self, partition: &PartitionState) -> Option<&Replica> {
+        let topic_id = partition.topic_id.to_string();
+        let replica = self.replicas.get(&partition.id().to_string());
+        replica.filter(|replica| replica.topic_id.as_ref().is_none_or(|id| *id == topic_id))
+    }
+
+    fn add(&mut self, directory: &Path) -> io::Result<()> {
+        let has_crashed = !is_unused(directory) && !directory.join(CLEAN_SHUTDOWN).try_exists()?;
+        self.has_crashed |= has_crashed;
+
+        // Without its recovery points, Kafka recovers all segments, too.
+        let points = checkpoint::read(&directory.join(RECOVERY_POINTS)).unwrap_or_default();
+        let points: BTreeMap<String, i64> = points.into_iter().map(|point| (point.key, point.offset)).collect();
+
+        for entry in fs::read_dir(directory)? {
+            let entry = entry?;
+            let name = entry.file_name().to_string_lossy().into_owned();
+            let path = entry.path();
+            // The names of deleted and future replicas end with a word.
+            let Some(key) = checkpoint::partition_key(&name).filter(|_| name != METADATA_PARTITION && path.is_dir())
+            else {
+                continue;
+            };
+
+            let replica = Replica {
+                topic_id: topic_id(&path),
+                recovery_point: has_crashed.then(|| points.get(&key).copied().unwrap_or(0)),
+                path,
+            };
+            self.replicas.insert(name, replica);
+        }
+        Ok(())
+    }
+}
+
+/// Whether Kafka has never run on this log directory.
+pub fn is_unused(directory: &Path) -> bool {
+    matches!(directory.join(RECOVERY_POINTS).try_exists(), Ok(false))
+}
+
+fn topic_id(replica: &Path) -> Option<String> {
+    let text = fs::read_to_string(replica.join("partition.metadata")).ok()?;
+    let id = text.lines().find_map(|line| line.strip_prefix("topic_id:"))?;
+    Some(id.trim().to_owned())
+}

@@ -1,0 +1,137 @@
+//! Brokers whose start is blocked. They answer no requests, but log what they have and why they wait.
+
+use crate::api::conditions::rfc3339;
+use crate::cli::cluster::selected::SelectedCluster;
+use crate::cli::error::CommandError;
+use crate::k8s::request::bounded;
+use crate::model::start_check::ACCEPT_DATA_LOSS;
+use crate::planner::broker_start::{REASONS_PREFIX, REPORT_PREFIX, WaitReasons, WaitingReplicas};
+use crate::planner::cluster::snapshot::pod::KafkaPod;
+use crate::render::labels::BROKER;
+use jiff::Timestamp;
+use k8s_openapi::api::core::v1::Pod;
+use kube::ResourceExt as _;
+use kube::api::{LogParams, Patch, PatchParams};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use serde_json::json;
+use std::collections::BTreeSet;
+use std::fmt;
+
+/// The kubelet counts each 16 KiB as a line, so this has room for the report of 100,000 replicas.
+const LOG_LINES: i64 = 1000;
+
+pub struct WaitingBroker {
+    pub id: i32,
+    pod: String,
+    pub replicas: WaitingReplicas,
+    reasons: WaitReasons,
+}
+
+/// A broker that waits for others which don't answer.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct BrokerWait {
+    pub broker: i32,
+    waits_for: BTreeSet<i32>,
+    /// It waits for nothing but the abandoned brokers.
+    pub can_start: bool,
+    /// Its pod has got the annotation that ends the wait.
+    released: bool,
+}
+
+pub async fn brokers(cluster: &SelectedCluster) -> Result<Vec<WaitingBroker>, CommandError> {
+    let api = cluster.api::<Pod>();
+    let last_lines = LogParams {
+        container: Some("kafka".into()),
+        tail_lines: Some(LOG_LINES),
+        ..LogParams::default()
+    };
+
+    let mut waiting = Vec::new();
+    let pods = cluster.pods.iter().map(KafkaPod::of);
+    for pod in pods.filter(|pod| pod.start_blocked.is_some()) {
+        let read = api.logs(&pod.name, &last_lines);
+        let log = bounded("read the log of", "Pod", &pod.namespace, &pod.name, read).await?;
+
+        if let Some((id, replicas)) = pod.node_id.zip(last_report(&log, REPORT_PREFIX)) {
+            waiting.push(WaitingBroker {
+                id,
+                pod: pod.name,
+                replicas,
+                // Pods of version 0.3.0 don't log them.
+                reasons: last_report(&log, REASONS_PREFIX).unwrap_or_default(),
+            });
+        }
+    }
+    Ok(waiting)
+}
+
+pub fn runs_no_broker(cluster: &SelectedCluster) -> bool {
+    let mut brokers = cluster.pods.iter().filter(|pod| pod.labels().contains_key(BROKER));
+    !brokers.any(|pod| KafkaPod::of(pod).ready)
+}
+
+fn last_report<T: DeserializeOwned>(log: &str, prefix: &str) -> Option<T> {
+    let mut lines = log.lines().rev();
+    lines.find_map(|line| serde_json::from_str(line.strip_prefix(prefix)?).ok())
+}
+
+impl WaitingBroker {
+    pub fn waits_for_others(&self) -> bool {
+        !self.reasons.absent_brokers.is_empty()
+    }
+
+    /// Lets the broker start if it has no other reason to wait. `elected` are the partitions that get another leader.
+    pub async fn end_wait(
+        &self,
+        cluster: &SelectedCluster,
+        abandoned: &BTreeSet<i32>,
+        elected: &BTreeSet<String>,
+        is_confirmed: bool,
+    ) -> Result<BrokerWait, CommandError> {
+        let can_start = self.reasons.end_without(abandoned, elected);
+        let released = can_start && is_confirmed;
+
+        if released {
+            let params = PatchParams {
+                field_manager: Some("kubectl-productionkafka".into()),
+                ..PatchParams::default()
+            };
+            let patch = json!({"metadata": {"annotations": {ACCEPT_DATA_LOSS: rfc3339(Timestamp::now())}}});
+            let patch = Patch::Merge(patch);
+            let api = cluster.api::<Pod>();
+            let patched = api.patch(&self.pod, &params, &patch);
+            bounded("patch", "Pod", &cluster.key.namespace, &self.pod, patched).await?;
+        }
+
+        Ok(BrokerWait {
+            broker: self.id,
+            waits_for: self.reasons.absent_brokers.clone(),
+            can_start,
+            released,
+        })
+    }
+}
+
+impl fmt::Display for BrokerWait {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let broker = self.broker;
+        let absent: Vec<String> = self.waits_for.iter().map(i32::to_string).collect();
+        let absent = absent.join(",");
+
+        if self.released {
+            write!(
+                formatter,
+                "broker {broker} starts without {absent} once the operator has told its pod"
+            )
+        } else if self.can_start {
+            write!(formatter, "--yes lets broker {broker} start without {absent}")
+        } else {
+            write!(
+                formatter,
+                "broker {broker} waits for {absent}, which may have more: start it, or add --without {absent}"
+            )
+        }
+    }
+}

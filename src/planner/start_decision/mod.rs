@@ -1,0 +1,232 @@
+//! Decides what a broker does before Kafka starts.
+//!
+//! After a power cut, each disk has lost another end of its logs, and Kafka makes all replicas follow the last leader.
+//! Nobody can find out who that was while no broker runs. So brokers that have crashed tell each other what they have,
+//! and each copies what it lacks. Then it doesn't matter who leads. If a fuller replica already runs, it is elected.
+
+mod peers;
+#[cfg(test)]
+mod tests;
+
+use super::broker_start::{self, LocalLog, StartObstacle, WaitingReplica, WaitingReplicas};
+use crate::kafka::{LogEnd, PartitionState, ReplicaLogs};
+pub(crate) use peers::{KnownLogs, MissingRecords, Peer, StoredLog, StoredLogs};
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+/// How long a broker that has crashed waits for others that don't answer. Machines take minutes to boot.
+pub(crate) const TIME_LIMIT: Duration = Duration::from_mins(5);
+
+/// What the broker knows about its own volumes.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct VolumeFacts {
+    /// Kafka has run on a volume, and hasn't shut down cleanly.
+    pub has_crashed: bool,
+    pub may_be_snapshot: bool,
+    pub has_lost_one: bool,
+}
+
+/// What the brokers that run report.
+#[derive(Default)]
+pub(crate) struct KafkaFacts {
+    /// Those with a replica on this broker.
+    pub partitions: Vec<PartitionState>,
+    /// Of the partitions for which [`VolumeFacts::compares`] is true.
+    pub logs: ReplicaLogs,
+    /// This node is a controller too, and the other controllers have no leader.
+    pub lacks_quorum: bool,
+}
+
+pub(crate) struct StartInput<'a> {
+    pub broker: i32,
+    /// All brokers that may have records.
+    pub brokers: BTreeSet<i32>,
+    pub volumes: VolumeFacts,
+    /// Or why no broker answers.
+    pub kafka: Result<&'a KafkaFacts, &'a str>,
+    pub waited: Duration,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct StartDecision {
+    pub obstacles: Vec<StartObstacle>,
+    /// Each of these ends an obstacle, and loses no record that a known replica has.
+    pub elections: Vec<FullerReplica>,
+    pub without_leader: WaitingReplicas,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct FullerReplica {
+    pub partition: PartitionState,
+    pub broker: i32,
+}
+
+impl VolumeFacts {
+    /// Only the unflushed ends of the logs may be missing. After other losses, a person decides.
+    pub const fn lacks_only_ends(self) -> bool {
+        self.has_crashed && !self.may_be_snapshot
+    }
+
+    /// Whether the decision may depend on the logs of the partition's other replicas.
+    pub fn compares(self, broker: i32, partition: &PartitionState) -> bool {
+        let is_suspect = self.has_crashed || self.may_be_snapshot || self.has_lost_one;
+        let may_lead = partition.waits_for() == Some(broker) || is_suspect && partition.isr.contains(&broker);
+        may_lead && partition.replicas.len() > 1
+    }
+}
+
+impl StartInput<'_> {
+    /// Whether the broker has to ask the others that wait. If a single one has crashed, it doesn't.
+    pub fn needs_peers(&self) -> bool {
+        let may_lead_any = |kafka: &KafkaFacts| kafka.partitions.iter().any(|state| self.may_lead(state, kafka));
+        self.volumes.lacks_only_ends() && self.kafka.map_or(true, may_lead_any)
+    }
+
+    /// `local_log` returns `None` if the replica may be on a volume that can't be read. Kafka then keeps it offline, and
+    /// creates no empty one.
+    pub fn decide(
+        &self,
+        known: &KnownLogs,
+        mut local_log: impl FnMut(&PartitionState) -> Option<LocalLog>,
+    ) -> StartDecision {
+        let mut decision = StartDecision::default();
+
+        match self.kafka {
+            Ok(kafka) => {
+                for partition in &kafka.partitions {
+                    let Some(local) = local_log(partition) else { continue };
+                    let before = decision.obstacles.len();
+
+                    if local.may_be_stale || !self.volumes.has_crashed {
+                        decision.obstacles.extend(self.obstacles(partition, local, kafka));
+                    } else if self.may_lead(partition, kafka) {
+                        self.check_after_crash(partition, kafka, known, &mut decision);
+                    }
+
+                    if partition.leader.is_none() {
+                        let replica = WaitingReplica {
+                            end_offset: local.end_offset,
+                            epoch: local.epoch,
+                            blocks_start: decision.obstacles.len() > before,
+                        };
+                        decision.without_leader.insert(partition.id().to_string(), replica);
+                    }
+                }
+            }
+            Err(cause) => decision.obstacles = self.without_kafka(cause, known),
+        }
+
+        if self.needs_peers() && self.waited < TIME_LIMIT {
+            let copying = known
+                .copying_peers()
+                .map(|broker| StartObstacle::BrokerCopying { broker });
+            decision.obstacles.extend(copying);
+        }
+        decision
+    }
+
+    /// The broker may be the last leader of any of its partitions, and any other broker may have a replica.
+    fn without_kafka(&self, cause: &str, known: &KnownLogs) -> Vec<StartObstacle> {
+        if self.volumes.may_be_snapshot || self.volumes.has_lost_one {
+            return vec![StartObstacle::Unreachable {
+                cause: cause.to_owned(),
+            }];
+        }
+        if !self.volumes.has_crashed {
+            return Vec::new();
+        }
+
+        let absent = self.absent(self.brokers.iter().copied(), known);
+        known.not_copied().chain(self.waits_for(&absent)).collect()
+    }
+
+    /// For a replica that may be stale, or after a clean shutdown.
+    fn obstacles(&self, partition: &PartitionState, local: LocalLog, kafka: &KafkaFacts) -> Vec<StartObstacle> {
+        let obstacles = broker_start::obstacles(self.broker, local, partition, &kafka.logs);
+        let obstacles = obstacles.into_iter().filter_map(|obstacle| match obstacle {
+            // Without this node, Kafka never takes it out of the ISR. With it, the intact replica leads.
+            StartObstacle::InSync { partition: name } if kafka.lacks_quorum => {
+                let is_safe = self.in_sync_replica_answers(partition, kafka);
+                (!is_safe).then_some(StartObstacle::NoQuorum { partition: name })
+            }
+            other => Some(other),
+        });
+        obstacles.collect()
+    }
+
+    fn check_after_crash(
+        &self,
+        partition: &PartitionState,
+        kafka: &KafkaFacts,
+        known: &KnownLogs,
+        decision: &mut StartDecision,
+    ) {
+        let name = partition.id().to_string();
+        let Some(own) = known.own.get(&name) else { return };
+
+        let running = kafka.logs.get(&partition.id()).cloned().unwrap_or_default();
+        let stopped = || {
+            partition
+                .replicas
+                .iter()
+                .copied()
+                .filter(|id| !running.contains_key(id))
+        };
+        let absent = self.absent(stopped(), known);
+        let waits = self.waits_for(&absent);
+        let has_waited = waits.is_empty();
+        decision.obstacles.extend(waits);
+
+        // Replicas that run come first, because only they can be elected.
+        let of_running = running.iter().map(|(broker, log)| (*broker, log.end));
+        let of_stopped = stopped().filter_map(|broker| Some((broker, known.peers.get(&broker)?.end_of(partition)?)));
+        let fullest = LogEnd::fullest(of_running.chain(of_stopped));
+        let Some((broker, end)) = fullest.filter(|(_, end)| end.is_after(own.end)) else {
+            return;
+        };
+        decision.obstacles.push(StartObstacle::FewerRecords {
+            partition: name,
+            own_end: own.end.offset,
+            broker,
+            end: end.offset,
+        });
+
+        // Kafka waits for an eligible replica, because it has all acknowledged records. Only a person may abandon it.
+        let awaits_eligible = partition.elr.iter().flatten().any(|id| absent.contains(id));
+        if has_waited && !awaits_eligible && partition.leader.is_none() && running.contains_key(&broker) {
+            decision.elections.push(FullerReplica {
+                partition: partition.clone(),
+                broker,
+            });
+        }
+    }
+
+    /// Whether Kafka could elect this broker's replica, whatever records it has.
+    fn may_lead(&self, partition: &PartitionState, kafka: &KafkaFacts) -> bool {
+        self.volumes.compares(self.broker, partition) && !self.in_sync_replica_answers(partition, kafka)
+    }
+
+    fn in_sync_replica_answers(&self, partition: &PartitionState, kafka: &KafkaFacts) -> bool {
+        let answers = |broker: &i32| {
+            kafka
+                .logs
+                .get(&partition.id())
+                .is_some_and(|logs| logs.contains_key(broker))
+        };
+        partition
+            .isr
+            .iter()
+            .any(|broker| *broker != self.broker && answers(broker))
+    }
+
+    fn absent(&self, brokers: impl Iterator<Item = i32>, known: &KnownLogs) -> BTreeSet<i32> {
+        brokers
+            .filter(|broker| *broker != self.broker && !known.peers.contains_key(broker))
+            .collect()
+    }
+
+    fn waits_for(&self, absent: &BTreeSet<i32>) -> Vec<StartObstacle> {
+        let awaited = absent.iter().filter(|_| self.waited < TIME_LIMIT);
+        awaited.map(|&broker| StartObstacle::BrokerAbsent { broker }).collect()
+    }
+}

@@ -1,0 +1,183 @@
+//! Broker 1 is about to start, and shares the partition `a-0` with the brokers 2 and 3.
+
+use super::*;
+use crate::kafka::TopicId;
+use crate::planner::broker_start::tests::{logs, offline};
+
+const CRASHED: VolumeFacts = VolumeFacts {
+    has_crashed: true,
+    may_be_snapshot: false,
+    has_lost_one: false,
+};
+
+fn stored(epoch: i32, offset: i64) -> StoredLogs {
+    let log = StoredLog {
+        topic_id: TopicId::default().to_string(),
+        end: LogEnd { epoch, offset },
+        accepts_copies: true,
+    };
+    [("a-0".to_owned(), log)].into()
+}
+
+/// The own log ends at offset 500 of epoch 1. The others are given by broker, epoch and end.
+fn known(peers: &[(i32, i32, i64)]) -> KnownLogs {
+    let peers = peers.iter().map(|&(broker, epoch, offset)| {
+        let peer = Peer {
+            logs: stored(epoch, offset),
+            is_waiting: true,
+        };
+        (broker, peer)
+    });
+    KnownLogs {
+        own: stored(1, 500),
+        peers: peers.collect(),
+    }
+}
+
+fn input(kafka: Option<&KafkaFacts>, waited: Duration) -> StartInput<'_> {
+    StartInput {
+        broker: 1,
+        brokers: [1, 2, 3].into(),
+        volumes: CRASHED,
+        kafka: kafka.ok_or("no broker runs"),
+        waited,
+    }
+}
+
+fn decide(input: &StartInput<'_>, known: &KnownLogs) -> StartDecision {
+    let local = LocalLog {
+        end_offset: 500,
+        epoch: 1,
+        may_be_stale: false,
+    };
+    input.decide(known, |_| Some(local))
+}
+
+fn kinds(decision: &StartDecision) -> Vec<String> {
+    let kind = |obstacle| format!("{obstacle:?}").split(' ').next().unwrap().to_owned();
+    decision.obstacles.iter().map(kind).collect()
+}
+
+fn led(isr: &[i32], running: &[(i32, i32, i64)]) -> KafkaFacts {
+    let partition = PartitionState {
+        leader: Some(1),
+        isr: isr.to_vec(),
+        last_leader: None,
+        ..offline()
+    };
+    KafkaFacts {
+        partitions: vec![partition],
+        logs: logs(running),
+        lacks_quorum: false,
+    }
+}
+
+#[test]
+fn the_log_with_the_latest_epoch_is_copied_and_of_those_the_longest() {
+    for (peers, expected) in [
+        (&[(2, 1, 900), (3, 1, 1000)][..], Some(3)),
+        (&[(2, 2, 600), (3, 1, 1000)], Some(2)),
+        (&[(2, 0, 1000), (3, 1, 500)], None),
+    ] {
+        let source = known(peers).copies().pop().map(|missing| missing.broker);
+        assert_eq!(source, expected, "{peers:?}");
+    }
+}
+
+#[test]
+fn a_log_of_an_earlier_topic_with_the_same_name_is_not_copied() {
+    let mut known = known(&[(2, 1, 1000)]);
+    known.own.get_mut("a-0").unwrap().topic_id = "another".into();
+    assert_eq!(known.copies(), []);
+}
+
+#[test]
+fn without_a_running_broker_a_crashed_one_starts_when_all_logs_are_equal() {
+    let at_once = Duration::ZERO;
+
+    for (peers, waited, expected) in [
+        (&[(2, 1, 500), (3, 1, 500)][..], at_once, &[][..]),
+        (&[(2, 1, 500)], at_once, &["BrokerAbsent"]),
+        (&[(2, 1, 500)], TIME_LIMIT, &[]),
+        (&[(2, 1, 500), (3, 1, 400)], at_once, &["BrokerCopying"]),
+        (&[(2, 1, 500), (3, 1, 400)], TIME_LIMIT, &[]),
+        (&[(2, 1, 500), (3, 1, 600)], TIME_LIMIT, &["NotCopied"]),
+    ] {
+        assert_eq!(
+            kinds(&decide(&input(None, waited), &known(peers))),
+            expected,
+            "{peers:?}"
+        );
+    }
+}
+
+#[test]
+fn a_clean_start_and_a_single_crash_wait_for_nobody() {
+    let clean = StartInput {
+        volumes: VolumeFacts::default(),
+        ..input(None, Duration::ZERO)
+    };
+    let kafka = led(&[1, 2], &[(2, 1, 900)]);
+
+    for input in [clean, input(Some(&kafka), Duration::ZERO)] {
+        assert!(!input.needs_peers());
+        assert_eq!(decide(&input, &KnownLogs::default()).obstacles, []);
+    }
+}
+
+#[test]
+fn a_broker_that_kafka_still_counts_as_the_leader_compares_too() {
+    let kafka = led(&[1, 2], &[]);
+    let decision = decide(
+        &input(Some(&kafka), Duration::ZERO),
+        &known(&[(2, 1, 900), (3, 1, 500)]),
+    );
+    assert_eq!(kinds(&decision), ["FewerRecords"]);
+    assert_eq!(decision.elections, []);
+}
+
+#[test]
+fn a_fuller_replica_that_runs_is_elected_once_no_other_may_have_more() {
+    let at_once = Duration::ZERO;
+    let fuller = (2, 1, 900);
+
+    for (running, peers, eligible, waited, expected) in [
+        (&[fuller, (3, 1, 950)][..], &[][..], 1, at_once, Some(3)),
+        (&[fuller], &[(3, 1, 900)], 3, at_once, Some(2)),
+        (&[fuller], &[(3, 1, 950)], 1, TIME_LIMIT, None),
+        (&[fuller], &[], 1, at_once, None),
+        (&[fuller], &[], 1, TIME_LIMIT, Some(2)),
+        (&[fuller], &[], 3, TIME_LIMIT, None),
+    ] {
+        let partition = PartitionState {
+            elr: Some(vec![eligible]),
+            ..offline()
+        };
+        let kafka = KafkaFacts {
+            partitions: vec![partition],
+            logs: logs(running),
+            lacks_quorum: false,
+        };
+
+        let decision = decide(&input(Some(&kafka), waited), &known(peers));
+        let elected = decision.elections.first().map(|election| election.broker);
+        assert_eq!(elected, expected, "{running:?} {peers:?} {eligible} {waited:?}");
+        assert!(decision.without_leader["a-0"].blocks_start);
+    }
+}
+
+#[test]
+fn without_a_quorum_an_empty_replica_starts_if_one_in_sync_answers() {
+    for (lacks_quorum, isr, expected) in [
+        (true, [1, 2], &[][..]),
+        (true, [1, 3], &["NoQuorum"]),
+        (false, [1, 2], &["InSync"]),
+    ] {
+        let kafka = KafkaFacts {
+            lacks_quorum,
+            ..led(&isr, &[(2, 1, 900)])
+        };
+        let decision = input(Some(&kafka), Duration::ZERO).decide(&KnownLogs::default(), |_| Some(LocalLog::MISSING));
+        assert_eq!(kinds(&decision), expected);
+    }
+}
