@@ -37,6 +37,9 @@ pub struct ObservedState {
     /// Brokers that a user has allowed to start although other replicas may lose records.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub loss_accepted: BTreeSet<i32>,
+    /// Such consents whose broker has been ready since. The operator may not change pods, so their annotation stays.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub used_consents: BTreeMap<i32, String>,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub grown_volumes: GrownVolumes,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]

@@ -73,6 +73,8 @@ pub struct KafkaPod {
     /// When that check has found the first volume full.
     pub volume_full_at: Option<jiff::Timestamp>,
     pub accepts_data_loss: bool,
+    /// Identifies that consent: it changes with the pod, and with the value of the annotation.
+    pub loss_consent: Option<String>,
 }
 
 impl KafkaPod {
@@ -81,6 +83,8 @@ impl KafkaPod {
             let value = pod.annotations().get(name);
             value.filter(|value| value.len() <= LONGEST_ANNOTATION).cloned()
         };
+        let consent = annotation(ACCEPT_DATA_LOSS);
+        let consent = consent.filter(|value| value == "true" || value.parse::<jiff::Timestamp>().is_ok());
         let status = pod.status.as_ref();
         let spec = pod.spec.as_ref();
 
@@ -126,7 +130,8 @@ impl KafkaPod {
             failed_init_container: status.and_then(container_status::failed_init_container),
             start_blocked: status.and_then(container_status::start_blocked),
             volume_full_at: status.and_then(container_status::volume_full_at),
-            accepts_data_loss: annotation(ACCEPT_DATA_LOSS).is_some_and(|value| value == "true"),
+            accepts_data_loss: consent.is_some(),
+            loss_consent: consent.map(|value| format!("{} {value}", pod.uid().unwrap_or_default())),
         }
     }
 

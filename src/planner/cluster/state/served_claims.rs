@@ -16,10 +16,17 @@ pub fn follow(cluster: &Cluster, state: &mut ClusterState, watched: &WatchedObje
     let mut recreated = BTreeMap::new();
     let mut with_new_claims = BTreeSet::new();
     let mut loss_accepted = BTreeSet::new();
+    let mut used_consents = BTreeMap::new();
     for node in cluster.nodes(state).iter().filter(|node| node.roles.broker) {
         let pod = watched.pod(node).filter(|pod| !pod.terminating);
-        if pod.is_some_and(|pod| pod.accepts_data_loss && pod.start_blocked.is_some()) {
-            loss_accepted.insert(node.id);
+        if let Some(pod) = pod
+            && let Some(consent) = &pod.loss_consent
+        {
+            if pod.ready || state.observed.used_consents.get(&node.id) == Some(consent) {
+                used_consents.insert(node.id, consent.clone());
+            } else if pod.start_blocked.is_some() {
+                loss_accepted.insert(node.id);
+            }
         }
 
         let current = current_claims(node, state, &uids);
@@ -62,6 +69,7 @@ pub fn follow(cluster: &Cluster, state: &mut ClusterState, watched: &WatchedObje
     state.observed.served_claims = served;
     state.observed.recreated_claims = recreated.into_keys().collect();
     state.observed.loss_accepted = loss_accepted;
+    state.observed.used_consents = used_consents;
 }
 
 /// `None` while one of them is missing.

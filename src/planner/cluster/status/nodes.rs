@@ -91,7 +91,11 @@ fn phase(input: &ClusterInput, node: &Node<'_>, pod: Option<&KafkaPod>) -> (Node
     }
 
     if let Some(why) = start_blocked(input, pod) {
-        return (NodePhase::Failing, Some(why.clone()));
+        let mut why = why.clone();
+        if input.state.observed.used_consents.contains_key(&node.id) {
+            why.push_str("; the pod's annotation accept-data-loss has counted once: give it a new time as its value");
+        }
+        return (NodePhase::Failing, Some(why));
     }
 
     if !pod.running {
