@@ -5,10 +5,10 @@
 //! operator, so a new process reports a possible loss where a partition depends on a PVC that was created again.
 
 use crate::api::DataLossStatus;
-use crate::api::conditions::rfc3339;
 use crate::kafka::{KafkaAdmin, KafkaError, LogEnd, LogEnds, PartitionState, PartitionsView, TopicId, TopicPartition};
 use crate::model::age::is_recent;
 use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::status::data_loss;
 use crate::planner::rolling_update::ShortList;
 use futures::future::join_all;
 use jiff::{SignedDuration, Timestamp};
@@ -101,11 +101,8 @@ impl HighWatermarks {
             possibly_lost.push(|| id.to_string());
         }
 
-        if let Some(message) = describe(&lost, &possibly_lost) {
-            self.loss = Some(DataLossStatus {
-                noticed_at: rfc3339(input.now),
-                message,
-            });
+        for message in describe(&lost, &possibly_lost) {
+            self.loss = Some(data_loss::with_new_loss(input, self.loss.as_ref(), &message));
         }
         Some(ends)
     }
@@ -252,14 +249,14 @@ fn has_read_all(view: &PartitionsView, ends: &LogEnds, broker: i32) -> bool {
     partitions.all(|partition| ends.contains_key(&partition.id()))
 }
 
-fn describe(lost: &ShortList, possibly_lost: &ShortList) -> Option<String> {
-    if !lost.is_empty() {
-        return Some(format!("Kafka has lost at least {:.800}", lost.to_string()));
-    }
-    (!possibly_lost.is_empty()).then(|| {
+/// The more important message comes last.
+fn describe(lost: &ShortList, possibly_lost: &ShortList) -> impl Iterator<Item = String> + use<> {
+    let possible = (!possibly_lost.is_empty()).then(|| {
         format!(
             "Kafka may have lost records of {:.800}, because the last leader has a new PVC",
             possibly_lost.to_string()
         )
-    })
+    });
+    let certain = (!lost.is_empty()).then(|| format!("Kafka has lost at least {:.800}", lost.to_string()));
+    possible.into_iter().chain(certain)
 }

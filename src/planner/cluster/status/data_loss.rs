@@ -1,27 +1,54 @@
 //! Keeps a loss of records in the status until a person has acknowledged it.
 
+use crate::api::conditions::rfc3339;
 use crate::api::{ACKNOWLEDGE_DATA_LOSS, DataLossStatus};
 use crate::planner::cluster::input::ClusterInput;
 use jiff::Timestamp;
 
-pub fn status(input: &ClusterInput) -> Option<DataLossStatus> {
-    let loss = input
-        .snapshot
-        .data_loss
-        .clone()
-        .or_else(|| input.status()?.data_loss.clone())?;
+/// Of the message of all losses, and of the part of it that `nextAction` repeats.
+const MAX_MESSAGE_CHARS: usize = 8000;
+const MAX_ADVICE_CHARS: usize = 850;
 
+/// Adds a loss to those that nobody has acknowledged. The newest comes first, because its event has only the beginning.
+pub(crate) fn with_new_loss(input: &ClusterInput, unsaved: Option<&DataLossStatus>, message: &str) -> DataLossStatus {
+    let earlier = unsaved.or_else(|| input.status()?.data_loss.as_ref());
+    let message = match earlier.filter(|loss| is_unacknowledged(input, loss)) {
+        Some(earlier) => format!("{message}; before that, {}", earlier.message),
+        None => message.to_owned(),
+    };
+
+    DataLossStatus {
+        noticed_at: rfc3339(input.now),
+        message: cut(&message, MAX_MESSAGE_CHARS, "the events DataLost have earlier losses"),
+    }
+}
+
+pub fn status(input: &ClusterInput) -> Option<DataLossStatus> {
+    let unsaved = input.snapshot.data_loss.as_ref();
+    let loss = unsaved.or_else(|| input.status()?.data_loss.as_ref())?;
+    is_unacknowledged(input, loss).then(|| loss.clone())
+}
+
+fn is_unacknowledged(input: &ClusterInput, loss: &DataLossStatus) -> bool {
     // A time in the future would also hide losses that haven't happened yet.
     let acknowledged = input
         .annotation(ACKNOWLEDGE_DATA_LOSS)
         .and_then(|text| text.parse::<Timestamp>().ok());
     let acknowledged = acknowledged.filter(|time| *time <= input.now);
-    (acknowledged < loss.noticed_at.parse().ok()).then_some(loss)
+    acknowledged < loss.noticed_at.parse().ok()
+}
+
+fn cut(message: &str, limit: usize, rest: &str) -> String {
+    if message.chars().count() <= limit {
+        return message.to_owned();
+    }
+    format!("{message:.limit$}… ({rest})")
 }
 
 pub fn advice(loss: &DataLossStatus) -> String {
     format!(
         "{}; to acknowledge that, set the annotation {ACKNOWLEDGE_DATA_LOSS}={}",
-        loss.message, loss.noticed_at
+        cut(&loss.message, MAX_ADVICE_CHARS, "status.dataLoss has more"),
+        loss.noticed_at
     )
 }

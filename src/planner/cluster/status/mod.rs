@@ -5,7 +5,7 @@ mod broker_load;
 mod capacity;
 pub mod causes;
 mod conditions;
-mod data_loss;
+pub(crate) mod data_loss;
 mod exceptions;
 mod hibernation;
 mod lag;
