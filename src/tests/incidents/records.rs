@@ -2,8 +2,10 @@
 
 use super::*;
 use crate::kafka::TopicPartition;
-use crate::tests::histories::records::{VolumeFate, power_failure, produce};
+use crate::model::start_check::ACCEPT_DATA_LOSS;
+use crate::tests::histories::records::{VolumeFate, power_cut, power_failure, produce};
 use crate::tests::simulation::{brokers, clock, replication};
+use std::collections::BTreeSet;
 
 async fn with_records(records: i64) -> Simulation {
     let simulation = Simulation::ready().await;
@@ -61,6 +63,107 @@ fn the_last_leader_waits_with_an_empty_or_older_volume_also_if_it_starts_first()
             simulation.assert_no_violations();
         });
     }
+}
+
+/// The end of each replica of `payments` on these brokers.
+fn ends(simulation: &Simulation, brokers: &[i32]) -> BTreeSet<i64> {
+    let state = simulation.kafka.state();
+    let partitions = (0..).zip(&state.topics["payments"].replicas);
+    let ends = partitions.flat_map(|(partition, _)| {
+        let id = TopicPartition::new("payments", partition);
+        let replication = &state.replication;
+        brokers
+            .iter()
+            .filter_map(move |broker| replication.records(*broker, &id))
+    });
+    ends.collect()
+}
+
+#[test]
+fn after_a_power_cut_the_fullest_replicas_win_without_the_operator_or_a_person() {
+    for last in 0..3 {
+        on_one_thread(async {
+            let mut simulation = with_records(90).await;
+            power_cut(&simulation, last, 0);
+            assert_eq!(ends(&simulation, &[100, 101, 102]), [92, 96, 100].into());
+
+            simulation.work_without_operator(10);
+            assert_eq!(simulation.kafka.brokers_up().len(), 3);
+            assert_eq!(ends(&simulation, &[100, 101, 102]), [100].into());
+            wait_for(&mut simulation, "nothing to do").await;
+            simulation.assert_no_violations();
+        });
+    }
+}
+
+#[test]
+fn the_wait_for_a_machine_that_stays_dead_ends_by_itself() {
+    on_one_thread(async {
+        let mut simulation = with_records(90).await;
+        simulation.kafka.state().dead = [100].into();
+        power_cut(&simulation, 2, 0);
+        ticks(&mut simulation, 10).await;
+        let nodes = status(&simulation)["nodes"].to_string();
+        assert!(nodes.contains("BrokerAbsent { broker: 100 }"), "{nodes}");
+        assert!(simulation.kafka.brokers_up().is_empty());
+        assert_eq!(ends(&simulation, &[101]), ends(&simulation, &[102]));
+
+        Simulation::pass_time(300);
+        simulation.work_without_operator(5);
+        assert_eq!(simulation.kafka.brokers_up(), [101, 102]);
+        simulation.assert_no_violations();
+    });
+}
+
+#[test]
+fn consent_to_a_loss_counts_once() {
+    on_one_thread(async {
+        let mut simulation = with_records(90).await;
+        let runs = |simulation: &Simulation| simulation.kafka.brokers_up().contains(&102);
+
+        for consent in ["true".to_owned(), clock::now().to_string()] {
+            simulation.kafka.state().dead = [100].into();
+            power_failure(&simulation, 2, VolumeFate::Intact);
+            ticks(&mut simulation, 10).await;
+            assert!(!runs(&simulation), "before {consent}");
+
+            simulation.edit("pods", BROKERS[2], |pod| {
+                pod["metadata"]["annotations"][ACCEPT_DATA_LOSS] = json!(consent);
+            });
+            ticks(&mut simulation, 10).await;
+            assert!(runs(&simulation), "after {consent}");
+
+            simulation.kafka.state().dead.clear();
+            wait_for(&mut simulation, "nothing to do").await;
+        }
+    });
+}
+
+#[test]
+fn a_second_loss_is_added_to_the_first() {
+    on_one_thread(async {
+        let mut simulation = with_single_replica(50).await;
+        let second = vec![vec![101]];
+        simulation.kafka.state().put_topic("second", second, BTreeMap::new());
+        brokers::update(&simulation.kafka);
+        replication::produce(&mut simulation.kafka.state(), "second", 20);
+        ticks(&mut simulation, 20).await;
+
+        for (pod, loss) in BROKERS
+            .iter()
+            .zip(["single-0 (offsets 0 to 49)", "second-0 (offsets 0 to 19)"])
+        {
+            simulation.replace_disk(pod);
+            simulation.delete("pods", pod);
+            wait_for(&mut simulation, loss).await;
+        }
+
+        let message = status(&simulation)["dataLoss"]["message"].to_string();
+        assert!(
+            message.contains("single-0") && message.contains("second-0"),
+            "{message}"
+        );
+    });
 }
 
 #[test]
