@@ -88,8 +88,7 @@ suites:
       docs/troubleshooting.md]
 
   install:
-    minutes: 25
-    estimated: true
+    minutes: 15
     code: [install.rs, readme.rs]
     sources: [Cargo.toml, Cargo.lock, README.md, images/operator, e2e/local-cluster/src/build/buildah.rs,
       e2e/local-cluster/src/build/from_git.rs, docs/tutorial.md]
@@ -132,6 +131,12 @@ suites:
     code: [incidents]
     sources: [src/cli/cluster/logs.rs, src/planner/cluster/status, src/render/environment.rs,
       src/render/pod_additions.rs, src/render/volumes.rs]
+
+  incidents-power-cuts:
+    minutes: 16
+    code: [incidents]
+    sources: [src/agent/node_init, src/cli/cluster/elect, src/kafka/replica_logs.rs, src/kafka/unclean_election.rs,
+      src/planner/broker_start.rs, src/planner/start_decision, src/planner/unclean_election.rs]
 
   ledger:
     # One cluster starts, and one test runs.
@@ -199,8 +204,7 @@ suites:
 
   release:
     # Most of it is the compilation of two unoptimised binaries for the release, and of one for arm64.
-    minutes: 30
-    estimated: true
+    minutes: 28
     code: [release.rs, readme.rs]
     sources: [images/operator, e2e/local-cluster/src/build/oci.rs, e2e/local-cluster/src/build/operator.rs,
       e2e/local-cluster/src/build/sources.rs, e2e/src/release]

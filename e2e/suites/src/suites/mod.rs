@@ -51,6 +51,7 @@ const GROUPS: [(&str, &[&str]); 1] = [(
     "incidents",
     &[
         incidents::LOST_VOLUMES.name,
+        incidents::POWER_CUTS.name,
         incidents::BROKERS.name,
         incidents::ONE_BROKER.name,
     ],
@@ -101,6 +102,7 @@ pub const ALL: &[Suite] = &[
     rolling_updates::SUITE,
     quorum::SUITE,
     incidents::LOST_VOLUMES,
+    incidents::POWER_CUTS,
     incidents::BROKERS,
     incidents::ONE_BROKER,
     capacity::SUITE,
@@ -160,7 +162,7 @@ mod tests {
         let all = ALL.iter().map(|suite| suite.name);
         let parts: Vec<&str> = all.filter(|name| name.starts_with("incidents")).collect();
 
-        assert_eq!(parts.len(), 3);
+        assert_eq!(parts.len(), 4);
         assert_eq!(names("incidents"), parts);
     }
 }

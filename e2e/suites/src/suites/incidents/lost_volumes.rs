@@ -6,7 +6,7 @@ use std::thread::sleep;
 use std::time::Duration;
 
 /// Elects other leaders if the status asks for it. If it doesn't, the count of the records shows the damage.
-fn follow_status(cluster: &TestCluster<'_>) -> Result<()> {
+pub(super) fn follow_status(cluster: &TestCluster<'_>) -> Result<()> {
     let is_blocked = cluster
         .context
         .wait_until("the broker is blocked or runs", TIMEOUT, || {

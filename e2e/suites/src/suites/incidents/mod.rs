@@ -1,6 +1,6 @@
 //! Incidents on brokers that hold data. Kafka's own tools write and count the records.
 //!
-//! Together the tests take longer than a shard may, so they are three suites. The name `incidents` selects all of them.
+//! Together the tests take longer than a shard may, so they are four suites. The name `incidents` selects all of them.
 
 mod bench;
 mod diagnosis;
@@ -8,6 +8,7 @@ pub(super) mod fixture;
 mod kafka_rules;
 mod lost_volumes;
 mod moves;
+mod power_cuts;
 mod repairs;
 mod single_broker;
 mod stalled_volume;
@@ -44,6 +45,13 @@ pub const ONE_BROKER: Suite = Suite {
     ..LOST_VOLUMES
 };
 
+pub const POWER_CUTS: Suite = Suite {
+    name: "incidents-power-cuts",
+    about: "all brokers crash, and each loses another end of its logs",
+    run: |context| run(context, OF_POWER_CUTS, three_brokers),
+    ..LOST_VOLUMES
+};
+
 type Test = fn(&mut TestCluster<'_>) -> Result<()>;
 
 const OF_LOST_VOLUMES: &[(&str, Test)] = &[
@@ -58,6 +66,34 @@ const OF_LOST_VOLUMES: &[(&str, Test)] = &[
     (
         "one lost volume of two costs no record of the other",
         lost_volumes::one_of_two,
+    ),
+];
+
+const OF_POWER_CUTS: &[(&str, Test)] = &[
+    (
+        "each broker copies the records that it has lost",
+        power_cuts::all_return,
+    ),
+    (
+        "a last leader that returns late elects a fuller replica",
+        power_cuts::late_last_leader,
+    ),
+    (
+        "elect ends the wait for a machine that stays dead",
+        power_cuts::dead_machine,
+    ),
+    (
+        "elect compares epochs, whatever the timestamps are",
+        power_cuts::timestamps_out_of_order,
+    ),
+    (
+        "power cuts under load lose no record that one disk has",
+        power_cuts::under_load,
+    ),
+    // It replaces the cluster.
+    (
+        "nodes with both roles don't wait for their own quorum",
+        power_cuts::both_roles,
     ),
 ];
 

@@ -1,0 +1,246 @@
+//! Brokers lose power. The test stops their processes, shortens their last segments, and kills them.
+
+use super::fixture::{BROKERS, CLUSTER, NAMESPACE, TIMEOUT, TestCluster, address, broker_pool, pod};
+use super::lost_volumes::follow_status;
+use crate::harness::Processes;
+use crate::ledger::{Ledger, Load};
+use anyhow::{Result, ensure};
+use local_cluster::build::ledger;
+use serde_json::json;
+use std::collections::BTreeSet;
+use std::time::Instant;
+
+const CONTROLLER: &str = "orders-controllers-0-0";
+const THREE_PARTITIONS: &str = "100:101:102,101:102:100,102:100:101";
+const JAR: &str = "/tmp/ledger.jar";
+
+/// Runs a shell command in the directory of each replica on the broker whose name matches the pattern.
+fn in_replicas(cluster: &TestCluster<'_>, broker: i32, pattern: &str, line: &str) -> Result<String> {
+    let each = format!("for replica in kafka-log/{pattern}; do [ ! -d $replica ] || (cd $replica && {line}); done");
+    let outputs = [0, 1].map(|volume| cluster.in_volume(broker, volume, &each));
+    let output: String = outputs.into_iter().collect::<Result<_>>()?;
+    ensure!(!output.is_empty(), "broker {broker} has no replica {pattern}");
+    Ok(output)
+}
+
+/// `size` is the new one, as for `truncate`. In it, `$bytes` is the present size.
+fn cut(cluster: &TestCluster<'_>, broker: i32, pattern: &str, size: &str) -> Result<()> {
+    let line =
+        format!("last=$(ls *.log | tail -1) && bytes=$(stat -c %s $last) && truncate -s {size} $last && echo cut");
+    in_replicas(cluster, broker, pattern, &line).map(drop)
+}
+
+fn cut_in_half(cluster: &TestCluster<'_>, broker: i32, partition: &str) -> Result<()> {
+    cut(cluster, broker, partition, "$((bytes / 2))")
+}
+
+/// The processes go on if the result is dropped before they are killed.
+fn stop<'a>(cluster: &TestCluster<'a>, pods: &[String]) -> Result<Processes<'a>> {
+    let names: Vec<&str> = pods.iter().map(String::as_str).collect();
+    let mut processes = Processes::of(cluster.context, NAMESPACE, &names)?;
+    processes.stop()?;
+    Ok(processes)
+}
+
+/// New pods start at once. The kubelet would delay the start of a container more after each crash.
+fn reboot(cluster: &TestCluster<'_>, pods: &[String]) -> Result<()> {
+    let names = pods.iter().map(String::as_str);
+    let words: Vec<&str> = ["delete", "pod", "--grace-period=1"].into_iter().chain(names).collect();
+    cluster.kubectl(&words).map(drop)
+}
+
+fn all_pods() -> Vec<String> {
+    BROKERS.into_iter().map(pod).chain([CONTROLLER.to_owned()]).collect()
+}
+
+fn wait_registered(cluster: &TestCluster<'_>, brokers: &[i32]) -> Result<()> {
+    cluster
+        .context
+        .wait_until(&format!("the brokers {brokers:?} serve"), TIMEOUT, || {
+            for broker in brokers {
+                let ready = cluster.field(&format!("pod/{}", pod(*broker)), ".status.containerStatuses[0].ready")?;
+                ensure!(ready == "true", "{}", cluster.status("nextAction")?);
+            }
+            Ok(Some(()))
+        })
+}
+
+/// Also checks that all replicas have the same bytes, and deletes the topic.
+fn expect_whole(cluster: &TestCluster<'_>, topic: &str, partitions: i32, records: u32) -> Result<()> {
+    wait_registered(cluster, &BROKERS)?;
+    cluster.expect_records(topic, records)?;
+    cluster.settle()?;
+
+    for partition in 0..partitions {
+        let name = format!("{topic}-{partition}");
+        let digests = BROKERS.map(|broker| in_replicas(cluster, broker, &name, "cat *.log | sha256sum"));
+        let digests: BTreeSet<String> = digests.into_iter().collect::<Result<_>>()?;
+        ensure!(digests.len() == 1, "the replicas of {name} differ");
+    }
+    cluster.delete_topic(topic)
+}
+
+/// Whichever broker leads last, it lacks records of one partition.
+fn cut_one_partition_each(cluster: &TestCluster<'_>, pods: &[String], topic: &str) -> Result<()> {
+    cluster.create_topic(topic, THREE_PARTITIONS, 2)?;
+    cluster.write(topic, 6000)?;
+
+    let _stopped = stop(cluster, pods)?;
+    for (partition, broker) in (0..).zip(BROKERS) {
+        cut_in_half(cluster, broker, &format!("{topic}-{partition}"))?;
+    }
+    reboot(cluster, pods)?;
+    expect_whole(cluster, topic, 3, 6000)?;
+
+    let log = cluster.kubectl(&["logs", &pod(100), "-c", "kafka"])?;
+    for line in log.lines().filter(|line| line.starts_with("copied")) {
+        println!("          {line}");
+    }
+    Ok(())
+}
+
+pub fn all_return(cluster: &mut TestCluster<'_>) -> Result<()> {
+    cut_one_partition_each(cluster, &all_pods(), "payments")
+}
+
+pub fn late_last_leader(cluster: &mut TestCluster<'_>) -> Result<()> {
+    cluster.create_topic("late", "100:101:102", 2)?;
+    cluster.write("late", 1000)?;
+
+    let mut first = cluster.freeze(100)?;
+    let _second = cluster.freeze(101)?;
+    let _last = cluster.freeze(102)?;
+    first.go_on()?;
+    reboot(cluster, &[pod(101)])?;
+    wait_registered(cluster, &[100, 101])?;
+
+    cut_in_half(cluster, 102, "late-0")?;
+    reboot(cluster, &[pod(102)])?;
+    expect_whole(cluster, "late", 1, 1000)
+}
+
+pub fn dead_machine(cluster: &mut TestCluster<'_>) -> Result<()> {
+    cluster.create_topic("dead", "100:101:102,101:102:100", 2)?;
+    cluster.write("dead", 2000)?;
+
+    let mut dead = cluster.freeze(100)?;
+    let others = [pod(101), pod(102)];
+    let _stopped = stop(cluster, &others)?;
+    cut_in_half(cluster, 101, "dead-0")?;
+    cut_in_half(cluster, 102, "dead-1")?;
+    reboot(cluster, &others)?;
+
+    cluster.wait_status("nodes[*].message", "broker 100 may have records that it has lost")?;
+    let waits = ["broker 101 waits for 100", "broker 102 waits for 100"];
+    println!("{}", cluster.plugin.eventually("elect orders", 3, &waits)?);
+    let starts = ["broker 101 starts without 100", "broker 102 starts without 100"];
+    println!(
+        "{}",
+        cluster.plugin.expect("elect orders --without 100 --yes", 0, &starts)?
+    );
+
+    wait_registered(cluster, &[101, 102])?;
+    dead.go_on()?;
+    expect_whole(cluster, "dead", 2, 2000)
+}
+
+pub fn timestamps_out_of_order(cluster: &mut TestCluster<'_>) -> Result<()> {
+    cluster.create_topic("dated", "100:101:102", 2)?;
+    cluster.admin.put(&ledger::jar()?.to_string_lossy(), JAR)?;
+    cluster
+        .admin
+        .java(JAR, "-XX:TieredStopAtLevel=1 ledger.FutureRecord", "dated")?;
+
+    // The first leader gets the longest log, with records that no other broker has.
+    let mut followers = stop(cluster, &[pod(101)])?;
+    let mut last = cluster.freeze(102)?;
+    cluster.admin.set_bootstrap(address(100));
+    cluster.produce("dated", 800, "acks=1 --throughput -1")?;
+    let _deposed = cluster.freeze(100)?;
+    followers.go_on()?;
+    last.go_on()?;
+    cluster.admin.set_bootstrap(address(101));
+    cluster.write("dated", 500)?;
+
+    let _intact = cluster.freeze(101)?;
+    let _last = cluster.freeze(102)?;
+    cluster.lose_volumes(102, &[0, 1])?;
+    reboot(cluster, &[pod(100), pod(101)])?;
+    cluster.admin.set_bootstrap(BROKERS.map(address).join(","));
+
+    wait_registered(cluster, &[100, 101])?;
+    let choice = ["100: 801 (epoch 0)", "--yes elects 101"];
+    cluster.plugin.eventually("elect orders --topic dated", 0, &choice)?;
+    follow_status(cluster)?;
+    expect_whole(cluster, "dated", 1, 501)
+}
+
+/// In each partition, one broker keeps all records, and the others lose up to 25 kB.
+pub fn under_load(cluster: &mut TestCluster<'_>) -> Result<()> {
+    let load = Load {
+        rate: 600,
+        ..Load::new("cuts")
+    };
+    let ledger = Ledger::start(cluster.context, NAMESPACE, CLUSTER, load.in_batches())?;
+    let pods = all_pods();
+
+    let mut outages = Vec::new();
+    for seed in 0..if cluster.context.full { 20 } else { 2 } {
+        cluster.settle()?;
+        ledger.wait_written(3000, TIMEOUT)?;
+        let _stopped = stop(cluster, &pods)?;
+
+        for partition in 0..6 {
+            let draw = |purpose: i32| {
+                let digest = local_cluster::digest::hex(format!("{seed} {partition} {purpose}").as_bytes());
+                u8::from_str_radix(digest.get(..2).unwrap_or_default(), 16).map(i32::from)
+            };
+            let intact = 100 + draw(0)? % 3;
+            for broker in BROKERS.into_iter().filter(|broker| *broker != intact) {
+                cut(
+                    cluster,
+                    broker,
+                    &format!("cuts-*-{partition}"),
+                    &format!("-{}", 97 * draw(broker)?),
+                )?;
+            }
+        }
+
+        reboot(cluster, &pods)?;
+        let returned = Instant::now();
+        ledger.wait_written(600, TIMEOUT)?;
+        outages.push(returned.elapsed().as_secs());
+        wait_registered(cluster, &BROKERS)?;
+    }
+
+    let report = ledger.finish()?;
+    let findings = &report.findings;
+    println!("          seconds from the deletion of the pods until writes succeed: {outages:?}");
+    println!(
+        "          {} records acknowledged, {} lost",
+        findings.acked, findings.lost
+    );
+    report.verdict()?;
+    cluster.settle()
+}
+
+pub fn both_roles(cluster: &mut TestCluster<'_>) -> Result<()> {
+    let mut pool = broker_pool("brokers", 3, &["1Gi", "1Gi"]);
+    let roles = json!({"roles": ["Controller", "Broker"], "firstNodeId": 100});
+    crate::harness::resources::merge(&mut pool, &roles);
+    let jvm = json!({"options": ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]});
+    let patch = json!({"nodePools": [pool], "tuning": {"jvm": jvm}});
+    *cluster = TestCluster::start_with(cluster.context, 3, &[], &patch)?;
+
+    cluster.create_topic("shared", THREE_PARTITIONS, 2)?;
+    cluster.write("shared", 3000)?;
+    let two = [pod(100), pod(101)];
+    let _stopped = stop(cluster, &two)?;
+    for broker in [100, 101] {
+        cluster.kubectl(&["delete", &cluster.claim(broker, 1)?, "--wait=false"])?;
+    }
+    reboot(cluster, &two)?;
+    expect_whole(cluster, "shared", 3, 3000)?;
+
+    cut_one_partition_each(cluster, &BROKERS.map(pod), "payments")
+}
