@@ -9,6 +9,8 @@ use super::configs::{ConfigChange, ConfigEntry, ConfigOp, ConfigQuery, ConfigRes
 use super::endpoint::Target;
 use super::errors::{BrokerError, ErrorCode, KafkaError, Outcomes, ResourceConfigs};
 use super::features::FeatureChange;
+use super::log::Leader;
+use super::metadata_log::ElectionPage;
 use super::partition::{LogDir, LogEnds, Reassignment, TopicPartition};
 use super::quotas::{QuotaChange, QuotaEntity, QuotaFilter, QuotaValues};
 use super::tiered_topics::{RemoteRead, TieredTopics, Uploads};
@@ -277,6 +279,11 @@ pub trait KafkaAdmin: Send + Sync {
         _epochs: BTreeMap<TopicPartition, i32>,
     ) -> AdminFuture<'_, BTreeMap<TopicPartition, i64>> {
         no_endpoint(leader)
+    }
+
+    /// The unclean leader elections in the part of the active controller's metadata log that begins at this offset.
+    fn unclean_elections(&self, controller: Leader, _offset: i64) -> AdminFuture<'_, ElectionPage> {
+        no_endpoint(controller.id)
     }
 
     /// Moves replicas of one broker to other log dirs of the same broker, given by path.

@@ -12,7 +12,8 @@ use super::connection_pool::{Pool, Transport};
 use super::endpoint::{Endpoints, Target};
 use super::errors::{KafkaError, Outcomes, ResourceConfigs};
 use super::features::FeatureChange;
-use super::log::ClusterMetadata;
+use super::log::{ClusterMetadata, Leader};
+use super::metadata_log::{ElectionPage, election_page};
 use super::partition::{LogDir, LogEnds, Reassignment, TopicPartition};
 use super::quotas::{QuotaChange, QuotaEntity, QuotaFilter, QuotaValues};
 use super::response_memory::ResponseBudget;
@@ -338,6 +339,10 @@ impl KafkaAdmin for KafkaClient {
         self.caller
             .call(Target::Node(leader), wire::log_ends::EpochEnds { epochs })
             .boxed()
+    }
+
+    fn unclean_elections(&self, controller: Leader, offset: i64) -> AdminFuture<'_, ElectionPage> {
+        election_page(&self.caller, controller, offset).boxed()
     }
 
     fn alter_replica_log_dirs(

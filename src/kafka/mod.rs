@@ -27,6 +27,7 @@ mod invalid_responses;
 pub mod log;
 pub mod log_client;
 mod loggers;
+pub(crate) mod metadata_log;
 pub(crate) mod node_versions;
 pub mod partition;
 pub mod quotas;

@@ -13,8 +13,9 @@ use super::errors::ProtocolFault;
 
 const MIB: usize = 1024 * 1024;
 
-/// The largest response to any request, in bytes.
-pub(super) const LARGEST: usize = 8 * MIB;
+/// The largest response to any request, in bytes. A controller may send 8 MiB of its log and a header, whatever the
+/// request asks for (`KafkaRaftClient.MAX_FETCH_SIZE_BYTES`).
+pub(super) const LARGEST: usize = 8 * MIB + 4096;
 /// Partitions of one cluster, or items of one list: 100,000 and some reserve.
 pub(super) const PARTITIONS: usize = 1 << 17;
 /// Entries that several responses to one query may list together: three replicas of 100,000 partitions, or 40 settings

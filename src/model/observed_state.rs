@@ -34,6 +34,9 @@ pub struct ObservedState {
     /// Brokers that got such a PVC, until the status says whether their partitions have lost records.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub unchecked_brokers: BTreeSet<i32>,
+    /// The unclean leader elections before this offset of the metadata log were reported.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) elections_checked_until: Option<i64>,
     /// Brokers that a user has allowed to start although other replicas may lose records.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub loss_accepted: BTreeSet<i32>,

@@ -147,7 +147,7 @@ fn of_cause(cause: Cause, message: &str) -> Diagnosis {
         C::VolumeFull | C::WritesDenied => is(Health::Critical).see(Runbook::DiskFull),
         C::VolumeCannotGrow => is(Health::Warning).see(Runbook::DiskFull),
         C::KafkaNotObserved => is(Health::Unknown).see(Runbook::OperatorDown),
-        C::InvalidSpec | C::Failing | C::RequestUnreadable | C::ConfigRefused | C::AclsFailing => {
+        C::InvalidSpec | C::Failing | C::RequestUnreadable | C::ConfigRefused | C::DataLossUnknown | C::AclsFailing => {
             is(Health::Warning).see(Runbook::OperatorDown)
         }
         C::NodesFailing | C::PodRejected | C::NodesStarting | C::StaleMetadata => {

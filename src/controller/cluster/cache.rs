@@ -15,6 +15,7 @@ use super::snapshot::kafka::CachedClient;
 use super::snapshot::pending_resizes::Resizes;
 use super::snapshot::restart_requests::RestartRequests;
 use super::snapshot::tiered_storage::TieredStorageCache;
+use super::snapshot::unclean_elections::UncleanElections;
 use super::state::StateCache;
 use crate::api::ProductionKafkaStatus;
 use crate::kafka::KafkaAdmin;
@@ -57,6 +58,7 @@ pub struct Observations {
     pub disk_usage: DiskUsage,
     pub consumer_lag: ConsumerLag,
     pub high_watermarks: HighWatermarks,
+    pub(crate) unclean_elections: UncleanElections,
     pub broker_load: LoadCache,
     pub tiered_storage: TieredStorageCache,
     /// When the first certificate expires.

@@ -138,12 +138,7 @@ pub async fn usage(context: &Context, input: &mut ClusterInput, last: &mut Obser
         .consumer_lag_problem
         .clone_from(&last.consumer_lag.problem);
 
-    let ends = last.high_watermarks.observe(admin.as_deref(), input).await;
-    input.snapshot.data_loss.clone_from(&last.high_watermarks.loss);
-    input
-        .snapshot
-        .checked_brokers
-        .clone_from(&last.high_watermarks.checked_brokers);
+    let ends = losses(input, last).await;
 
     input.snapshot.broker_load.clone_from(&last.broker_load.brokers);
     last.certificates_until = input.snapshot.certificates.first_expiry;
@@ -154,6 +149,24 @@ pub async fn usage(context: &Context, input: &mut ClusterInput, last: &mut Obser
 
     last.tiered_storage.observe(admin.as_deref(), input).await;
     input.snapshot.tiered_storage = last.tiered_storage.snapshot.clone();
+    ends
+}
+
+async fn losses(input: &mut ClusterInput, last: &mut Observations) -> Option<LogEnds> {
+    let admin = last.admin();
+    let watermarks = &mut last.high_watermarks;
+
+    if let Some(admin) = admin.as_deref()
+        && let Some(message) = last.unclean_elections.observe(admin, input).await
+    {
+        watermarks.add_possible_loss(input, &message);
+    }
+    let ends = watermarks.observe(admin.as_deref(), input).await;
+
+    let snapshot = &mut input.snapshot;
+    snapshot.data_loss.clone_from(&watermarks.loss);
+    snapshot.checked_brokers.clone_from(&watermarks.checked_brokers);
+    snapshot.elections.clone_from(&last.unclean_elections.check);
     ends
 }
 

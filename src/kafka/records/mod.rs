@@ -10,7 +10,7 @@ mod record;
 mod stored;
 #[cfg(test)]
 mod tests;
-mod varint;
+pub(super) mod varint;
 
 pub use batch::{Batch, Origin, Run};
 pub use extract::{Extract, Sizes, extract, extract_before};

@@ -3,6 +3,12 @@
 use std::io::Read;
 
 pub fn read(from: &mut impl Read) -> Option<i64> {
+    let number = read_unsigned(from)?;
+    let magnitude = i64::try_from(number >> 1).ok()?;
+    Some(if number & 1 == 0 { magnitude } else { !magnitude })
+}
+
+pub fn read_unsigned(from: &mut impl Read) -> Option<u64> {
     let mut number = 0_u64;
     let mut shift = 0;
 
@@ -13,8 +19,7 @@ pub fn read(from: &mut impl Read) -> Option<i64> {
 
         number |= u64::from(byte & 0x7f).checked_shl(shift)?;
         if byte & 0x80 == 0 {
-            let magnitude = i64::try_from(number >> 1).ok()?;
-            return Some(if number & 1 == 0 { magnitude } else { !magnitude });
+            return Some(number);
         }
         shift += 7;
     }

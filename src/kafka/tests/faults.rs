@@ -173,8 +173,8 @@ async fn a_response_above_its_size_limit_is_rejected_before_it_is_read() {
     for (length, limit) in [
         (2 * 1024 * 1024 + 1, 2 * MIB),
         (i32::MAX, 2 * MIB),
-        (3, 8 * MIB),
-        (-1, 8 * MIB),
+        (3, 8 * MIB + 4096),
+        (-1, 8 * MIB + 4096),
     ] {
         let script = Script::new().on::<DescribeClusterRequest>(move |_, _| Step::FrameLength(length));
         let broker = ScriptedBroker::plain(script).await;

@@ -155,9 +155,12 @@ pub enum Cause {
     /// A listener's former address is still open.
     /// Move clients to the new one.
     ListenerChanging,
-    /// Kafka has lost records or topics.
+    /// Kafka has lost records or topics, or may have.
     /// Tell their owners, and [acknowledge it](runbooks/lost-replicas.md#after-a-loss).
     DataLost,
+    /// The operator can't read the metadata log, which shows unclean leader elections.
+    /// Check that it can reach the controllers.
+    DataLossUnknown,
     /// The resource was deleted, and deletion protection keeps it.
     /// See [deletion](deletion-and-adoption.md#protection).
     DeletionHeld,
@@ -252,7 +255,7 @@ impl Cause {
             Self::VolumeFull | Self::VolumeCannotGrow | Self::DataLost | Self::TieredStorageFailing => {
                 row(FIX, Effect::None, READY)
             }
-            Self::AclsFailing => row(RETRY, Effect::None, READY),
+            Self::AclsFailing | Self::DataLossUnknown => row(RETRY, Effect::None, READY),
         }
     }
 

@@ -40,6 +40,18 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
         plan.save(StateChange::BrokersChecked(checked.clone()));
     }
 
+    if let Some(offset) = input.snapshot.elections_checked_until() {
+        let last_election = input.snapshot.elections.last_election;
+        let has_new_election = |saved| last_election.is_some_and(|election| (saved..offset).contains(&election));
+        if before
+            .elections_checked_until
+            .is_none_or(|saved| saved > offset || has_new_election(saved))
+        {
+            plan.actions
+                .push(Action::SaveState(StateChange::ElectionsChecked(offset)));
+        }
+    }
+
     let listeners = listeners(input);
     if listeners != before.listeners && listeners.is_changing() {
         plan.again_in(BUSY_INTERVAL);

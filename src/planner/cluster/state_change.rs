@@ -42,6 +42,8 @@ pub enum StateChange {
     NodesRemoved(BTreeSet<i32>),
     /// The status says what these brokers have lost with their former PVCs, if anything.
     BrokersChecked(BTreeSet<i32>),
+    /// The status has the unclean leader elections before this offset of the metadata log.
+    ElectionsChecked(i64),
     VolumesReplaced(i32, NodeVolumes),
     /// The node's volumes already have the StorageClass that the resource names now.
     StorageClassNamed(i32, NodeVolumes),
@@ -96,6 +98,7 @@ impl StateChange {
             }
             Self::NodesRemoved(ids) => state.drained = &state.drained - &ids,
             Self::BrokersChecked(ids) => state.observed.unchecked_brokers.retain(|id| !ids.contains(id)),
+            Self::ElectionsChecked(offset) => state.observed.elections_checked_until = Some(offset),
             Self::VolumesReplaced(id, volumes) | Self::StorageClassNamed(id, volumes) => {
                 state.disks.insert(id, volumes);
             }

@@ -1,8 +1,9 @@
 //! Events of brokers that hold records, and what the person on call does about them.
 
+use crate::api::ACKNOWLEDGE_DATA_LOSS;
 use crate::kafka::TopicPartition;
 use crate::model::start_check::ACCEPT_DATA_LOSS;
-use crate::tests::simulation::{CLUSTER, Simulation, brokers, metadata_claim, replication};
+use crate::tests::simulation::{CLUSTER, Simulation, brokers, clock, metadata_claim, replication};
 use proptest::prelude::*;
 use serde_json::{Value, json};
 
@@ -108,7 +109,11 @@ pub fn power_cut(simulation: &Simulation, last: usize, fullest: usize) {
 
 /// Follows the runbook for lost replicas, if the status asks for that.
 pub fn repair(simulation: &Simulation) {
-    if simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"]["cause"] != "StartBlocked" {
+    let status = &simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"];
+    if status["cause"] == "DataLost" {
+        acknowledge(simulation, status["dataLoss"]["message"].as_str().unwrap());
+    }
+    if status["cause"] != "StartBlocked" {
         return;
     }
     brokers::elect(&simulation.kafka);
@@ -123,5 +128,22 @@ pub fn repair(simulation: &Simulation) {
                 pod["metadata"]["annotations"][ACCEPT_DATA_LOSS] = json!("true");
             });
         }
+    }
+}
+
+/// A loss that the faults don't explain stays, so that the history fails.
+fn acknowledge(simulation: &Simulation, message: &str) {
+    let state = simulation.kafka.state();
+    let is_explained = if message.contains("has lost") {
+        !state.replication.abandoned.is_empty()
+    } else {
+        !state.unclean_elections.is_empty()
+    };
+    drop(state);
+
+    if is_explained {
+        simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
+            cluster["metadata"]["annotations"][ACKNOWLEDGE_DATA_LOSS] = json!(clock::now());
+        });
     }
 }

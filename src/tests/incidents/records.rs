@@ -33,6 +33,16 @@ async fn wait_for(simulation: &mut Simulation, text: &str) {
     );
 }
 
+/// Also checks that the status claims no certain loss.
+async fn acknowledge_possible_loss(simulation: &mut Simulation) {
+    wait_for(simulation, "may have lost the newest records of payments").await;
+    ticks(simulation, 5).await;
+    assert!(!told(simulation).contains("has lost"), "{}", told(simulation));
+
+    annotate(simulation, crate::api::ACKNOWLEDGE_DATA_LOSS, &clock::now().to_string());
+    wait_for(simulation, "nothing to do").await;
+}
+
 fn allowed_evictions(simulation: &Simulation) -> Value {
     simulation.get("poddisruptionbudgets", "orders-brokers").unwrap()["spec"]["maxUnavailable"].clone()
 }
@@ -50,7 +60,7 @@ fn the_last_leader_waits_with_an_empty_or_older_volume_also_if_it_starts_first()
             simulation.kafka.state().dead.clear();
             wait_for(&mut simulation, "FewerRecords").await;
             brokers::elect(&simulation.kafka);
-            wait_for(&mut simulation, "nothing to do").await;
+            acknowledge_possible_loss(&mut simulation).await;
 
             assert_eq!(
                 simulation
@@ -90,10 +100,40 @@ fn after_a_power_cut_the_fullest_replicas_win_without_the_operator_or_a_person()
             simulation.work_without_operator(10);
             assert_eq!(simulation.kafka.brokers_up().len(), 3);
             assert_eq!(ends(&simulation, &[100, 101, 102]), [100].into());
-            wait_for(&mut simulation, "nothing to do").await;
+            acknowledge_possible_loss(&mut simulation).await;
             simulation.assert_no_violations();
         });
     }
+}
+
+#[test]
+fn an_unclean_election_is_reported_once_wherever_the_operator_is_killed() {
+    for write in 1..=4 {
+        on_one_thread(async {
+            let mut simulation = with_records(90).await;
+            power_cut(&simulation, 0, 0);
+            simulation.work_without_operator(10);
+            simulation.arm_fault((simulation.writes() + write, Fault::KillBefore));
+            acknowledge_possible_loss(&mut simulation).await;
+
+            simulation.kill();
+            ticks(&mut simulation, 20).await;
+            assert_eq!(simulation.gauge("data_lost"), "0");
+        });
+    }
+}
+
+#[test]
+fn the_status_says_if_elections_cannot_be_checked() {
+    on_one_thread(async {
+        let mut simulation = with_records(90).await;
+        simulation.kafka.state().withholds_metadata_log = true;
+        power_cut(&simulation, 0, 0);
+        wait_for(&mut simulation, "unknown whether a leader election has lost records").await;
+
+        simulation.kafka.state().withholds_metadata_log = false;
+        acknowledge_possible_loss(&mut simulation).await;
+    });
 }
 
 #[test]
@@ -134,7 +174,7 @@ fn consent_to_a_loss_counts_once() {
             assert!(runs(&simulation), "after {consent}");
 
             simulation.kafka.state().dead.clear();
-            wait_for(&mut simulation, "nothing to do").await;
+            acknowledge_possible_loss(&mut simulation).await;
         }
     });
 }

@@ -69,6 +69,7 @@ fn masked(key: &Key, object: &Value) -> Value {
     }
     if let Some(observed) = object.pointer_mut("/data/observed.json") {
         *observed = serde_json::from_str(observed.as_str().unwrap()).unwrap();
+        observed.as_object_mut().unwrap().remove("electionsCheckedUntil");
     }
     mask_leader(&mut object);
     if key.plural == "jobs" {

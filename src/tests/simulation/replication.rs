@@ -3,6 +3,7 @@
 
 use super::kafka::KafkaState;
 use super::partition::Election;
+use crate::kafka::metadata_log::UncleanElection;
 use crate::kafka::{BrokerError, ErrorCode, LogDir, LogDirReplica, PartitionState, TopicPartition};
 use std::collections::BTreeSet;
 
@@ -99,6 +100,7 @@ pub fn elect(state: &mut KafkaState, id: &TopicPartition, election: Election) ->
     };
     let replication = &mut state.replication;
     let partition = replication.partitions.get_mut(id).unwrap();
+    let eligible = &partition.isr | &partition.elr;
     let Some(leader) = partition.elect(election, &replicas, &replication.active) else {
         return false;
     };
@@ -107,6 +109,15 @@ pub fn elect(state: &mut KafkaState, id: &TopicPartition, election: Election) ->
     let partition = replication.partitions.get_mut(id).unwrap();
     partition.epoch_ends.push(records);
     partition.acknowledged = records;
+
+    if !eligible.contains(&leader) {
+        state.unclean_elections.push(UncleanElection {
+            offset: state.records,
+            topic: state.topics[&id.topic].id,
+            partition: id.partition,
+        });
+        state.records += 1;
+    }
     true
 }
 

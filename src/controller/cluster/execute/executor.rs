@@ -37,6 +37,12 @@ impl Executor<'_> {
             return Ok(());
         }
 
+        // The metadata log also grows in an idle cluster, so that alone causes no write. With a recent offset, the next
+        // process has less to read.
+        if let Some(offset) = self.input.snapshot.elections_checked_until() {
+            StateChange::ElectionsChecked(offset).apply(&mut next, cluster);
+        }
+
         if !matches!(change, StateChange::Observed { .. } | StateChange::DailySampleTaken(_)) {
             tracing::info!(cluster = %cluster.names.cluster, ?change, "saving the cluster state");
         }

@@ -107,6 +107,12 @@ impl HighWatermarks {
         Some(ends)
     }
 
+    /// The next reading is then due at once, because it may show which offsets are lost.
+    pub(crate) fn add_possible_loss(&mut self, input: &ClusterInput, message: &str) {
+        self.loss = Some(data_loss::with_new_loss(input, self.loss.as_ref(), message));
+        self.is_incomplete = true;
+    }
+
     fn note_unverifiable(&mut self, view: &PartitionsView, brokers: &BTreeSet<i32>) {
         for partition in &view.partitions {
             let depends_on = match partition.replicas.as_slice() {

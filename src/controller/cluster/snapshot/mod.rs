@@ -17,6 +17,7 @@ pub(crate) mod replicas;
 pub(crate) mod restart_requests;
 mod retentions;
 pub mod tiered_storage;
+pub(crate) mod unclean_elections;
 pub(crate) mod validation_facts;
 pub(crate) mod volume_claims;
 pub(crate) mod zones;

@@ -49,6 +49,7 @@ pub struct Snapshot {
     pub data_loss: Option<crate::api::DataLossStatus>,
     /// Brokers with a new PVC whose partitions were checked for a loss.
     pub checked_brokers: BTreeSet<i32>,
+    pub(crate) elections: ElectionCheck,
     pub broker_load: BTreeMap<i32, BrokerLoad>,
     pub rates: Arc<PartitionRates>,
     pub tiered_storage: TieredStorageSnapshot,
@@ -71,6 +72,27 @@ pub struct Snapshot {
     pub apply_failed: bool,
     /// The cluster runs with the last valid spec.
     pub is_spec_rejected: bool,
+}
+
+impl Snapshot {
+    /// `None` until the status has what was found: if the operator ends now, its next process must find it again.
+    pub(crate) const fn elections_checked_until(&self) -> Option<i64> {
+        if self.data_loss.is_some() {
+            None
+        } else {
+            self.elections.next_offset
+        }
+    }
+}
+
+/// How far the metadata log was searched for unclean leader elections.
+#[derive(Clone, Default)]
+pub(crate) struct ElectionCheck {
+    pub next_offset: Option<i64>,
+    /// Offset of the last one that this process has found.
+    pub last_election: Option<i64>,
+    /// Why the log can't be read, if that has lasted.
+    pub problem: Option<String>,
 }
 
 #[derive(Clone, Default)]

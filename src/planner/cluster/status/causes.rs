@@ -95,6 +95,7 @@ pub(super) fn of_health(input: &ClusterInput, status: &ProductionKafkaStatus) ->
         (Cause::VolumeDeleted, deleted),
         (Cause::AclsFailing, acls),
         (Cause::DataLost, status.data_loss.as_ref().map(data_loss::advice)),
+        (Cause::DataLossUnknown, snapshot.elections.problem.clone()),
         (Cause::ListenerChanging, listener),
     ]);
 

@@ -153,9 +153,15 @@ impl<'a> TestCluster<'a> {
         self.settle_within(TIMEOUT)
     }
 
+    /// Most incidents end with an unclean election, which this acknowledges. A certain loss stays in the way.
     pub fn settle_within(&self, timeout: Duration) -> Result<()> {
-        self.context
-            .wait_until("the cluster is settled", timeout, || self.ensure_settled().map(Some))
+        self.context.wait_until("the cluster is settled", timeout, || {
+            let loss = self.status("dataLoss.message")?;
+            if loss.contains("unclean leader election") && !loss.contains("has lost") {
+                self.request("acknowledge-data-loss")?;
+            }
+            self.ensure_settled().map(Some)
+        })
     }
 
     /// `assignment` is as for `kafka-topics.sh`: `100:101,101:102` are two partitions with two replicas each.

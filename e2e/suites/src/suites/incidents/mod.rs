@@ -75,6 +75,10 @@ const OF_POWER_CUTS: &[(&str, Test)] = &[
         power_cuts::all_return,
     ),
     (
+        "a loss is reported although no operator ran",
+        power_cuts::without_operator,
+    ),
+    (
         "a last leader that returns late elects a fuller replica",
         power_cuts::late_last_leader,
     ),

@@ -2,7 +2,7 @@
 
 use super::fixture::{BROKERS, CLUSTER, NAMESPACE, TIMEOUT, TestCluster, address, broker_pool, pod};
 use super::lost_volumes::follow_status;
-use crate::harness::Processes;
+use crate::harness::{Processes, install};
 use crate::ledger::{Ledger, Load};
 use anyhow::{Result, ensure};
 use local_cluster::build::ledger;
@@ -103,6 +103,25 @@ pub fn all_return(cluster: &mut TestCluster<'_>) -> Result<()> {
     cut_one_partition_each(cluster, &all_pods(), "payments")
 }
 
+/// No disk has the newest records, and no operator has seen them.
+pub fn without_operator(cluster: &mut TestCluster<'_>) -> Result<()> {
+    cluster.create_topic("unseen", "100:101:102", 2)?;
+    install::scale(cluster.context, 0)?;
+    cluster.write("unseen", 1000)?;
+
+    let _stopped = stop(cluster, &all_pods())?;
+    for broker in BROKERS {
+        cut_in_half(cluster, broker, "unseen-0")?;
+    }
+    reboot(cluster, &all_pods())?;
+    wait_registered(cluster, &BROKERS)?;
+
+    install::scale(cluster.context, 1)?;
+    cluster.wait_status("nextAction", "may have lost the newest records of unseen-0")?;
+    cluster.settle()?;
+    cluster.delete_topic("unseen")
+}
+
 pub fn late_last_leader(cluster: &mut TestCluster<'_>) -> Result<()> {
     cluster.create_topic("late", "100:101:102", 2)?;
     cluster.write("late", 1000)?;
@@ -172,6 +191,7 @@ pub fn timestamps_out_of_order(cluster: &mut TestCluster<'_>) -> Result<()> {
     let choice = ["100: 801 (epoch 0)", "--yes elects 101"];
     cluster.plugin.eventually("elect orders --topic dated", 0, &choice)?;
     follow_status(cluster)?;
+    cluster.wait_status("dataLoss.message", "dated-0")?;
     expect_whole(cluster, "dated", 1, 501)
 }
 

@@ -1,0 +1,122 @@
+//! Follows the metadata log, because an unclean leader election may lose records that are newer than the last reading of
+//! the high watermarks. The log also has the elections that happened while no operator ran.
+
+use crate::kafka::log::Leader;
+use crate::kafka::{KafkaAdmin, KafkaError, PartitionState, PartitionsView, TopicId};
+use crate::model::age::is_recent;
+use crate::model::text::short_list;
+use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::snapshot::ElectionCheck;
+use jiff::{SignedDuration, Timestamp};
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+/// The status waits for the answers, so that it isn't green after a loss.
+const TIMEOUT: Duration = Duration::from_secs(3);
+/// A change of the active controller causes errors for a shorter time.
+const REPORT_ERRORS_AFTER: SignedDuration = SignedDuration::from_mins(2);
+const MAX_LISTED_TOPICS: usize = 50;
+
+type PartitionsByTopic = BTreeMap<TopicId, BTreeSet<i32>>;
+
+#[derive(Clone, Default)]
+pub struct UncleanElections {
+    pub check: ElectionCheck,
+    failing_since: Option<Timestamp>,
+}
+
+impl UncleanElections {
+    /// Returns the message of a new possible loss.
+    pub async fn observe(&mut self, admin: &dyn KafkaAdmin, input: &ClusterInput) -> Option<String> {
+        self.check.problem = None;
+        let view = input.partitions()?;
+        let quorum = input.quorum()?;
+        let end = quorum.high_watermark?;
+        let controller = Leader {
+            id: quorum.leader_id?,
+            epoch: Some(quorum.leader_epoch),
+        };
+
+        // Version 0.3.0 has saved no offset. The log gets shorter only when the quorum is recovered.
+        let known = self.check.next_offset.or(input.state.observed.elections_checked_until);
+        self.check.next_offset = Some(known.map_or(end, |offset| offset.min(end)));
+
+        let mut elected = PartitionsByTopic::new();
+        match tokio::time::timeout(TIMEOUT, self.read(admin, controller, end, &mut elected)).await {
+            Ok(Ok(())) => self.failing_since = None,
+            Ok(Err(error)) => self.note_failure(&error.explain(), input.now),
+            Err(timeout) => self.note_failure(&timeout.to_string(), input.now),
+        }
+        describe(view, elected)
+    }
+
+    /// Records after `end` are left for the next time, because the names of their topics may not be known yet.
+    async fn read(
+        &mut self,
+        admin: &dyn KafkaAdmin,
+        controller: Leader,
+        end: i64,
+        elected: &mut PartitionsByTopic,
+    ) -> Result<(), KafkaError> {
+        while let Some(offset) = self.check.next_offset.filter(|offset| *offset < end) {
+            let page = admin.unclean_elections(controller, offset).await?;
+            if page.next_offset <= offset {
+                return Err(KafkaError::missing("Fetch", &format!("offset {offset}")));
+            }
+
+            for election in page.elections.iter().filter(|election| election.offset < end) {
+                elected.entry(election.topic).or_default().insert(election.partition);
+                self.check.last_election = Some(election.offset);
+            }
+            self.check.next_offset = Some(page.next_offset.min(end));
+            self.failing_since = None;
+        }
+        Ok(())
+    }
+
+    fn note_failure(&mut self, error: &str, now: Timestamp) {
+        tracing::debug!(error, "can't read the metadata log");
+
+        let since = *self.failing_since.get_or_insert(now);
+        if !is_recent(since, REPORT_ERRORS_AFTER, now) {
+            self.check.problem = Some(format!(
+                "the active controller doesn't send its metadata log, so it is unknown whether a leader election has \
+                 lost records: {error}"
+            ));
+        }
+    }
+}
+
+fn describe(view: &PartitionsView, mut elected: PartitionsByTopic) -> Option<String> {
+    if elected.is_empty() {
+        return None;
+    }
+
+    let mut names = Vec::new();
+    for first in PartitionState::by_topic(&view.partitions).filter_map(<[_]>::first) {
+        let Some(partitions) = elected.remove(&first.topic_id) else {
+            continue;
+        };
+        let topic = &first.topic;
+        tracing::warn!(topic, ?partitions, "an unclean leader election may have lost records");
+
+        names.push(match Vec::from_iter(partitions).as_slice() {
+            [only] => format!("{topic}-{only}"),
+            several => format!("{topic} ({} partitions)", several.len()),
+        });
+    }
+    names.sort_by_cached_key(|name| (name.starts_with("__"), name.clone()));
+
+    // The other topics were deleted, unless Kafka has failed to describe some.
+    if !view.errors.is_empty() {
+        names.extend(elected.keys().map(|id| format!("the topic with id {id}")));
+    }
+    if names.is_empty() {
+        return None;
+    }
+
+    let names = short_list(names.into_iter(), MAX_LISTED_TOPICS).join(", ");
+    Some(format!(
+        "after an unclean leader election, Kafka may have lost the newest records of {names}"
+    ))
+}
