@@ -13,6 +13,8 @@ use std::collections::{BTreeMap, BTreeSet};
 pub const REPORT_PREFIX: &str = "replicas without a leader: ";
 /// It logs its [`WaitReasons`] as JSON after this text.
 pub(crate) const REASONS_PREFIX: &str = "reasons to wait: ";
+/// The reports before this line are outdated. The pod's status keeps its message until Kafka has recovered its logs.
+pub(crate) const WAIT_ENDED: &str = "the broker no longer waits, and starts";
 
 /// The broker's own replica of a partition.
 #[derive(Clone, Copy, Debug)]

@@ -9,7 +9,7 @@ use super::properties::NodeConfig;
 use super::replica_check::ReplicaCheck;
 use super::{NodeInitError, format, own_vote, start_messages, trim};
 use crate::model::start_check::{self, StartCheck, VOLUME_FULL};
-use crate::planner::broker_start::{REASONS_PREFIX, REPORT_PREFIX, StartObstacle, WaitReasons};
+use crate::planner::broker_start::{REASONS_PREFIX, REPORT_PREFIX, StartObstacle, WAIT_ENDED, WaitReasons};
 use crate::planner::start_decision::StartDecision;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -37,12 +37,14 @@ enum BlockReason {
 #[derive(Default, Serialize, Deserialize)]
 struct Marker {
     reported: Option<BlockReason>,
-    /// For other brokers. It isn't a point in time, because the pod may outlive another power cut.
+    /// For brokers that are missing after a crash. It isn't a point in time, because the pod may outlive another power cut.
     waited: Duration,
 }
 
 struct Block {
     reason: BlockReason,
+    /// Other waits must not use up the time that missing brokers get.
+    has_time_limit: bool,
     message: String,
     details: String,
 }
@@ -97,11 +99,15 @@ async fn wait(args: &ConfigureArgs, config: &NodeConfig, starting: &Path) -> Res
 
         // Each check reads all partitions, so a long wait checks less often.
         tokio::time::sleep((began.elapsed() / 20).clamp(CHECK_INTERVAL, REPORT_AFTER)).await;
-        if block.reason != BlockReason::VolumeFull {
+        if block.has_time_limit {
             waited += checked.elapsed();
+            write(&marker_path, &json!(Marker { reported, waited }).to_string())?;
         }
     }
 
+    if reported.is_some() {
+        println!("{WAIT_ENDED}");
+    }
     write(&marker_path, "")
 }
 
@@ -110,6 +116,7 @@ fn full_volume(config: &NodeConfig) -> Option<Block> {
     let directory = &config.metadata_directory;
     trim::is_full(directory).then(|| Block {
         reason: BlockReason::VolumeFull,
+        has_time_limit: false,
         message: format!(
             "{} {VOLUME_FULL}, or see docs/runbooks/disk-full.md",
             directory.display()
@@ -132,6 +139,7 @@ fn replica_block(decision: &StartDecision, cluster: &StartCheck) -> Option<Block
     let reasons = json!(WaitReasons::of(&decision.obstacles));
     Some(Block {
         reason,
+        has_time_limit: decision.waits_with_time_limit(),
         message: start_messages::explain(obstacle, cluster),
         details: format!("{REPORT_PREFIX}{replicas}\n{REASONS_PREFIX}{reasons}"),
     })
@@ -153,4 +161,29 @@ fn write(path: &Path, text: &str) -> Result<(), NodeInitError> {
         path: path.to_owned(),
         source,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_wait_for_a_missing_broker_counts_towards_its_time_limit() {
+        let has_time_limit = |obstacles| {
+            let decision = StartDecision {
+                obstacles,
+                ..StartDecision::default()
+            };
+            replica_block(&decision, &StartCheck::default()).unwrap().has_time_limit
+        };
+        let in_sync = || StartObstacle::InSync {
+            partition: "payments-0".into(),
+        };
+
+        assert!(!has_time_limit(vec![in_sync()]));
+        assert!(has_time_limit(vec![
+            in_sync(),
+            StartObstacle::BrokerAbsent { broker: 100 }
+        ]));
+    }
 }

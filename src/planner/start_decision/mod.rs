@@ -61,6 +61,18 @@ pub(crate) struct FullerReplica {
     pub broker: i32,
 }
 
+impl StartDecision {
+    /// Whether an obstacle ends at [`TIME_LIMIT`].
+    pub fn waits_with_time_limit(&self) -> bool {
+        self.obstacles.iter().any(|obstacle| {
+            matches!(
+                obstacle,
+                StartObstacle::BrokerAbsent { .. } | StartObstacle::BrokerCopying { .. }
+            )
+        })
+    }
+}
+
 impl VolumeFacts {
     /// Only the unflushed ends of the logs may be missing. After other losses, a person decides.
     pub const fn lacks_only_ends(self) -> bool {

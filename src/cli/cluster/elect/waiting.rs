@@ -5,7 +5,7 @@ use crate::cli::cluster::selected::SelectedCluster;
 use crate::cli::error::CommandError;
 use crate::k8s::request::bounded;
 use crate::model::start_check::ACCEPT_DATA_LOSS;
-use crate::planner::broker_start::{REASONS_PREFIX, REPORT_PREFIX, WaitReasons, WaitingReplicas};
+use crate::planner::broker_start::{REASONS_PREFIX, REPORT_PREFIX, WAIT_ENDED, WaitReasons, WaitingReplicas};
 use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::render::labels::BROKER;
 use jiff::Timestamp;
@@ -73,7 +73,7 @@ pub fn runs_no_broker(cluster: &SelectedCluster) -> bool {
 }
 
 fn last_report<T: DeserializeOwned>(log: &str, prefix: &str) -> Option<T> {
-    let mut lines = log.lines().rev();
+    let mut lines = log.lines().rev().take_while(|line| *line != WAIT_ENDED);
     lines.find_map(|line| serde_json::from_str(line.strip_prefix(prefix)?).ok())
 }
 
@@ -133,5 +133,19 @@ impl fmt::Display for BrokerWait {
                 "broker {broker} waits for {absent}, which may have more: start it, or add --without {absent}"
             )
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_last_whole_report_counts_until_the_wait_ends() {
+        let log = format!("{REPORT_PREFIX}[1]\n{REPORT_PREFIX}[2]\n{REPORT_PREFIX}[3");
+        assert_eq!(last_report(&log, REPORT_PREFIX), Some([2]));
+
+        let log = format!("{log}\n{WAIT_ENDED}\nINFO Recovering 40 logs");
+        assert_eq!(last_report::<[i32; 1]>(&log, REPORT_PREFIX), None);
     }
 }
