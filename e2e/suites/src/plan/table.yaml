@@ -46,7 +46,7 @@ suites:
     minutes: 35
     estimated: true
     code: [capacity, incidents/fixture.rs]
-    sources: [src/api/capacity.rs, src/planner/cluster/automatic_rebalance.rs, src/planner/cluster/disk_protection.rs,
+    sources: [src/api/capacity.rs, src/planner/cluster/automatic_rebalance.rs, src/planner/cluster/disk_protection,
       src/planner/cluster/reassignment_throttle.rs, src/planner/cluster/volume_growth.rs, src/planner/reassignment]
 
   certificates:
