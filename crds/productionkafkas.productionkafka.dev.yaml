@@ -91,8 +91,8 @@ spec:
                     type: object
                   protectDisks:
                     description: |-
-                      Rejects writes to the affected topics shortly before full volumes would stop them anyway. Consumers go on. Default:
-                      false.
+                      Slows producers down shortly before full volumes would cause an outage, and rejects writes if that isn't enough.
+                      Consumers go on. Default: false.
                     type: boolean
                   rebalance:
                     description: |-
@@ -3478,6 +3478,11 @@ spec:
                       - topic
                       type: object
                     type: array
+                  producerByteRate:
+                    description: "While `protectDisks` throttles writes: the bytes per second that each producer may send to each broker."
+                    format: int64
+                    nullable: true
+                    type: integer
                   shortages:
                     description: >-
                       What `spec.capacity.workload` needs and the cluster doesn't have.

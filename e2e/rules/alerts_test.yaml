@@ -115,6 +115,8 @@ tests:
   - {series: 'productionkafka_cluster_tiered_storage_healthy{namespace="n", name="good"}', values: '1x60'}
   - {series: 'productionkafka_cluster_tiered_storage_hours_until_full{namespace="n", name="bad"}', values: '5x60'}
   - {series: 'productionkafka_cluster_tiered_storage_hours_until_full{namespace="n", name="good"}', values: '6x60'}
+  - {series: 'productionkafka_cluster_writes_throttled{namespace="n", name="bad"}', values: '1x60'}
+  - {series: 'productionkafka_cluster_writes_throttled{namespace="n", name="good"}', values: '0x60'}
   - {series: 'productionkafka_cluster_writes_denied{namespace="n", name="bad"}', values: '1x60'}
   - {series: 'productionkafka_cluster_writes_denied{namespace="n", name="good"}', values: '0x60'}
   - {series: 'productionkafka_cluster_disk_days_until_full{namespace="n", name="good"}', values: '7x100'}
@@ -152,6 +154,14 @@ tests:
         summary: a volume of n/bad will be full in 5 h, while tiered storage fails
         description: Kafka keeps every segment that isn't uploaded.
         runbook_url: RUNBOOKS/tiered-storage.md
+  - eval_time: 1m
+    alertname: KafkaWritesThrottled
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: n, name: bad}
+      exp_annotations:
+        summary: n/bad slows producers down, because volumes are nearly full
+        description: The event WritesThrottled names the volumes, and the condition CapacitySufficient the remedy.
+        runbook_url: RUNBOOKS/disk-full.md
   - eval_time: 1m
     alertname: KafkaWritesDenied
     exp_alerts:

@@ -19,8 +19,8 @@ pub struct Capacity {
     /// stays uneven. Default: `OnRequest`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rebalance: Option<RebalancePolicy>,
-    /// Rejects writes to the affected topics shortly before full volumes would stop them anyway. Consumers go on. Default:
-    /// false.
+    /// Slows producers down shortly before full volumes would cause an outage, and rejects writes if that isn't enough.
+    /// Consumers go on. Default: false.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub protect_disks: bool,
 }

@@ -5,6 +5,8 @@
 
 use super::listener_changes::ListenerRecords;
 use super::quantities::parse_bytes;
+use super::throttled_writes::ThrottledWrites;
+pub use super::volume_id::VolumeId;
 use super::{NodeVolume, Pool};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -48,6 +50,8 @@ pub struct ObservedState {
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub daily_samples: DailySamples,
     #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) throttled_writes: Option<ThrottledWrites>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub denied_writes: Option<DeniedWrites>,
     /// Only with `capacity.rebalance`.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -58,6 +62,12 @@ pub struct ObservedState {
 }
 
 impl ObservedState {
+    /// Whether writes are denied, or are about to be.
+    pub(crate) fn stops_connectors(&self) -> bool {
+        let is_due = |throttled: &ThrottledWrites| throttled.denial_due_since.is_some();
+        self.denied_writes.is_some() || self.throttled_writes.as_ref().is_some_and(is_due)
+    }
+
     pub fn grown_volume(&self, pool: &Pool, index: usize) -> Option<&GrownVolume> {
         self.grown_volumes.get(&pool.name)?.get(&index)
     }
@@ -110,13 +120,6 @@ pub struct DeniedWrites {
     pub until_percent: i32,
     /// What took most room on them when it began.
     pub largest_topics: Vec<String>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct VolumeId {
-    pub node: i32,
-    /// Position in the pool's `volumes`.
-    pub index: usize,
 }
 
 /// The size in bytes at which all topics would level off, by day since 1970.

@@ -144,7 +144,7 @@ fn of_cause(cause: Cause, message: &str) -> Diagnosis {
         C::AuthorityLost => is(Health::Critical).see(Runbook::CertificateExpiry),
         C::IdentityLost | C::VolumesLost => is(Health::Critical).see(Runbook::Deletion),
         C::ListenerUnreachable => is(Health::Critical).see(Runbook::BrokerFailure),
-        C::VolumeFull | C::WritesDenied => is(Health::Critical).see(Runbook::DiskFull),
+        C::VolumeFull | C::WritesThrottled | C::WritesDenied => is(Health::Critical).see(Runbook::DiskFull),
         C::VolumeCannotGrow => is(Health::Warning).see(Runbook::DiskFull),
         C::KafkaNotObserved => is(Health::Unknown).see(Runbook::OperatorDown),
         C::InvalidSpec | C::Failing | C::RequestUnreadable | C::ConfigRefused | C::DataLossUnknown | C::AclsFailing => {

@@ -244,6 +244,9 @@ pub enum ConnectorReason {
     AclMissing,
     /// A task can't reach its database or server, and tries again by itself: remove the cause in the message.
     Retrying,
+    /// The operator has stopped the connector, because the cluster's volumes are nearly full: [make
+    /// room](runbooks/disk-full.md#writes-are-denied), and it continues by itself.
+    WritesDenied,
     /// Failed tasks were restarted, and must keep running for a while: wait.
     Restarted,
     /// The `KafkaConnect` doesn't exist, or none of its workers answers: check `spec.connect`, and read the status of

@@ -91,6 +91,13 @@ groups:
       summary: "a volume of {{ $labels.namespace }}/{{ $labels.name }} is {{ $value }} % full"
       description: "A full volume takes its log directory offline, on every broker that fills at the same pace."
       runbook_url: RUNBOOKS/disk-full.md
+  - alert: KafkaWritesThrottled
+    expr: productionkafka_cluster_writes_throttled == 1
+    labels: {severity: critical}
+    annotations:
+      summary: "{{ $labels.namespace }}/{{ $labels.name }} slows producers down, because volumes are nearly full"
+      description: "The event WritesThrottled names the volumes, and the condition CapacitySufficient the remedy."
+      runbook_url: RUNBOOKS/disk-full.md
   - alert: KafkaWritesDenied
     expr: productionkafka_cluster_writes_denied == 1
     labels: {severity: critical}

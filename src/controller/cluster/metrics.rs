@@ -67,6 +67,11 @@ fn report(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, cache: &Cl
         leaving_volumes: u64::try_from(cache.observed.deleted_pvcs.len()).unwrap_or(u64::MAX),
         certificates_valid: known(wanted, ConditionType::CertificatesValid),
         capacity_sufficient: known(wanted, ConditionType::CapacitySufficient),
+        writes_throttled: wanted
+            .capacity
+            .as_ref()
+            .filter(|capacity| capacity.writes.is_some())
+            .map(|capacity| capacity.producer_byte_rate.is_some()),
         writes_denied: wanted
             .capacity
             .as_ref()

@@ -22,6 +22,7 @@ use crate::planner::cluster::plan::first_input;
 use crate::planner::cluster::restart_input::unreadable_request;
 use crate::planner::cluster::snapshot::objects::WatchedObjects;
 use crate::planner::cluster::snapshot::{CertificateSnapshot, ServedCertificates};
+use crate::planner::connector::writers::WritingConnectors;
 use crate::render::{ObjectKind, labels};
 use std::sync::Arc;
 
@@ -58,6 +59,10 @@ pub fn cached(context: &Context, input: &mut ClusterInput, certs: Option<&Cluste
     }
     snapshot.volumes.may_delete = context.settings.may_delete_volumes;
     snapshot.volumes.deleted = context.objects.leaving_claims(&key);
+
+    if input.cluster.protects_disks {
+        snapshot.writing_connectors = WritingConnectors::of(&context.stores.connectors_with_workers(&key));
+    }
 
     for listener in &input.cluster.listeners {
         let service = names.bootstrap_service(&listener.name);

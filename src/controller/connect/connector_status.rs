@@ -82,6 +82,8 @@ pub struct ObservedConnector<'a> {
     pub live: Option<&'a Connector>,
     /// The desired settings, or why the operator rejects them.
     pub config: Result<Config, ReadyState>,
+    /// Why the operator has stopped it.
+    pub suspension: Option<ReadyState>,
     pub history: &'a History,
     pub pods: &'a Pods,
     pub secrets: &'a Secrets,
@@ -155,6 +157,12 @@ impl ObservedConnector<'_> {
     }
 
     fn check(&self, target: TargetState) -> Result<(), ReadyState> {
+        if let Some(state) = &self.suspension {
+            let failure = self.history.of_state.iter().map(|setback| setback.state.message());
+            let parts: Vec<&str> = std::iter::once(state.message()).chain(failure).collect();
+            return Err(ReadyState::waiting(ConnectorReason::WritesDenied, &parts.join("; ")));
+        }
+
         let config = self.config.as_ref().map_err(Clone::clone)?;
         let history = self.history;
         let applying = || {

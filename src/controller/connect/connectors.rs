@@ -7,8 +7,9 @@ use super::cache::ConnectCache;
 use super::connector_status::{self as status, ObservedConnector, Report};
 use super::decide::{self, Action, History};
 use super::requests::Outcome;
+use super::suspension::Suspension;
 use crate::api::{InstalledPlugin, KafkaConnect, KafkaConnector};
-use crate::connect::{Config, ConnectClient, Connector};
+use crate::connect::{Config, ConnectClient, Connector, TargetState};
 use crate::controller::context::Context;
 use crate::controller::queue::requeue::{PENDING_REQUEST_INTERVAL, Requeue};
 use crate::controller::workers::{Pods, Secrets};
@@ -37,6 +38,8 @@ pub struct Observation<'a> {
     pub pods: &'a Pods,
     /// All workers run as the spec says.
     pub is_settled: bool,
+    /// `protectDisks` denies writes, or is about to.
+    pub are_writes_denied: bool,
     pub kafka: KafkaFacts<'a>,
     pub plugins: Vec<InstalledPlugin>,
     pub connectors: BTreeMap<String, Connector>,
@@ -137,7 +140,13 @@ pub async fn reconcile(
         let history = cache.connectors.entry(resource.name_any()).or_default();
         history.observe(live, workers, now);
 
-        let action = history.next(config.as_ref().ok(), decide::target(resource.spec.state), live, now);
+        let suspension = Suspension::of(&resource, live, observation.are_writes_denied);
+        history.set_suspended(suspension == Some(Suspension::Lasts));
+        let action = match suspension {
+            None => history.next(config.as_ref().ok(), decide::target(resource.spec.state), live, now),
+            Some(Suspension::Lasts) => history.next(config.as_ref().ok(), TargetState::Stopped, live, now),
+            Some(Suspension::Ends) => history.next(live.map(|live| &live.config), TargetState::Running, live, now),
+        };
         if let Some(action) = action
             && context.leads()
             && cache.requests.has_room_for(&name, now)
@@ -148,6 +157,7 @@ pub async fn reconcile(
         let report = ObservedConnector {
             live,
             config,
+            suspension: suspension.map(|suspension| suspension.state(&observation.connect.spec.cluster)),
             history,
             pods: observation.pods,
             secrets,

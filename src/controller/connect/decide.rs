@@ -39,6 +39,8 @@ pub struct History {
     pub of_state: Option<Setback>,
     /// The workers have accepted the desired state.
     pub is_requested: bool,
+    /// The desired state is `Stopped`, although the spec says otherwise.
+    pub is_suspended: bool,
     pub changed: Option<Timestamp>,
     pub failed_since: Option<Timestamp>,
     pub restarted: Option<Timestamp>,
@@ -107,6 +109,13 @@ impl History {
         self.failed_since = None;
         if is_older(self.restarted, LONGEST_WAIT, now) {
             self.restarts_in_a_row = 0;
+        }
+    }
+
+    pub const fn set_suspended(&mut self, is_suspended: bool) {
+        if self.is_suspended != is_suspended {
+            self.is_suspended = is_suspended;
+            self.is_requested = false;
         }
     }
 

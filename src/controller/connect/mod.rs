@@ -7,6 +7,7 @@ mod decide;
 mod reconcile;
 mod requests;
 mod standstills;
+mod suspension;
 mod user;
 mod worker_status;
 

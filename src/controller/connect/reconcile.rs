@@ -270,6 +270,7 @@ impl Reconciliation<'_> {
                         connect: self.connect,
                         pods: &self.pods,
                         is_settled,
+                        are_writes_denied: handle.state.observed.stops_connectors(),
                         kafka: self.kafka_facts(handle),
                         plugins: cache.plugins.clone(),
                         connectors,

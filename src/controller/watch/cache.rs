@@ -273,6 +273,20 @@ impl WatchCache {
             .objects
     }
 
+    /// The connectors of a cluster, unless their workers are scaled to 0.
+    pub(crate) fn connectors_with_workers(&self, cluster: &ClusterKey) -> Vec<Arc<KafkaConnector>> {
+        let has_workers =
+            |connect: &KafkaConnect| connect.spec.cluster == cluster.name && connect.spec.pods.replicas > 0;
+        let connects = self.connects.select(&cluster.namespace, has_workers).objects;
+
+        let is_selected = |connector: &KafkaConnector| {
+            connects
+                .iter()
+                .any(|connect| connect.metadata.name.as_ref() == Some(&connector.spec.connect))
+        };
+        self.connectors.select(&cluster.namespace, is_selected).objects
+    }
+
     /// The topics that a cluster allows.
     pub fn select_topics(&self, cluster: &Cluster) -> Selection<KafkaTopic> {
         let mut topics = self.topics.naming(&cluster_key(&cluster.names));

@@ -7,8 +7,9 @@ use super::snapshot::live::{LiveClaim, Read};
 use super::snapshot::pod::KafkaPod;
 use super::state_change::StateChange;
 use crate::kafka::configs::{ConfigChange, ConfigOp};
-use crate::kafka::{AclBinding, TopicPartition};
+use crate::kafka::{AclBinding, QuotaChange, TopicPartition};
 use crate::model::observed_state::DeniedWrites;
+use crate::model::throttled_writes::ThrottledWrites;
 use crate::planner::feature_levels::Raise;
 use crate::planner::log_levels::Levels;
 use crate::planner::quorum::Step;
@@ -43,6 +44,13 @@ pub enum Action {
     /// Unregister removed controllers, so that they don't block feature levels.
     UnregisterControllers(BTreeSet<i32>),
     MoveReplicas(Box<ReplicaMoves>),
+    /// Save this state, and then change the quotas.
+    ThrottleWrites {
+        throttled: ThrottledWrites,
+        changes: Vec<QuotaChange>,
+    },
+    /// Remove the quotas, and then the state.
+    UnthrottleWrites(Vec<QuotaChange>),
     /// Save this state, and then create the ACLs for those of its topics that are `missing`.
     DenyWrites {
         denied: DeniedWrites,

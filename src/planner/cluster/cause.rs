@@ -128,6 +128,9 @@ pub enum Cause {
     /// The image doesn't have the version of the spec.
     /// Correct [`spec.image`](upgrades.md#images-of-your-own).
     ImageOfAnotherVersion,
+    /// Volumes are nearly full, so `protectDisks` slows producers down.
+    /// [Make room](runbooks/disk-full.md#writes-are-throttled).
+    WritesThrottled,
     /// Brokers can't upload to the bucket, or read from it.
     /// [Check the bucket and its keys](runbooks/tiered-storage.md).
     TieredStorageFailing,
@@ -252,9 +255,11 @@ impl Cause {
             | Self::ListenerChanging
             | Self::DeletionHeld => row(WAIT, Effect::None, READY),
             Self::VolumeDeleted | Self::Settled => row(ACT, Effect::None, READY),
-            Self::VolumeFull | Self::VolumeCannotGrow | Self::DataLost | Self::TieredStorageFailing => {
-                row(FIX, Effect::None, READY)
-            }
+            Self::WritesThrottled
+            | Self::VolumeFull
+            | Self::VolumeCannotGrow
+            | Self::DataLost
+            | Self::TieredStorageFailing => row(FIX, Effect::None, READY),
             Self::AclsFailing | Self::DataLossUnknown => row(RETRY, Effect::None, READY),
         }
     }

@@ -6,6 +6,7 @@ use crate::model::observed_state::{
     AutomaticRebalance, DailySamples, DeniedWrites, GrownVolumes, Halt, TieredStorageState,
 };
 use crate::model::principals::Principals;
+use crate::model::throttled_writes::ThrottledWrites;
 use crate::model::{Cluster, ClusterState, NodeVolumes};
 use jiff::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
@@ -52,6 +53,8 @@ pub enum StateChange {
     DailySampleTaken(DailySamples),
     /// Saved before the ACLs are created, and removed after they are deleted.
     WritesDenied(Option<DeniedWrites>),
+    /// The same for the quotas.
+    WritesThrottled(Option<ThrottledWrites>),
     AutomaticRebalance(Option<AutomaticRebalance>),
     TieredStorage(Option<TieredStorageState>),
     /// One step towards names that no client can log in under. Each step restarts every node.
@@ -104,6 +107,7 @@ impl StateChange {
             }
             Self::VolumesGrown(grown) => state.observed.grown_volumes = grown,
             Self::DailySampleTaken(samples) => state.observed.daily_samples = samples,
+            Self::WritesThrottled(throttled) => state.observed.throttled_writes = throttled,
             Self::WritesDenied(denied) => state.observed.denied_writes = denied,
             Self::AutomaticRebalance(rebalance) => state.observed.automatic_rebalance = rebalance,
             Self::TieredStorage(tiered) => state.observed.tiered_storage = tiered,

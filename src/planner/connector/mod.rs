@@ -4,3 +4,4 @@ pub mod access;
 pub mod hints;
 pub mod settings;
 pub mod worker_log;
+pub(crate) mod writers;

@@ -35,6 +35,8 @@ pub struct ClusterReport {
     pub data_lost: bool,
     /// `protectDisks` rejects writes; `None` without it.
     pub writes_denied: Option<bool>,
+    /// `protectDisks` slows producers down; `None` without it.
+    pub writes_throttled: Option<bool>,
     /// The condition `TieredStorageHealthy`; `None`: unknown, or without tiered storage.
     pub tiered_storage_healthy: Option<bool>,
     pub tiered_storage_hours_until_full: Option<u64>,
@@ -107,7 +109,7 @@ pub struct Thresholds {
 type Read = fn(&ClusterReport) -> Option<u64>;
 
 /// Name after the prefix `productionkafka_`, help text, and source of the value.
-const GAUGES: [(&str, &str, Read); 44] = [
+const GAUGES: [(&str, &str, Read); 45] = [
     (
         "cluster_hibernated",
         "1 if no Kafka pod should run (spec.maintenance.hibernated)",
@@ -163,6 +165,11 @@ const GAUGES: [(&str, &str, Read); 44] = [
         "cluster_capacity_sufficient",
         "1 if no volume is nearly full and the stated workload fits (condition CapacitySufficient)",
         |report| report.capacity_sufficient.map(u64::from),
+    ),
+    (
+        "cluster_writes_throttled",
+        "1 while protectDisks slows producers down; absent without protectDisks",
+        |report| report.writes_throttled.map(u64::from),
     ),
     (
         "cluster_writes_denied",

@@ -42,6 +42,13 @@ pub fn denied_topics(simulation: &Simulation) -> Vec<String> {
     names.filter(|name| name != METADATA_TOPIC).collect()
 }
 
+/// The quotas that are set for a client id.
+pub fn throttles(simulation: &Simulation) -> Vec<f64> {
+    let kafka = simulation.kafka.state();
+    let quotas = kafka.quotas.iter().filter(|(entity, _)| entity.client_id.is_some());
+    quotas.map(|(_, values)| values["producer_byte_rate"]).collect()
+}
+
 /// What the PVCs of the brokers' first volumes request.
 pub fn sizes(simulation: &Simulation) -> Vec<String> {
     let state = simulation.api.state();

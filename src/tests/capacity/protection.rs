@@ -1,7 +1,8 @@
 //! `protectDisks`.
 
-use super::{BROKERS, denied_topics, edit, fill, readings, status};
+use super::{BROKERS, denied_topics, edit, fill, readings, status, throttles};
 use crate::planner::cluster::disk_protection::denial;
+use crate::tests::connect::says;
 use crate::tests::simulation::{Fault, Simulation, on_one_thread};
 use serde_json::json;
 use std::collections::BTreeMap;
@@ -84,14 +85,23 @@ fn volumes_that_fill_fast_are_protected_earlier_and_stay_so_until_there_is_more_
         readings(&mut simulation, 1).await;
 
         let mut percent = 70;
-        while denied_topics(&simulation).is_empty() {
+        while throttles(&simulation).is_empty() {
             percent += 1;
             assert!(percent < 90);
             fill(&simulation, &BROKERS, percent);
             simulation.tick().await;
             simulation.tick().await;
         }
-        assert!(percent >= 85);
+        assert!(percent >= 85 && denied_topics(&simulation).is_empty());
+
+        // These writes ignore the quota.
+        while denied_topics(&simulation).is_empty() {
+            percent += 1;
+            assert!(percent < 99);
+            fill(&simulation, &BROKERS, percent);
+            simulation.tick().await;
+            simulation.tick().await;
+        }
 
         readings(&mut simulation, 3).await;
         assert_eq!(
@@ -141,15 +151,16 @@ fn an_equal_acl_of_somebody_else_stays() {
 }
 
 #[test]
-fn no_acl_is_left_wherever_the_operator_is_killed() {
+fn no_acl_or_quota_is_left_wherever_the_operator_is_killed() {
     for fault in [Fault::KillAfter, Fault::KillUnanswered] {
-        for write in 1..=3 {
+        for write in 1..=5 {
             on_one_thread(async {
                 let mut simulation = protected().await;
                 for (percent, denied) in [(99, 1), (50, 0)] {
                     simulation.arm_fault((simulation.writes() + write, fault));
                     find_filled(&mut simulation, &BROKERS, percent).await;
                     assert_eq!(denied_topics(&simulation).len(), denied, "{fault:?} at write {write}");
+                    assert_eq!(throttles(&simulation).is_empty(), denied == 0);
                 }
                 assert_eq!(simulation.deaths, 2);
             });
@@ -207,5 +218,121 @@ fn the_end_of_a_denial_has_its_event_also_while_a_restart_is_due() {
         readings(&mut simulation, 1).await;
         assert!(!simulation.disruptions().is_empty());
         assert!(has_event(&simulation, "WritesAllowed"));
+    });
+}
+
+#[test]
+fn producers_are_only_throttled_while_the_volumes_last() {
+    on_one_thread(async {
+        let mut simulation = protected().await;
+        edit(
+            &simulation,
+            &json!({"defaultUserQuotas": {"producerByteRate": 50_000_000}}),
+        );
+        simulation.settle().await.unwrap();
+        let before = simulation.kafka.state().quotas.clone();
+        {
+            let replication = &mut simulation.kafka.state().replication;
+            replication.sizes = replication.volumes.keys().map(|uid| (uid.clone(), 1 << 40)).collect();
+        }
+        let rate = |simulation: &Simulation| status(simulation)["capacity"]["producerByteRate"].as_f64().unwrap();
+
+        find_filled(&mut simulation, &BROKERS, 97).await;
+        let writes = simulation.writes();
+        readings(&mut simulation, 3).await;
+        assert_eq!(simulation.writes(), writes);
+        assert_eq!(status(&simulation)["cause"], "WritesThrottled");
+        assert_eq!(simulation.gauge("writes_throttled"), "1");
+        let first = rate(&simulation);
+        assert!(throttles(&simulation).contains(&first));
+
+        for ballast in simulation.kafka.state().replication.ballast.values_mut() {
+            *ballast += 2 << 30;
+        }
+        readings(&mut simulation, 1).await;
+        assert!(rate(&simulation) < first / 3.0);
+        assert!(throttles(&simulation).contains(&rate(&simulation)));
+        assert!(!has_event(&simulation, "WritesDenied"));
+
+        find_filled(&mut simulation, &BROKERS, 80).await;
+        assert_eq!(simulation.kafka.state().quotas, before);
+    });
+}
+
+const CONNECTORS: &str = "kafkaconnectors";
+
+/// The sink `tolerant` writes dead letters, and `reader` writes nothing.
+async fn with_connectors() -> Simulation {
+    let mut simulation = protected().await;
+    let acls = json!([{"resource": {"type": "Topic", "name": "payments"}, "operations": ["All"]}]);
+    simulation.put_spec("KafkaConnect", "pipes", &json!({"cluster": "orders", "acls": acls}));
+
+    let tolerant = json!({"errors.tolerance": "all", "errors.deadletterqueue.topic.name": "payments"});
+    for (name, config) in [("tolerant", tolerant), ("reader", json!({}))] {
+        simulation.put_spec(
+            "KafkaConnector",
+            name,
+            &json!({"connect": "pipes", "class": "Sink", "config": config}),
+        );
+        says(&mut simulation, CONNECTORS, name, "Ready").await;
+    }
+    simulation
+}
+
+fn connector_states(simulation: &Simulation) -> Vec<String> {
+    simulation
+        .kafka
+        .state()
+        .connect
+        .all
+        .values()
+        .map(|connector| connector.state.clone())
+        .collect()
+}
+
+#[test]
+fn a_connector_that_writes_stops_before_a_denial_and_resumes_even_with_a_rejected_edit() {
+    on_one_thread(async {
+        let mut simulation = with_connectors().await;
+        simulation.edit(CONNECTORS, "tolerant", |connector| {
+            connector["spec"]["config"]["invalid"] = json!("no");
+        });
+        says(&mut simulation, CONNECTORS, "tolerant", "InvalidConfig").await;
+
+        fill(&simulation, &BROKERS, 99);
+        assert!(
+            simulation
+                .until(|simulation| !denied_topics(simulation).is_empty())
+                .await
+        );
+        assert_eq!(connector_states(&simulation), ["RUNNING", "STOPPED"]);
+        says(&mut simulation, CONNECTORS, "tolerant", "WritesDenied").await;
+
+        find_filled(&mut simulation, &BROKERS, 50).await;
+        says(&mut simulation, CONNECTORS, "tolerant", "InvalidConfig").await;
+        assert_eq!(connector_states(&simulation), ["RUNNING", "RUNNING"]);
+    });
+}
+
+#[test]
+fn a_denial_waits_for_a_connector_that_would_drop_records_and_names_the_way_out() {
+    on_one_thread(async {
+        let mut simulation = with_connectors().await;
+        simulation.kafka.state().connect.is_unreachable = true;
+        fill(&simulation, &BROKERS, 99);
+        readings(&mut simulation, 4).await;
+
+        let next = status(&simulation)["nextAction"].to_string();
+        assert!(
+            next.contains("KafkaConnector tolerant") && next.contains("scale them to 0"),
+            "{next}"
+        );
+        assert!(denied_topics(&simulation).is_empty());
+
+        simulation.edit("kafkaconnects", "pipes", |connect| {
+            connect["spec"]["replicas"] = json!(0);
+        });
+        readings(&mut simulation, 1).await;
+        assert_eq!(denied_topics(&simulation), ["payments"]);
     });
 }

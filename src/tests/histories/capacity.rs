@@ -2,7 +2,7 @@
 
 use super::world::World;
 use crate::model::quantities::parse_bytes;
-use crate::tests::capacity::{allow_expansion, denied_topics, fill, sizes};
+use crate::tests::capacity::{allow_expansion, denied_topics, fill, sizes, throttles};
 use crate::tests::simulation::Simulation;
 use proptest::prelude::*;
 use proptest::sample::{select, subsequence};
@@ -23,6 +23,8 @@ pub enum CapacityEvent {
     Scale(&'static str, u8),
     /// Writes enough records for a rebalance between the volumes.
     AddVolume,
+    /// A sink with a dead letter topic, which has to stop during a denial.
+    AddConnector,
 }
 
 pub fn events() -> impl Strategy<Value = CapacityEvent> {
@@ -31,13 +33,14 @@ pub fn events() -> impl Strategy<Value = CapacityEvent> {
         any::<bool>(),
         prop::bool::weighted(0.8),
         brokers,
-        select(vec![40, 75, 98, 98]),
+        select(vec![40, 75, 97, 99]),
     );
     let policies = select(vec!["OnRequest", "NewBrokers", "Continuous"]);
     prop_oneof![
         6 => fill.prop_map(|(grows, protects, brokers, percent)| CapacityEvent::Fill { grows, protects, brokers, percent }),
         3 => (policies, 3..5_u8).prop_map(|(policy, brokers)| CapacityEvent::Scale(policy, brokers)),
         1 => Just(CapacityEvent::AddVolume),
+        2 => Just(CapacityEvent::AddConnector),
     ]
 }
 
@@ -62,6 +65,16 @@ pub fn happen(world: &mut World, event: &CapacityEvent) {
             world.edit("capacity/rebalance", json!(policy));
             world.edit("nodePools/1/replicas", json!(brokers));
         }
+        CapacityEvent::AddConnector => {
+            let acls = json!([{"resource": {"type": "Topic", "name": "payments"}, "operations": ["All"]}]);
+            let config = json!({"errors.tolerance": "all", "errors.deadletterqueue.topic.name": "payments"});
+            let connector = json!({"connect": "pipes", "class": "Sink", "state": "Running", "config": config});
+
+            world
+                .simulation
+                .put_spec("KafkaConnect", "pipes", &json!({"cluster": "orders", "acls": acls}));
+            world.simulation.put_spec("KafkaConnector", "tolerant", &connector);
+        }
         CapacityEvent::AddVolume => {
             let volumes = world.spec["nodePools"][1]["storage"]["volumes"].as_array_mut().unwrap();
             if volumes.len() == 1 {
@@ -78,6 +91,11 @@ pub fn check(simulation: &Simulation) -> Result<(), String> {
     let denied = denied_topics(simulation);
     if !denied.is_empty() {
         return Err(format!("writes stay denied: {denied:?}"));
+    }
+
+    let throttles = throttles(simulation);
+    if !throttles.is_empty() {
+        return Err(format!("writes stay throttled: {throttles:?}"));
     }
 
     let sizes = sizes(simulation);

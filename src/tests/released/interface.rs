@@ -228,6 +228,7 @@ fn set_connect(metrics: &Metrics) {
 /// A report with a value for every metric.
 fn report(some: Option<u64>) -> ClusterReport {
     ClusterReport {
+        writes_throttled: some.map(|_| false),
         writes_denied: some.map(|_| false),
         tiered_storage_healthy: some.map(|_| true),
         tiered_storage_hours_until_full: some,

@@ -19,6 +19,7 @@ pub struct Connectors {
     pub all: BTreeMap<String, Connector>,
     /// The requests that have changed something.
     pub changes: Vec<String>,
+    pub is_unreachable: bool,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -39,7 +40,7 @@ impl Transport for RestApi {
             }
 
             let mut kafka = self.0.state();
-            if kafka.cut_off {
+            if kafka.cut_off || kafka.connect.is_unreachable {
                 return Err(io::ErrorKind::TimedOut.into());
             }
 

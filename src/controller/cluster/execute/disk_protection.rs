@@ -1,14 +1,52 @@
-//! Denies and allows writes while volumes are nearly full. The operator sends these ACLs itself, because a Job would take
+//! Throttles and denies writes while volumes are nearly full. The operator sends the ACLs itself, because a Job would take
 //! too long to start.
 
 use super::executor::Executor;
 use crate::controller::internal_acls;
-use crate::error::ReconcileError;
-use crate::kafka::AclBinding;
+use crate::error::{ReconcileError, in_kafka};
+use crate::kafka::{AclBinding, KafkaAdmin, KafkaError, QuotaChange};
 use crate::model::observed_state::DeniedWrites;
+use crate::model::throttled_writes::ThrottledWrites;
 use crate::planner::cluster::disk_protection::denial;
 use crate::planner::cluster::state_change::StateChange;
 use std::collections::BTreeSet;
+
+const QUOTAS_PER_REQUEST: usize = 500;
+
+pub async fn throttle(
+    executor: &mut Executor<'_>,
+    throttled: ThrottledWrites,
+    changes: &[QuotaChange],
+) -> Result<(), ReconcileError> {
+    let admin = executor.admin()?;
+    executor.save(StateChange::WritesThrottled(Some(throttled))).await?;
+    alter_quotas(&*admin, changes)
+        .await
+        .map_err(in_kafka("set the quotas of protectDisks"))
+}
+
+pub async fn unthrottle(executor: &mut Executor<'_>, removals: &[QuotaChange]) -> Result<(), ReconcileError> {
+    let admin = executor.admin()?;
+    alter_quotas(&*admin, removals)
+        .await
+        .map_err(in_kafka("remove the quotas of protectDisks"))?;
+    executor.save(StateChange::WritesThrottled(None)).await
+}
+
+async fn alter_quotas(admin: &dyn KafkaAdmin, changes: &[QuotaChange]) -> Result<(), KafkaError> {
+    let mut rejection = None;
+    for batch in changes.chunks(QUOTAS_PER_REQUEST) {
+        let outcomes = admin.alter_client_quotas(batch.to_vec(), false).await?;
+        rejection = rejection.or(outcomes.into_values().find_map(Result::err));
+    }
+
+    let Some(error) = rejection else { return Ok(()) };
+    Err(KafkaError::Broker {
+        api: "AlterClientQuotas",
+        address: "the cluster".to_owned(),
+        error,
+    })
+}
 
 pub async fn deny(
     executor: &mut Executor<'_>,

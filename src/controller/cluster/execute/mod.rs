@@ -25,6 +25,8 @@ pub async fn action(executor: &mut Executor<'_>, action: Action) -> Result<(), R
         Action::MakeQuorumDynamic => feature_levels::make_quorum_dynamic(executor).await,
         Action::UnregisterControllers(ids) => decommission::unregister_controllers(executor, ids).await,
         Action::MoveReplicas(moves) => reassignment::move_replicas(executor, *moves).await,
+        Action::ThrottleWrites { throttled, changes } => disk_protection::throttle(executor, throttled, &changes).await,
+        Action::UnthrottleWrites(removals) => disk_protection::unthrottle(executor, &removals).await,
         Action::DenyWrites { denied, missing } => disk_protection::deny(executor, denied, &missing).await,
         Action::AllowWrites(topics) => disk_protection::allow(executor, &topics).await,
         Action::ProtectRemoteLogMetadata { settings, acls } => tiered_storage::protect(executor, settings, &acls).await,

@@ -12,7 +12,7 @@ use crate::k8s::request::{self, bounded};
 use crate::kafka::configs::{ConfigEntry, ConfigQuery, ConfigResource};
 use crate::kafka::errors::ResourceConfigs;
 use crate::kafka::tiered_topics::TieredTopics;
-use crate::kafka::{KafkaAdmin, KafkaError};
+use crate::kafka::{KafkaAdmin, KafkaError, QuotaFilter};
 use crate::model::principals::EVERYONE;
 use crate::model::{Cluster, dynamic_config};
 use crate::planner::cluster::input::ClusterInput;
@@ -97,6 +97,10 @@ impl<'a> LiveReader<'a> {
                 let acls = internal_acls::acls_of(admin, EVERYONE.to_owned()).await?;
                 input.live.acls_of_everyone = Some(acls.into_iter().collect());
             }
+            (Read::Quotas, Some(admin)) => {
+                let quotas = admin.describe_client_quotas(QuotaFilter::default()).await;
+                input.live.quotas = Some(quotas.map_err(in_kafka("read quotas"))?);
+            }
             (Read::Kafka, Some(admin)) => {
                 input.live.kafka = partitions::observe(admin, context.now(), &mut input.live.kafka_error).await;
                 for id in &input.report.moving_within_brokers {
@@ -113,6 +117,7 @@ impl<'a> LiveReader<'a> {
                 | Read::BrokerSettings(_)
                 | Read::Replicas
                 | Read::AclsOfEveryone
+                | Read::Quotas
                 | Read::TieredTopics
                 | Read::RemoteReads(_)
                 | Read::Kafka,

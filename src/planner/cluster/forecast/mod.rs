@@ -242,6 +242,8 @@ impl Forecast {
             // No other decision depends on these.
             Action::ReloadCertificates(_)
             | Action::SetLogLevels(_)
+            | Action::ThrottleWrites { .. }
+            | Action::UnthrottleWrites(_)
             | Action::DenyWrites { .. }
             | Action::AllowWrites(_)
             | Action::ProtectRemoteLogMetadata { .. }

@@ -2,9 +2,9 @@
 //! waits.
 
 use super::pod::KafkaPod;
-use crate::kafka::AclBinding;
 use crate::kafka::configs::ConfigEntry;
 use crate::kafka::tiered_topics::{RemoteRead, TieredTopics};
+use crate::kafka::{AclBinding, QuotaEntity, QuotaValues};
 use crate::planner::broker_config::Brokers;
 use crate::planner::log_levels::Levels;
 use crate::planner::reassignment::{PlannerInput, Throttle};
@@ -23,6 +23,7 @@ pub enum Read {
     /// The operator measures the traffic all the time. A dry run does so only on this request.
     Traffic,
     AclsOfEveryone,
+    Quotas,
     TieredTopics,
     /// A read from the bucket on each of these brokers.
     RemoteReads(Vec<i32>),
@@ -43,6 +44,7 @@ pub struct LiveState {
     pub broker_settings: Option<BrokerSettings>,
     pub replicas: Option<Result<ReplicaSnapshot, String>>,
     pub acls_of_everyone: Option<BTreeSet<AclBinding>>,
+    pub(crate) quotas: Option<BTreeMap<QuotaEntity, QuotaValues>>,
     pub tiered_topics: Option<Result<TieredTopics, String>>,
     /// By broker.
     pub remote_reads: BTreeMap<i32, Result<RemoteReadCheck, String>>,

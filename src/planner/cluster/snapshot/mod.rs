@@ -14,6 +14,7 @@ use crate::model::ObservedListeners;
 use crate::model::encryption_at_rest::VolumeEncryption;
 use crate::planner::capacity::Usage;
 use crate::planner::capacity::rates::PartitionRates;
+use crate::planner::connector::writers::WritingConnectors;
 use crate::planner::reassignment::load::ClusterLoad;
 use crate::planner::rolling_update::Recovery;
 use crate::planner::{hibernation, security_controls};
@@ -41,6 +42,8 @@ pub struct Snapshot {
     pub certificates: CertificateSnapshot,
     pub volumes: VolumeSnapshot,
     pub users: UsersReport,
+    /// Only with `protectDisks`.
+    pub(crate) writing_connectors: WritingConnectors,
     pub not_ready: Option<crate::api::NotReadyStatus>,
     /// Lag of consumer groups in records.
     pub consumer_lag: Vec<(String, u64)>,

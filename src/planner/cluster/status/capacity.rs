@@ -22,6 +22,7 @@ const STEP: i32 = 3;
 pub fn status(input: &ClusterInput, old: Option<&CapacityStatus>) -> Option<CapacityStatus> {
     let usage = input.snapshot.volumes.usage.as_deref();
     let old = old.cloned().unwrap_or_default();
+    let throttled = input.state.observed.throttled_writes.as_ref();
 
     let status = CapacityStatus {
         fullest_percent: usage
@@ -40,6 +41,7 @@ pub fn status(input: &ClusterInput, old: Option<&CapacityStatus>) -> Option<Capa
             .map(|usage| shares(usage, &old.largest_topics))
             .unwrap_or_default(),
         imbalance: balance::imbalance(input, old.imbalance),
+        producer_byte_rate: throttled.map(|throttled| throttled.bytes_per_second.into()),
         writes: match input.state.observed.denied_writes {
             Some(_) => Some(Writes::Denied),
             None => input.cluster.protects_disks.then_some(Writes::Open),

@@ -1,0 +1,40 @@
+//! Stops the connectors that write while `protectDisks` denies writes, and resumes them afterwards. Pure.
+
+use crate::api::{ConnectorState, KafkaConnector};
+use crate::connect::{Connector, State};
+use crate::planner::connector::writers::may_write;
+use crate::planner::ready_state::ReadyState;
+use crate::planner::reasons::ConnectorReason;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Suspension {
+    Lasts,
+    /// The connector is resumed with the settings that it has, even if those of its spec are rejected.
+    Ends,
+}
+
+impl Suspension {
+    pub fn of(resource: &KafkaConnector, live: Option<&Connector>, are_writes_denied: bool) -> Option<Self> {
+        if resource.spec.state != ConnectorState::Running || !may_write(resource) {
+            return None;
+        }
+        if are_writes_denied {
+            return Some(Self::Lasts);
+        }
+
+        let mut conditions = resource.status.iter().flat_map(|status| &status.conditions);
+        let was_suspended = conditions.any(|condition| condition.reason == ConnectorReason::WritesDenied.into_str());
+        (was_suspended && live?.instance.state == State::Stopped).then_some(Self::Ends)
+    }
+
+    pub fn state(self, cluster: &str) -> ReadyState {
+        let message = match self {
+            Self::Lasts => format!(
+                "wait: protectDisks stops this connector, because the volumes of ProductionKafka {cluster} are nearly \
+                 full; it continues by itself once they have room"
+            ),
+            Self::Ends => format!("wait: ProductionKafka {cluster} accepts writes again, and the connector is resumed"),
+        };
+        ReadyState::waiting(ConnectorReason::WritesDenied, &message)
+    }
+}

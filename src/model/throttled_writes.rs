@@ -1,0 +1,41 @@
+//! What the cluster state has while `protectDisks` throttles producers.
+
+use super::volume_id::VolumeId;
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct ThrottledWrites {
+    /// For each user, client id and broker.
+    pub bytes_per_second: u32,
+    /// When that rate was chosen.
+    pub stepped_at: Timestamp,
+    /// Those whose quota the operator has set and will remove.
+    pub users: BTreeSet<QuotaUser>,
+    pub volumes: BTreeSet<VolumeId>,
+    /// The volumes count as nearly full until they are below this.
+    pub until_percent: i32,
+    /// What took most room on them when it began.
+    pub largest_topics: Vec<String>,
+    /// The quota isn't enough. Connectors stop, and then writes are denied.
+    pub denial_due_since: Option<Timestamp>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(untagged)]
+pub enum QuotaUser {
+    /// All users without a quota of their own.
+    Default,
+    Named(String),
+}
+
+impl QuotaUser {
+    pub const fn stored_bytes(&self) -> usize {
+        match self {
+            Self::Default => 0,
+            Self::Named(name) => name.len() + r#""","#.len(),
+        }
+    }
+}
