@@ -1,11 +1,11 @@
 //! Builds the nodes and the policy for `planner::rolling_update`.
 
 use super::action::Plan;
-use super::certificate_reload;
 use super::input::ClusterInput;
 use super::report::Report;
 use super::snapshot::pod::KafkaPod;
 use super::snapshot::pod_phase::RESTART;
+use super::{certificate_reload, disk_protection};
 use crate::api::{ProductionKafka, RolloutStatus, SingleReplicaPartitions};
 use crate::model::{Node, Schedule, WindowState, maintenance_windows};
 use crate::planner::rolling_update::{self, Disks, PodRequest, Policy, RestartReason, SingleReplica, Software};
@@ -59,14 +59,15 @@ pub fn extra_restart_reasons(input: &ClusterInput, node: &Node<'_>, pod: &KafkaP
 
 /// All nodes, each with its live pod.
 pub fn nodes(input: &ClusterInput, plan: &mut Plan) -> Vec<rolling_update::Node> {
+    let filling = disk_protection::brokers_blocking_restarts(input);
     input
         .nodes()
         .iter()
-        .map(|node| planner_node(input, node, plan))
+        .map(|node| planner_node(input, node, filling.contains(&node.id), plan))
         .collect()
 }
 
-fn planner_node(input: &ClusterInput, node: &Node<'_>, plan: &mut Plan) -> rolling_update::Node {
+fn planner_node(input: &ClusterInput, node: &Node<'_>, fills_up: bool, plan: &mut Plan) -> rolling_update::Node {
     let live = input.live.pod(&node.names.pod);
     let certificates = &input.snapshot.certificates.nodes;
     let pod = live.map(|live| &live.summary);
@@ -108,6 +109,7 @@ fn planner_node(input: &ClusterInput, node: &Node<'_>, plan: &mut Plan) -> rolli
         }),
         refused: deleted.map(|claim| deleted_claim_message(claim)).or(rejected),
         other_settings: pod.and_then(|pod| other_settings(node, pod, &plan.report)),
+        fills_up,
         remote_read: None,
     }
 }

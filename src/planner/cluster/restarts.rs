@@ -58,7 +58,7 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
                 && nodes
                     .iter()
                     .filter(is_first)
-                    .any(|node| is_in_sync(input, node) && !is_repair_request(input, &nodes, node));
+                    .any(|node| is_in_sync(input, node) && !is_budget_closed(input, &nodes, node));
             let restart = restart.clone();
             (
                 Some(Disruption::RestartPods { restart, evict_first }),
@@ -147,13 +147,11 @@ fn is_in_sync(input: &ClusterInput, node: &rolling_update::Node) -> bool {
         })
 }
 
-/// The operator's own budget allows no eviction while another broker is unhealthy, so no drain can interfere either.
-fn is_repair_request(input: &ClusterInput, nodes: &[rolling_update::Node], node: &rolling_update::Node) -> bool {
-    node.pod_request.is_some()
-        && node.roles.broker
-        && nodes
-            .iter()
-            .any(|other| other.roles.broker && !is_in_sync(input, other))
+/// The operator's own budget allows no eviction while a broker is unhealthy or fills up, so no drain can interfere either.
+fn is_budget_closed(input: &ClusterInput, nodes: &[rolling_update::Node], node: &rolling_update::Node) -> bool {
+    let is_unhealthy = |other: &rolling_update::Node| other.roles.broker && !is_in_sync(input, other);
+    let is_repair = node.pod_request.is_some() && nodes.iter().any(is_unhealthy);
+    node.roles.broker && (is_repair || nodes.iter().any(|other| other.fills_up))
 }
 
 fn halted(why: &str) -> Notice {

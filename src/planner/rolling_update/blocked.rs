@@ -99,6 +99,9 @@ pub enum BlockedReason {
         node: i32,
         message: String,
     },
+    VolumeFillsUp {
+        node: i32,
+    },
     NotCaughtUp {
         node: i32,
     },
@@ -192,6 +195,7 @@ impl BlockedReason {
             Self::OutOfSync { .. } => "ReplicasOutOfSync",
             Self::OtherSettings { .. } => "SettingsNotInForce",
             Self::RemoteRead { .. } => "RemoteRecordsUnreadable",
+            Self::VolumeFillsUp { .. } => "VolumeFillsUp",
             Self::NotCaughtUp { .. } => "ControllerNotCaughtUp",
             Self::Soaking { .. } => "CanarySoaking",
             Self::MinIsr { .. } => "WouldBreakMinIsr",
@@ -333,6 +337,10 @@ impl BlockedReason {
             Self::Refused { node, message } => {
                 write!(out, "node {node} can't restart now: {message}")
             }
+            Self::VolumeFillsUp { node } => write!(
+                out,
+                "a volume of broker {node} may be full before another broker has restarted; make room on it"
+            ),
             Self::LeadersMoved => write!(out, "clients are connecting to the new leaders of partitions"),
             Self::LeadersWait { partitions } => {
                 write!(

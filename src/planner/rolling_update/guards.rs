@@ -271,6 +271,8 @@ fn check_brokers(index: &Index<'_>, due: &[OutdatedPod<'_>], proposal: &Proposal
     }
 
     if scope != GuardScope::QuorumOnly {
+        check_filling_volumes(index, proposal, &mut verdict.against);
+
         let is_repair = scope != GuardScope::WholeCluster;
         let is_urgent = proposal
             .go
@@ -298,6 +300,17 @@ fn check_brokers(index: &Index<'_>, due: &[OutdatedPod<'_>], proposal: &Proposal
                     .against
                     .push(BlockedReason::ControllersFirst { node: due.node.id });
             }
+        }
+    }
+}
+
+/// Without a second broker, `protectDisks` would have to limit all producers. The cluster doesn't count on a broker that is
+/// unhealthy or fills up itself, so that one may restart.
+fn check_filling_volumes(index: &Index<'_>, proposal: &Proposal<'_, '_>, against: &mut BlockedReasons) {
+    let is_needed = |node: &Node| !node.fills_up && !index.health.contains_key(&node.id);
+    if proposal.go.iter().any(|due| is_needed(due.node)) {
+        for node in index.input.nodes.iter().filter(|node| node.fills_up) {
+            against.push(BlockedReason::VolumeFillsUp { node: node.id });
         }
     }
 }

@@ -153,6 +153,8 @@ pub struct Node {
     pub refused: Option<String>,
     /// Settings that its broker runs with instead of the wanted ones, as text for the user.
     pub other_settings: Option<String>,
+    /// One of its volumes would be full before another broker has restarted.
+    pub fills_up: bool,
     /// Only for a broker that has just restarted.
     pub remote_read: Option<RemoteReadProblem>,
 }

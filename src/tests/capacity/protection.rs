@@ -336,3 +336,28 @@ fn a_denial_waits_for_a_connector_that_would_drop_records_and_names_the_way_out(
         assert_eq!(denied_topics(&simulation), ["payments"]);
     });
 }
+
+#[test]
+fn restarts_and_drains_wait_while_another_broker_is_about_to_be_full() {
+    on_one_thread(async {
+        let mut simulation = protected().await;
+        find_filled(&mut simulation, &[100], 90).await;
+        fill(&simulation, &[100], 98);
+        Simulation::pass_time(5);
+        simulation.edit("pods", "orders-brokers-101-0", |pod| {
+            pod["metadata"]["annotations"]["productionkafka.dev/restart"] = json!("true");
+        });
+        simulation.tick().await;
+        simulation.tick().await;
+
+        let next = status(&simulation)["nextAction"].to_string();
+        assert!(next.contains("a volume of broker 100 may be full"), "{next}");
+        let budget = simulation.get("poddisruptionbudgets", "orders-brokers").unwrap();
+        assert_eq!(budget["spec"]["maxUnavailable"], 0);
+        assert!(simulation.disruptions().is_empty());
+
+        readings(&mut simulation, 8).await;
+        assert!(!simulation.disruptions().is_empty(), "the volume has stopped filling");
+        assert!(!has_event(&simulation, "WritesThrottled"));
+    });
+}

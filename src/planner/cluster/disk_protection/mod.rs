@@ -114,6 +114,32 @@ fn is_full_soon(input: &ClusterInput, volume: &Volume) -> bool {
     volume.is_full_within(if can_grow { DENY_BEFORE } else { THROTTLE_BEFORE })
 }
 
+/// The brokers that would be full before another one has restarted, if the cluster can't do without both. The wait ends
+/// by itself: within that time, they are full or fill more slowly.
+pub(crate) fn brokers_blocking_restarts(input: &ClusterInput) -> BTreeSet<i32> {
+    let cluster = &input.cluster;
+    // With limited writes the volumes last, and a restart may be part of the remedy.
+    if !cluster.protects_disks || is_active(input) {
+        return BTreeSet::new();
+    }
+
+    let serves = |id: &i32| {
+        input
+            .kafka()
+            .is_some_and(|kafka| kafka.all_serving().any(|other| other == *id))
+    };
+    let volumes = input.snapshot.volumes.usage.iter().flat_map(|usage| &usage.volumes);
+    let filling = volumes.filter(|volume| is_full_soon(input, volume));
+    let brokers: BTreeSet<i32> = filling.map(|volume| volume.node).filter(serves).collect();
+
+    let spare_replicas = usize::try_from(cluster.replication_factor - cluster.min_in_sync_replicas).unwrap_or(0);
+    if brokers.len() < spare_replicas {
+        BTreeSet::new()
+    } else {
+        brokers
+    }
+}
+
 pub fn notice(input: &ClusterInput, notices: &[Notice]) -> Option<Notice> {
     let observed = &input.state.observed;
     let remedy = || volume_growth::remedy(input, notices);

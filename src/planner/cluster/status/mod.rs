@@ -128,7 +128,8 @@ pub fn budgets(input: &ClusterInput, status: Option<&ProductionKafkaStatus>) -> 
     let is_true = |kind| status.is_some_and(|status| crate::api::conditions::is_true(&status.conditions, kind));
     let allowed = DisruptionsAllowed {
         brokers: is_true(ConditionType::FullyReplicated)
-            && input.kafka().is_some_and(|kafka| kafka.stale_brokers().is_empty()),
+            && input.kafka().is_some_and(|kafka| kafka.stale_brokers().is_empty())
+            && disk_protection::brokers_blocking_restarts(input).is_empty(),
         controllers: is_true(ConditionType::QuorumHealthy),
     };
     render::budgets(&input.cluster, allowed, KafkaPod::any_combined(&input.snapshot.pods))

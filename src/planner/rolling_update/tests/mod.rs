@@ -78,6 +78,7 @@ pub fn node(id: i32) -> Node {
         ended: false,
         refused: None,
         other_settings: None,
+        fills_up: false,
         remote_read: None,
     }
 }
