@@ -47,7 +47,7 @@ suites:
     estimated: true
     code: [capacity, incidents/fixture.rs]
     sources: [src/api/capacity.rs, src/planner/cluster/automatic_rebalance.rs, src/planner/cluster/disk_protection,
-      src/planner/cluster/reassignment_throttle.rs, src/planner/cluster/volume_growth.rs, src/planner/reassignment]
+      src/planner/cluster/reassignment_throttle.rs, src/planner/cluster/volume_growth, src/planner/reassignment]
 
   certificates:
     minutes: 3

@@ -3,8 +3,9 @@
 //! The new size is saved in the cluster state, from which the PVCs are rendered. The spec is never written, so GitOps
 //! sees no drift.
 
+mod obstacles;
+
 use super::action::{Event, Plan};
-use super::cause::{Cause, Notice};
 use super::input::ClusterInput;
 use super::snapshot::ClaimSize;
 use super::state_change::StateChange;
@@ -15,6 +16,8 @@ use crate::model::{Node, Pool};
 use crate::planner::capacity::Volume;
 use crate::render;
 use jiff::SignedDuration;
+pub(crate) use obstacles::failed_resize;
+pub use obstacles::{obstacle, remedy};
 
 const GIB: u64 = 1 << 30;
 /// From this size on, a step ends at a whole GiB, as most providers do.
@@ -69,27 +72,6 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     if grown != input.state.observed.grown_volumes {
         plan.save(StateChange::VolumesGrown(grown));
     }
-}
-
-/// Why a volume doesn't get the room that it needs. `notices` has Kubernetes' answers to the operator's requests.
-pub fn obstacle(input: &ClusterInput, notices: &[Notice]) -> Option<String> {
-    pool_volumes(input).iter().find_map(|volume| volume.obstacle(notices))
-}
-
-/// A PVC that doesn't get the size that it requests, with or without `maxSize`.
-pub(crate) fn failed_resize(input: &ClusterInput) -> Option<Notice> {
-    let message = pool_volumes(input)
-        .iter()
-        .find_map(|volume| volume.failed_resize(&[]))?;
-    Some(Cause::VolumeCannotGrow.with(message))
-}
-
-/// What to do about full volumes.
-pub fn remedy(input: &ClusterInput, notices: &[Notice]) -> String {
-    let shared = || pool_volumes(input).iter().find_map(PoolVolume::full_shared_file_system);
-    obstacle(input, notices)
-        .or_else(shared)
-        .unwrap_or_else(|| "raise their size, shorten retention or add brokers".to_owned())
 }
 
 /// How many bytes a volume can still gain by itself.
@@ -253,61 +235,6 @@ impl PoolVolume<'_> {
             .find(|pod| pod.node_id == Some(node))
             .and_then(|pod| pod.volume_full_at);
         self.index == 0 && full_at > self.grown().map(|grown| grown.at)
-    }
-
-    fn failed_resize(&self, notices: &[Notice]) -> Option<String> {
-        // A request that was taken back stays 1 MiB above the volume's size.
-        let mut short = self
-            .claims
-            .iter()
-            .filter(|claim| claim.capacity.saturating_add(MIB) < self.bytes());
-        let field = if self.grown().is_some_and(|grown| grown.size == self.size()) {
-            "maxSize"
-        } else {
-            "size"
-        };
-
-        short.find_map(|claim| {
-            let rejection = notices.iter().find(|notice| notice.message.contains(&claim.name));
-            let rejection = rejection.filter(|_| claim.size.requested < self.bytes());
-            let cause = claim.failure(self.input).or_else(|| Some(rejection?.message.clone()))?;
-            Some(format!(
-                "PVC {} can't grow to {}; fix the cause, or lower {}.{field} to take the request back: {cause}",
-                claim.name,
-                self.size(),
-                self.path()
-            ))
-        })
-    }
-
-    fn full_shared_file_system(&self) -> Option<String> {
-        self.claims.iter().find_map(|claim| {
-            let usage = self.input.volume_usage(claim.node, self.index)?;
-            let is_full = usage.percent() >= self.input.cluster.thresholds.disk_critical_percent;
-            (is_full && claim.shares_file_system(usage)).then(|| {
-                format!(
-                    "PVC {} has {}, but is on a file system of {} that others may fill too: make room there, because \
-                     a larger size adds none",
-                    claim.name, claim.size.capacity, usage.total
-                )
-            })
-        })
-    }
-
-    fn obstacle(&self, notices: &[Notice]) -> Option<String> {
-        if let Some(failure) = self.failed_resize(notices) {
-            return Some(failure);
-        }
-
-        let max_size = self.max_size()?;
-        let shortage = self.shortage()?;
-        (shortage.capacity >= parse_bytes(max_size)?).then(|| {
-            format!(
-                "the volume of broker {} has reached {}.maxSize, {max_size}: raise it, shorten retention or add brokers",
-                shortage.node,
-                self.path()
-            )
-        })
     }
 }
 
