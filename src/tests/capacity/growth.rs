@@ -109,7 +109,7 @@ fn a_refused_step_is_quoted_and_a_lower_max_size_takes_it_back() {
 }
 
 #[test]
-fn a_pvc_that_kubernetes_rejects_is_quoted_and_stops_the_growth() {
+fn a_pvc_that_kubernetes_rejects_is_quoted_and_the_others_keep_growing() {
     on_one_thread(async {
         let mut simulation = growing("9Gi").await;
         simulation.deny(CLAIMS, "data-0-orders-brokers-102-0", true);
@@ -118,7 +118,7 @@ fn a_pvc_that_kubernetes_rejects_is_quoted_and_stops_the_growth() {
         fill(&simulation, &[100], 75);
         readings(&mut simulation, 3).await;
 
-        assert_eq!(sizes(&simulation), ["2560Mi", "2560Mi", "2Gi"]);
+        assert_eq!(sizes(&simulation), ["3200Mi", "3200Mi", "2Gi"]);
         assert!(
             sufficient(&simulation).contains("admission webhook"),
             "{}",

@@ -69,7 +69,7 @@ pub fn status(input: &ClusterInput, mut notices: Vec<Notice>) -> ProductionKafka
     } else {
         notices.extend(disk_protection::notice(input, &notices));
         notices.extend(capacity::full_volumes(input, &notices));
-        notices.extend(super::volume_growth::failed_resize(input));
+        notices.extend(super::volume_growth::failed_resize(input, &notices));
         notices.extend(causes::of_health(input, &status));
         causes::name_repair_before_halt(input, &status, &mut notices);
     }

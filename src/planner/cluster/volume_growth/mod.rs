@@ -171,7 +171,7 @@ impl PoolVolume<'_> {
 
         let max_size = self.max_size()?;
         let shortage = self.shortage()?;
-        if self.refused().is_some() || shortage.capacity >= parse_bytes(max_size)? {
+        if shortage.capacity >= parse_bytes(max_size)? {
             return None;
         }
 
@@ -194,14 +194,8 @@ impl PoolVolume<'_> {
         (lowest < grown && grown == self.bytes()).then(|| quantity(lowest))
     }
 
-    /// A PVC whose last step the provider or Kubernetes has refused. No larger request follows.
-    fn refused(&self) -> Option<&NodeClaim<'_>> {
-        let is_refused =
-            |claim: &&NodeClaim<'_>| claim.failure(self.input).is_some() || claim.size.requested < self.bytes();
-        self.claims.iter().find(is_refused)
-    }
-
-    /// Of the volumes that have made the last step and need another one, the one that fills fastest.
+    /// Of the volumes that have made the last step and need another one, the one that fills fastest. So a refused PVC
+    /// causes no larger request, and doesn't stop the others: with local storage, only its Kubernetes node is out of room.
     fn shortage(&self) -> Option<Shortage> {
         let complete = self.claims.iter().filter(|claim| claim.capacity >= self.bytes());
         let shortages = complete.filter_map(|claim| {

@@ -11,10 +11,10 @@ pub fn obstacle(input: &ClusterInput, notices: &[Notice]) -> Option<String> {
 }
 
 /// A PVC that doesn't get the size that it requests, with or without `maxSize`.
-pub(crate) fn failed_resize(input: &ClusterInput) -> Option<Notice> {
+pub(crate) fn failed_resize(input: &ClusterInput, notices: &[Notice]) -> Option<Notice> {
     let message = pool_volumes(input)
         .iter()
-        .find_map(|volume| volume.failed_resize(&[]))?;
+        .find_map(|volume| volume.failed_resize(notices))?;
     Some(Cause::VolumeCannotGrow.with(message))
 }
 
