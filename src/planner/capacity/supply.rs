@@ -15,7 +15,7 @@ pub struct Supply {
     pub brokers: u64,
     /// Number of copies of each record.
     pub factor: u64,
-    /// Size of all volumes of one broker.
+    /// Size of all volumes of one broker, once they have reached their `maxSize`.
     pub disk: Bytes,
     pub memory: Bytes,
     pub heap: Bytes,
@@ -57,7 +57,7 @@ fn disk(pool: &Pool) -> u64 {
     let sizes = pool
         .volumes
         .iter()
-        .map(|volume| quantities::bytes(&Quantity(volume.size.clone())));
+        .map(|volume| quantities::bytes(&Quantity(volume.max_size.as_ref().unwrap_or(&volume.size).clone())));
     sizes.map(Option::unwrap_or_default).fold(0, u64::saturating_add)
 }
 

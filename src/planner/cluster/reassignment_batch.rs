@@ -120,6 +120,26 @@ fn begin_within_brokers(planned: &[LogDirMove], placement: &PlannerInput, moves:
     }
 }
 
+/// `None` if no volume can grow. Each move still waits for its room, and the earlier ones make the volumes grow.
+fn with_grown_volumes(input: &ClusterInput, placement: &PlannerInput) -> Option<PlannerInput> {
+    let mut reserves: BTreeMap<i32, u64> = BTreeMap::new();
+    for volume in &input.snapshot.volumes.usage.as_ref()?.volumes {
+        let usable = super::volume_growth::reserve(input, volume) / 100 * input.cluster.max_fill_percent();
+        let sum = reserves.entry(volume.node).or_default();
+        *sum = sum.saturating_add(usable);
+    }
+    if reserves.values().all(|reserve| *reserve == 0) {
+        return None;
+    }
+
+    let mut grown = placement.clone();
+    for broker in &mut grown.brokers {
+        let reserve = reserves.get(&broker.id).copied().unwrap_or_default();
+        broker.capacity_bytes = broker.capacity_bytes.map(|bytes| bytes.saturating_add(reserve));
+    }
+    Some(grown)
+}
+
 fn remaining_moves(
     input: &ClusterInput,
     placement: &PlannerInput,
@@ -128,7 +148,10 @@ fn remaining_moves(
     plan: &mut ClusterPlan,
 ) -> Plan {
     let planned_now = |goal: Goal| {
-        let result = reassignment::plan(placement, &goal, Rules::default());
+        let result = reassignment::plan(placement, &goal, Rules::default()).or_else(|findings| {
+            let grown = with_grown_volumes(input, placement).ok_or(findings)?;
+            reassignment::plan(&grown, &goal, Rules::default())
+        });
         result.map_err(|findings| findings.iter().map(ToString::to_string).collect())
     };
     let result = match moves.goal.goal {

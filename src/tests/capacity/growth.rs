@@ -2,7 +2,7 @@
 
 use super::{BROKERS, CLAIMS, allow_expansion, edit_brokers, fill, readings, sizes, status};
 use crate::model::start_check::{BLOCKED_EXIT_CODE, VOLUME_FULL};
-use crate::tests::simulation::{CLUSTER, Fault, Simulation, clock, on_one_thread};
+use crate::tests::simulation::{CLUSTER, Fault, Simulation, brokers, clock, on_one_thread, replication};
 use serde_json::{Value, json};
 
 fn set_volume(simulation: &Simulation, volume: &Value) {
@@ -260,5 +260,43 @@ fn capacity_is_unknown_while_a_volume_is_offline() {
             condition.contains("Unknown") && condition.contains("101 are offline"),
             "{condition}"
         );
+    });
+}
+
+#[test]
+fn a_workload_fits_into_volumes_that_can_grow() {
+    on_one_thread(async {
+        let mut simulation = growing("2Gi").await;
+        let workload = json!({"messagesPerSecond": 100, "messageBytes": "1Ki", "retention": "1d"});
+        super::edit(&simulation, &json!({"capacity": {"workload": workload}}));
+        readings(&mut simulation, 1).await;
+        assert!(sufficient(&simulation).contains("disk"), "{}", sufficient(&simulation));
+
+        set_volume(&simulation, &json!({"size": "2Gi", "maxSize": "1Ti"}));
+        readings(&mut simulation, 1).await;
+        assert!(!sufficient(&simulation).contains("disk"), "{}", sufficient(&simulation));
+    });
+}
+
+#[test]
+fn a_broker_is_decommissioned_onto_a_volume_that_has_to_grow_for_that() {
+    on_one_thread(async {
+        let mut simulation = growing("9Gi").await;
+        {
+            let mut kafka = simulation.kafka.state();
+            kafka.put_topic("large", vec![BROKERS.into(); 40], [].into());
+            kafka.replication.ballast.insert((103, 0), 1_400 << 20);
+        }
+        brokers::update(&simulation.kafka);
+        replication::produce(&mut simulation.kafka.state(), "large", 100);
+
+        edit_brokers(&simulation, &json!({"excludedNodeIds": [102]}));
+        readings(&mut simulation, 40).await;
+        assert!(
+            !simulation.kafka.state().counts().contains_key(&102),
+            "{}",
+            status(&simulation)["nextAction"]
+        );
+        assert_ne!(sizes(&simulation)[0], "2Gi");
     });
 }
