@@ -29,7 +29,8 @@ purpose: wildcards, list and watch of Secrets, exec into pods, and permissions f
 - apiGroups: [""]
   resources: [pods/eviction]
   verbs: [create]
-# Logs: only the log of a Connect worker shows that a task waits for a topic or a database. No other log is read.
+# Logs: only the log of a Connect worker shows that a task waits for a topic or a database, and only that of a
+# broker shows why a volume is offline. No other log is read.
 - apiGroups: [""]
   resources: [pods/log]
   verbs: [get]

@@ -12,6 +12,7 @@ use super::snapshot::controller_log_ends::ControllerLogEnds;
 use super::snapshot::disk_usage::DiskUsage;
 use super::snapshot::high_watermarks::HighWatermarks;
 use super::snapshot::kafka::CachedClient;
+use super::snapshot::offline_volumes::OfflineVolumes;
 use super::snapshot::pending_resizes::Resizes;
 use super::snapshot::restart_requests::RestartRequests;
 use super::snapshot::tiered_storage::TieredStorageCache;
@@ -56,6 +57,7 @@ pub struct Observations {
     /// Names of PVCs that are being deleted and still exist.
     pub deleted_pvcs: BTreeSet<String>,
     pub disk_usage: DiskUsage,
+    pub(crate) offline_volumes: OfflineVolumes,
     pub consumer_lag: ConsumerLag,
     pub high_watermarks: HighWatermarks,
     pub(crate) unclean_elections: UncleanElections,

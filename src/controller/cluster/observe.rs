@@ -151,6 +151,7 @@ pub async fn usage(context: &Context, input: &mut ClusterInput, last: &mut Obser
     input.snapshot.volumes.load.clone_from(&last.disk_usage.load);
     input.snapshot.rates = Arc::clone(&last.disk_usage.rates);
     input.snapshot.volumes.days_until_full = last.disk_usage.days;
+    input.snapshot.offline_full_volumes = Box::pin(last.offline_volumes.observe(context, input)).await;
 
     last.tiered_storage.observe(admin.as_deref(), input).await;
     input.snapshot.tiered_storage = last.tiered_storage.snapshot.clone();

@@ -129,7 +129,9 @@ fn parts(why: &[RestartReason], differs: &[String]) -> Vec<String> {
     let from_reasons = why.iter().filter_map(|reason| match reason {
         RestartReason::ImageChanged => Some("image"),
         RestartReason::CertificateRenewed | RestartReason::CertificateEnded => Some("certificate"),
-        RestartReason::VolumeChanged | RestartReason::FileSystemResizePending => Some("volume"),
+        RestartReason::VolumeChanged
+        | RestartReason::FileSystemResizePending
+        | RestartReason::OfflineVolumeEnlarged => Some("volume"),
         RestartReason::ManualRestart => Some("asked for"),
         RestartReason::ConfigChanged => None,
     });

@@ -9,6 +9,7 @@ use super::snapshot::pod::KafkaPod;
 use crate::api::{ProductionKafka, ProductionKafkaStatus};
 use crate::kafka::Target;
 use crate::kafka::views::{FeaturesView, PartitionsView, QuorumView};
+use crate::model::observed_state::VolumeId;
 use crate::model::{Cluster, ClusterState, Node};
 use crate::planner::capacity::Volume;
 use crate::render;
@@ -134,6 +135,20 @@ impl ClusterInput {
             .usage
             .as_ref()?
             .volume(node, &render::log_dir(index))
+    }
+
+    /// The log directories that a broker has taken offline. One without established replicas only shows in the disk usage.
+    pub(crate) fn failed_dirs(&self, node: i32) -> Option<&Vec<String>> {
+        let with_replicas = self.kafka().and_then(|kafka| kafka.failed_dirs.get(&node));
+        with_replicas.or_else(|| self.snapshot.volumes.usage.as_ref()?.failed_dirs.get(&node))
+    }
+
+    /// When Kafka has taken this volume offline, if that was because it is full.
+    pub(crate) fn offline_full_at(&self, node: i32, index: usize) -> Option<Timestamp> {
+        self.snapshot
+            .offline_full_volumes
+            .get(&VolumeId { node, index })
+            .copied()
     }
 
     /// Where requests about this node itself go.

@@ -5,7 +5,7 @@ use super::input::ClusterInput;
 use super::report::Report;
 use super::snapshot::pod::KafkaPod;
 use super::snapshot::pod_phase::RESTART;
-use super::{certificate_reload, disk_protection};
+use super::{certificate_reload, disk_protection, volume_growth};
 use crate::api::{ProductionKafka, RolloutStatus, SingleReplicaPartitions};
 use crate::model::{Node, Schedule, WindowState, maintenance_windows};
 use crate::planner::rolling_update::{self, Disks, PodRequest, Policy, RestartReason, SingleReplica, Software};
@@ -54,6 +54,11 @@ pub fn extra_restart_reasons(input: &ClusterInput, node: &Node<'_>, pod: &KafkaP
     if awaits_resize {
         reasons.push(RestartReason::FileSystemResizePending);
     }
+    // The watch cache may still have the pod whose volume was offline.
+    if volume_growth::awaits_restart(input, node) && input.pod(node).is_some_and(|cached| cached.process == pod.process)
+    {
+        reasons.push(RestartReason::OfflineVolumeEnlarged);
+    }
     reasons
 }
 
@@ -82,6 +87,15 @@ fn planner_node(input: &ClusterInput, node: &Node<'_>, fills_up: bool, plan: &mu
     let deleted = kept_claims(input, node).find(is_deleted);
     let rejected = input.live.replacements.get(&node.id).cloned().flatten();
 
+    // Offline volumes are repaired as on request, because several brokers may have one.
+    let extra_restart_reasons = pod.map_or_else(Vec::new, |pod| extra_restart_reasons(input, node, pod));
+    let is_repair = extra_restart_reasons.contains(&RestartReason::OfflineVolumeEnlarged);
+    let pod_request = match pod {
+        Some(pod) if pod.restart_asked && pod.restart_forced => Some(PodRequest::Force),
+        Some(pod) if pod.restart_asked || is_repair => Some(PodRequest::Restart),
+        _ => None,
+    };
+
     rolling_update::Node {
         id: node.id,
         pool: node.pool.name.clone(),
@@ -97,16 +111,10 @@ fn planner_node(input: &ClusterInput, node: &Node<'_>, fills_up: bool, plan: &mu
         urgent: certificates.is_pressing(node.id, runs, input.now),
         disks: pod.map_or(Disks::Kept, |pod| disks(input, node, pod, plan)),
         is_new: !input.state.bootstrapped,
-        extra_restart_reasons: pod.map_or_else(Vec::new, |pod| extra_restart_reasons(input, node, pod)),
+        extra_restart_reasons,
         pod: live.map(|live| live.pod.clone()),
         restart_asked: last_request(input, node).max(annotated),
-        pod_request: pod.filter(|pod| pod.restart_asked).map(|pod| {
-            if pod.restart_forced {
-                PodRequest::Force
-            } else {
-                PodRequest::Restart
-            }
-        }),
+        pod_request,
         refused: deleted.map(|claim| deleted_claim_message(claim)).or(rejected),
         other_settings: pod.and_then(|pod| other_settings(node, pod, &plan.report)),
         fills_up,

@@ -245,6 +245,8 @@ pub enum RestartReason {
     VolumeChanged,
     /// The file system of a volume must still grow, which happens when the next pod starts.
     FileSystemResizePending,
+    /// Kafka has taken a full volume offline, and it has room again.
+    OfflineVolumeEnlarged,
     ManualRestart,
 }
 
@@ -258,6 +260,7 @@ impl RestartReason {
             Self::CertificateEnded => "CertificateEnded",
             Self::VolumeChanged => "VolumeChanged",
             Self::FileSystemResizePending => "FileSystemResizePending",
+            Self::OfflineVolumeEnlarged => "OfflineVolumeEnlarged",
             Self::ManualRestart => "ManualRestart",
         }
     }

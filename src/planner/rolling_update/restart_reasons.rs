@@ -19,10 +19,10 @@ pub(crate) struct OutdatedPod<'a> {
 }
 
 impl OutdatedPod<'_> {
-    /// Whether the restart doesn't wait for a maintenance window: a user requested it, or the certificate is about to
-    /// expire.
+    /// Whether the restart doesn't wait for a maintenance window: a user requested it, the certificate is about to
+    /// expire, or replicas are offline until then.
     pub fn is_urgent(&self) -> bool {
-        self.node.urgent || self.is_manual()
+        self.node.urgent || self.is_manual() || self.why.contains(&RestartReason::OfflineVolumeEnlarged)
     }
 
     pub fn changes_revision(&self) -> bool {

@@ -300,3 +300,39 @@ fn a_broker_is_decommissioned_onto_a_volume_that_has_to_grow_for_that() {
         assert_ne!(sizes(&simulation)[0], "2Gi");
     });
 }
+
+#[test]
+fn an_offline_volume_that_is_full_grows_once_and_its_broker_restarts() {
+    on_one_thread(async {
+        let mut simulation = Simulation::new(None);
+        simulation.create();
+        allow_expansion(&simulation);
+        let volumes =
+            |max_size| json!({"storage": {"volumes": [{"size": "2Gi"}, {"size": "2Gi", "maxSize": max_size}]}});
+        edit_brokers(&simulation, &volumes("2Gi"));
+        simulation.settle().await.unwrap();
+
+        super::overflow_second_volume(&simulation, 101);
+        readings(&mut simulation, 2).await;
+        assert!(
+            sufficient(&simulation).contains("VolumeFull"),
+            "{}",
+            sufficient(&simulation)
+        );
+        assert_eq!(status(&simulation)["capacity"]["fullestPercent"], 100);
+        assert!(
+            status(&simulation)["nextAction"]
+                .to_string()
+                .contains("volumes[1].maxSize")
+        );
+        assert!(simulation.disruptions().is_empty());
+
+        edit_brokers(&simulation, &volumes("9Gi"));
+        simulation.tick().await;
+        simulation.kill();
+        readings(&mut simulation, 5).await;
+        assert_eq!(status(&simulation)["nextAction"], "nothing to do");
+        assert_eq!(status(&simulation)["nodes"][4]["volumes"][1]["size"], "2560Mi");
+        assert_eq!(simulation.disruptions().into_values().collect::<Vec<_>>(), [1]);
+    });
+}

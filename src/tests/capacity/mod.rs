@@ -5,7 +5,7 @@ mod growth;
 mod protection;
 mod rebalance;
 
-use super::simulation::{CLUSTER, Simulation};
+use super::simulation::{CLUSTER, Simulation, clock};
 use crate::model::principals::EVERYONE;
 use crate::model::tiered_storage::METADATA_TOPIC;
 use serde_json::{Value, json};
@@ -32,6 +32,13 @@ pub fn fill(simulation: &Simulation, brokers: &[i32], percent: i64) {
         let size = size.copied().unwrap_or(1 << 30);
         replication.ballast.insert((*broker, 0), size * percent / 100 + 1);
     }
+}
+
+/// Kafka takes the second volume of a broker offline, and logs why.
+pub fn overflow_second_volume(simulation: &Simulation, broker: i32) {
+    simulation.kafka.state().full_volumes.insert(broker);
+    let directory = crate::render::log_dir(1);
+    simulation.api.state().pod_log = format!("{} ERROR in {directory}\nNo space left on device", clock::now());
 }
 
 /// The topics that nobody may write to.

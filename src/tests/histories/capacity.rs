@@ -2,7 +2,7 @@
 
 use super::world::World;
 use crate::model::quantities::parse_bytes;
-use crate::tests::capacity::{allow_expansion, denied_topics, fill, sizes, throttles};
+use crate::tests::capacity::{allow_expansion, denied_topics, fill, overflow_second_volume, sizes, throttles};
 use crate::tests::simulation::Simulation;
 use proptest::prelude::*;
 use proptest::sample::{select, subsequence};
@@ -25,6 +25,8 @@ pub enum CapacityEvent {
     AddVolume,
     /// A sink with a dead letter topic, which has to stop during a denial.
     AddConnector,
+    /// The second volume of this broker, if it has one, is full and goes offline.
+    Overflow(i32),
 }
 
 pub fn events() -> impl Strategy<Value = CapacityEvent> {
@@ -41,6 +43,7 @@ pub fn events() -> impl Strategy<Value = CapacityEvent> {
         3 => (policies, 3..5_u8).prop_map(|(policy, brokers)| CapacityEvent::Scale(policy, brokers)),
         1 => Just(CapacityEvent::AddVolume),
         2 => Just(CapacityEvent::AddConnector),
+        2 => (100..103).prop_map(CapacityEvent::Overflow),
     ]
 }
 
@@ -64,6 +67,13 @@ pub fn happen(world: &mut World, event: &CapacityEvent) {
             world.checker().forget_failed_images();
             world.edit("capacity/rebalance", json!(policy));
             world.edit("nodePools/1/replicas", json!(brokers));
+        }
+        CapacityEvent::Overflow(broker) => {
+            if world.simulation.kafka.state().replication.mounts[broker].len() > 1 {
+                allow_expansion(&world.simulation);
+                world.edit("nodePools/1/storage/volumes/1/maxSize", json!("1Ti"));
+                overflow_second_volume(&world.simulation, *broker);
+            }
         }
         CapacityEvent::AddConnector => {
             let acls = json!([{"resource": {"type": "Topic", "name": "payments"}, "operations": ["All"]}]);

@@ -80,7 +80,11 @@ pub fn happen(simulation: &Simulation, event: &ConnectEvent) {
 
 /// Corrects the connectors, and gives them workers.
 pub fn correct(simulation: &Simulation) {
-    simulation.api.state().pod_log.clear();
+    // Brokers and workers share one log here.
+    if simulation.kafka.state().full_volumes.is_empty() {
+        simulation.api.state().pod_log.clear();
+    }
+
     let resources = simulation.api.state().list("kafkaconnectors");
     let has_connectors = !simulation.kafka.state().connect.all.is_empty();
     if has_connectors || !resources.is_empty() {

@@ -92,6 +92,7 @@ pub fn start(kafka: &Kafka, pod: &Value) -> Result<(), StartObstacle> {
 
     let mut state = kafka.state();
     state.waiting.remove(&broker);
+    state.full_volumes.remove(&broker);
     state.replication.register(broker, volumes);
     Ok(())
 }

@@ -363,8 +363,9 @@ pub fn log_dirs(state: &KafkaState, broker: i32) -> Vec<LogDir> {
             let size = replication.sizes.get(uid).unwrap_or(&VOLUME_BYTES);
             LogDir {
                 path: crate::render::log_dir(index),
-                error: (index == 0 && state.failed_disks.contains(&broker))
-                    .then(|| BrokerError::new(ErrorCode::KAFKA_STORAGE_ERROR, None)),
+                error: (index == 0 && state.failed_disks.contains(&broker)
+                    || index == 1 && state.full_volumes.contains(&broker))
+                .then(|| BrokerError::new(ErrorCode::KAFKA_STORAGE_ERROR, None)),
                 total_bytes: Some(*size),
                 usable_bytes: Some((size - ballast - records * RECORD_BYTES).max(0)),
                 replicas: replicas.chain(futures).collect(),

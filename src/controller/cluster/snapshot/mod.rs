@@ -11,6 +11,7 @@ pub mod live;
 mod log_dirs;
 pub(crate) mod log_recovery;
 pub mod objects;
+pub(crate) mod offline_volumes;
 pub(crate) mod partitions;
 pub(crate) mod pending_resizes;
 pub(crate) mod replicas;

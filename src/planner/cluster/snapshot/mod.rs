@@ -12,6 +12,7 @@ pub mod users;
 use super::node_certificates::NodeCertificates;
 use crate::model::ObservedListeners;
 use crate::model::encryption_at_rest::VolumeEncryption;
+use crate::model::observed_state::VolumeId;
 use crate::planner::capacity::Usage;
 use crate::planner::capacity::rates::PartitionRates;
 use crate::planner::connector::writers::WritingConnectors;
@@ -41,6 +42,8 @@ pub struct Snapshot {
     pub log_ends: Vec<ControllerLogEnd>,
     pub certificates: CertificateSnapshot,
     pub volumes: VolumeSnapshot,
+    /// The volumes that Kafka has taken offline because they are full, and when.
+    pub(crate) offline_full_volumes: BTreeMap<VolumeId, Timestamp>,
     pub users: UsersReport,
     /// Only with `protectDisks`.
     pub(crate) writing_connectors: WritingConnectors,

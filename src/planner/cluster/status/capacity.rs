@@ -6,7 +6,7 @@ use super::balance;
 use super::verdict::Verdict;
 use crate::api::conditions::bounded;
 use crate::api::{CapacityStatus, NodeStatus, TopicShare, Writes};
-use crate::planner::capacity::{Supply, Usage, estimate};
+use crate::planner::capacity::{Supply, Usage, Volume, estimate};
 use crate::planner::cluster::cause::{Cause, Notice};
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::volume_growth;
@@ -23,11 +23,14 @@ pub fn status(input: &ClusterInput, old: Option<&CapacityStatus>) -> Option<Capa
     let usage = input.snapshot.volumes.usage.as_deref();
     let old = old.cloned().unwrap_or_default();
     let throttled = input.state.observed.throttled_writes.as_ref();
+    let fullest = if input.snapshot.offline_full_volumes.is_empty() {
+        usage.and_then(Usage::fullest).map(Volume::percent)
+    } else {
+        Some(100)
+    };
 
     let status = CapacityStatus {
-        fullest_percent: usage
-            .and_then(Usage::fullest)
-            .map(|volume| shown(volume.percent(), old.fullest_percent)),
+        fullest_percent: fullest.map(|percent| shown(percent, old.fullest_percent)),
         days_until_full: input
             .snapshot
             .volumes
@@ -150,7 +153,8 @@ pub fn full_volumes(input: &ClusterInput, notices: &[Notice]) -> Option<Notice> 
     let limit = input.cluster.thresholds.disk_critical_percent;
     let volumes = input.snapshot.volumes.usage.iter().flat_map(|usage| &usage.volumes);
     let full = volumes.filter(|volume| volume.percent() >= limit);
-    let full: BTreeSet<i32> = full.map(|volume| volume.node).collect();
+    let offline = input.snapshot.offline_full_volumes.keys().map(|id| id.node);
+    let full: BTreeSet<i32> = full.map(|volume| volume.node).chain(offline).collect();
 
     if full.is_empty() {
         return None;
@@ -167,8 +171,8 @@ pub fn full_volumes(input: &ClusterInput, notices: &[Notice]) -> Option<Notice> 
 mod tests {
     use super::*;
     use crate::api::VolumeStatus;
+    use crate::planner::capacity::TopicSize;
     use crate::planner::capacity::units::Bytes;
-    use crate::planner::capacity::{TopicSize, Volume};
 
     #[test]
     fn numbers_in_the_status_change_only_in_steps() {

@@ -5,8 +5,8 @@ use crate::api::{NodePhase, NodeStatus, ProductionKafkaStatus, VolumeStatus};
 use crate::model::{MountedVolume, Node, names};
 use crate::planner::capacity::Volume;
 use crate::planner::cluster::input::ClusterInput;
-use crate::planner::cluster::restart_input;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
+use crate::planner::cluster::{restart_input, volume_growth};
 use crate::planner::rolling_update::{Recovery, RestartReason};
 use crate::render;
 use jiff::{SignedDuration, Timestamp};
@@ -46,7 +46,10 @@ fn node_status(input: &ClusterInput, node: &Node<'_>) -> NodeStatus {
     let (phase, message) = phase(input, node, pod);
     let volume = |(index, disk): (usize, &MountedVolume)| VolumeStatus {
         name: names::volume(index),
-        used_percent: input.volume_usage(node.id, index).map(Volume::percent),
+        used_percent: match input.offline_full_at(node.id, index) {
+            Some(_) => Some(100),
+            None => input.volume_usage(node.id, index).map(Volume::percent),
+        },
         size: input
             .snapshot
             .volumes
@@ -110,14 +113,12 @@ fn phase(input: &ClusterInput, node: &Node<'_>, pod: Option<&KafkaPod>) -> (Node
         return late(input, node, pod);
     }
 
-    // A directory without established replicas only shows in the disk usage.
-    let kafka = input.kafka();
-    let failed = kafka.and_then(|kafka| kafka.failed_dirs.get(&node.id));
-    if let Some(dirs) = failed.or_else(|| input.snapshot.volumes.usage.as_ref()?.failed_dirs.get(&node.id)) {
+    if let Some(dirs) = input.failed_dirs(node.id) {
         return (NodePhase::Failing, Some(failed_disk(input, node, dirs)));
     }
 
-    let fenced = kafka
+    let fenced = input
+        .kafka()
         .and_then(|kafka| kafka.brokers.as_ref())
         .and_then(|view| view.brokers.iter().find(|broker| broker.id == node.id))
         .is_some_and(|broker| broker.fenced);
@@ -224,6 +225,24 @@ fn failed_disk(input: &ClusterInput, node: &Node<'_>, dirs: &[String]) -> String
     } else {
         named.join(", ")
     };
+
+    if let Some(index) = (0..node.disks.len()).find(|index| input.offline_full_at(node.id, *index).is_some()) {
+        let remedy = if node
+            .pool
+            .volumes
+            .get(index)
+            .is_some_and(|volume| volume.max_size.is_some())
+        {
+            let obstacle = volume_growth::obstacle(input, &[]);
+            obstacle.unwrap_or_else(|| "the operator enlarges it, and then restarts the broker".to_owned())
+        } else {
+            format!("raise its size, and then run {}", restart_command(input, node))
+        };
+        return format!(
+            "Kafka has taken {which} offline, because {} is full; {remedy}",
+            names::volume(index)
+        );
+    }
 
     format!(
         "Kafka has taken {which} offline after an error. The replicas on it are offline; other disks work. Enlarge the \

@@ -90,6 +90,16 @@ pub fn reserve(input: &ClusterInput, volume: &Volume) -> u64 {
     reserve().unwrap_or(0)
 }
 
+/// Whether an offline volume has grown since it was full. Kafka uses it again only after a restart.
+pub(crate) fn awaits_restart(input: &ClusterInput, node: &Node<'_>) -> bool {
+    let has_grown = |index| {
+        let full_at = input.offline_full_at(node.id, index)?;
+        let grown = input.state.observed.grown_volume(node.pool, index)?;
+        Some(grown.at >= full_at && claim(input, node, index)?.capacity >= parse_bytes(&grown.size)?)
+    };
+    (0..node.disks.len()).any(|index| has_grown(index) == Some(true))
+}
+
 fn pool_volumes(input: &ClusterInput) -> Vec<PoolVolume<'_>> {
     let nodes = input.nodes();
     let mut all = Vec::new();
@@ -205,7 +215,7 @@ impl PoolVolume<'_> {
                 return None;
             }
 
-            let is_short = usage.is_some_and(|usage| self.is_short(usage)) || self.blocks_start(claim.node);
+            let is_short = usage.is_some_and(|usage| self.is_short(usage)) || self.has_run_full(claim.node);
             is_short.then(|| Shortage {
                 node: claim.node,
                 capacity: claim.capacity,
@@ -222,13 +232,16 @@ impl PoolVolume<'_> {
         usage.percent() >= warning || is_full_soon && usage.percent() >= warning / 2
     }
 
-    /// The pod keeps its message until Kafka has started, so it counts for one step only.
-    fn blocks_start(&self, node: i32) -> bool {
-        let mut pods = self.input.snapshot.pods.iter();
-        let full_at = pods
-            .find(|pod| pod.node_id == Some(node))
-            .and_then(|pod| pod.volume_full_at);
-        self.index == 0 && full_at > self.grown().map(|grown| grown.at)
+    /// A blocked start and an offline volume are reported until Kafka starts again, so they count for one step only.
+    fn has_run_full(&self, node: i32) -> bool {
+        let full_at = if self.index == 0 {
+            let mut pods = self.input.snapshot.pods.iter();
+            pods.find(|pod| pod.node_id == Some(node))
+                .and_then(|pod| pod.volume_full_at)
+        } else {
+            self.input.offline_full_at(node, self.index)
+        };
+        full_at > self.grown().map(|grown| grown.at)
     }
 }
 
