@@ -34,18 +34,33 @@ pub async fn measure_traffic(
     read_consumers(context, input, &brokers, &mut consumers).await;
 
     let mut rates = PartitionRates::default();
+    let mut errors = BTreeMap::new();
     for interval in 0..=INTERVALS {
         if interval > 0 {
             tokio::time::sleep(INTERVAL).await;
         }
         match admin.describe_log_dirs(brokers.clone()).await {
-            Ok(answers) => rates.record(context.now(), &view.partitions, &disk_usage::successful(&answers)),
+            Ok(answers) => {
+                rates.record(context.now(), &view.partitions, &disk_usage::successful(&answers));
+                errors.extend(
+                    answers
+                        .into_iter()
+                        .filter_map(|(broker, answer)| Some((broker, answer.err()?))),
+                );
+            }
             Err(error) => {
                 return preview
                     .notes
                     .push(format!("the traffic can't be measured: {}", error.explain()));
             }
         }
+    }
+
+    for (broker, error) in errors {
+        preview.notes.push(format!(
+            "the traffic of broker {broker} can't be measured: {}",
+            error.explain()
+        ));
     }
 
     read_consumers(context, input, &brokers, &mut consumers).await;

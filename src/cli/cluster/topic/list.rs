@@ -50,11 +50,12 @@ pub async fn run(args: Args) -> CommandResult {
     view.partitions
         .sort_by(|left, right| (&left.topic, left.partition).cmp(&(&right.topic, right.partition)));
 
+    let mut problems = Vec::new();
     let (items, text) = if args.under_replicated {
         let all = under_replicated(&view.partitions);
         (serde_json::json!(all), partition_table(&all))
     } else {
-        let all = topics(&view.partitions, &sizes(&kafka, &view.partitions).await?);
+        let all = topics(&view.partitions, &sizes(&kafka, &view.partitions, &mut problems).await?);
         (serde_json::json!(all), topic_table(&all))
     };
     drop(progress);
@@ -63,6 +64,9 @@ pub async fn run(args: Args) -> CommandResult {
         output::json(&serde_json::json!({"items": items}));
     } else {
         output::styled(text);
+    }
+    for problem in problems {
+        output::note(problem);
     }
     for (topic, error) in &view.errors {
         output::note(format_args!("topic {topic} is left out: {error}"));
@@ -75,17 +79,21 @@ pub async fn run(args: Args) -> CommandResult {
 async fn sizes(
     kafka: &KafkaClient,
     partitions: &[PartitionState],
+    problems: &mut Vec<String>,
 ) -> Result<BTreeMap<TopicPartition, u64>, KafkaError> {
     let leaders: BTreeSet<i32> = partitions.iter().filter_map(|partition| partition.leader).collect();
     let directories = kafka.describe_log_dirs(leaders.into_iter().collect()).await?;
 
+    let mut answered = Vec::new();
+    for (broker, answer) in directories {
+        match answer {
+            Ok(directories) => answered.extend(directories),
+            Err(error) => problems.push(format!("broker {broker} doesn't report its sizes: {}", error.explain())),
+        }
+    }
+
     let mut sizes = BTreeMap::<_, u64>::new();
-    for replica in directories
-        .into_values()
-        .flatten()
-        .flatten()
-        .flat_map(|directory| directory.replicas)
-    {
+    for replica in answered.into_iter().flat_map(|directory| directory.replicas) {
         let size = sizes.entry(replica.partition).or_default();
         *size = replica.size_bytes.unsigned_abs().max(*size);
     }
