@@ -169,6 +169,25 @@ fn do_moves_help(input: &ClusterInput, plan: &mut Plan) -> bool {
 
     // Whatever the answer is, the next plan is made an hour later.
     plan.report.uneven_since = Some(input.now);
-    let relieves = |spread: Spread| spread.relief(UNEVEN_RATIO) >= MIN_GAIN;
-    Spread::plan(placement).is_ok_and(relieves) || !log_dirs::plan(placement).is_empty()
+    let notes = match Spread::plan(placement) {
+        Ok(spread) if spread.relief(UNEVEN_RATIO) >= MIN_GAIN => return true,
+        Ok(spread) => spread.notes,
+        Err(findings) => findings.iter().map(ToString::to_string).collect(),
+    };
+    if !log_dirs::plan(placement).is_empty() {
+        return true;
+    }
+
+    // Events expire after an hour, so there is one for as long as this lasts.
+    let parts = [
+        vec!["the load is uneven, but no rebalance would help".to_owned()],
+        notes,
+    ]
+    .concat();
+    plan.events.push(Event {
+        is_warning: true,
+        reason: "RebalanceSkipped",
+        note: parts.join("; "),
+    });
+    false
 }

@@ -213,6 +213,22 @@ fn a_partition_that_is_busier_than_a_share_is_named() {
 }
 
 #[test]
+fn a_continuous_rebalance_that_would_not_help_names_the_busy_partition() {
+    on_one_thread(async {
+        let mut simulation = with_hot_topic(1).await;
+        edit(&simulation, &json!({"capacity": {"rebalance": "Continuous"}}));
+        write(&mut simulation, 18, 5).await;
+
+        let events = format!("{:?}", simulation.api.state().events);
+        assert!(
+            events.contains("RebalanceSkipped") && events.contains("hot-0"),
+            "{events}"
+        );
+        assert_eq!(moves(&simulation), 0);
+    });
+}
+
+#[test]
 fn a_continuous_rebalance_waits_for_an_hour_and_then_leaves_a_noisy_week_alone() {
     on_one_thread(async {
         let mut simulation = with_hot_topic(6).await;
