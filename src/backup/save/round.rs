@@ -27,6 +27,8 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 /// The first pod reads the progress of the others at least this often while it waits for them.
 const MAX_POLL_INTERVAL: Duration = Duration::from_secs(5);
 const MAX_SWEEP_INTERVAL: Duration = Duration::from_hours(6);
+const REPORT_TIMEOUT: Duration = Duration::from_secs(20);
+const REPORT_RETRY_INTERVAL: Duration = Duration::from_mins(1);
 
 struct Pod<'a> {
     settings: &'a Settings,
@@ -104,7 +106,14 @@ pub async fn run(
 
         pod.report.throttled_seconds = pod.clients.take_throttled_seconds();
         pod.report.problems = listed(problems);
-        pod.clients.report(&pod.report).await;
+        // Retention doesn't wait for Kafka to accept writes again, so the saving must not either.
+        if tokio::time::timeout(REPORT_TIMEOUT, pod.clients.report(&pod.report))
+            .await
+            .is_err()
+        {
+            tracing::warn!("Kafka doesn't accept the report, so the status is outdated; the backup goes on");
+            next_round = next_round.min(Instant::now() + REPORT_RETRY_INTERVAL);
+        }
 
         if let Ok(Err(error)) = timeout_at(next_round, pod.follow(secret)).await {
             tracing::warn!("nothing is fetched until the next round: {error}");
