@@ -67,6 +67,9 @@ pub struct RestoreReport {
     pub records: Option<i64>,
     pub restored_records: Option<i64>,
     pub obstacles: Vec<String>,
+    /// Why it pauses until the volumes have room.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub waits_for: Option<String>,
     /// What the backup doesn't have.
     pub gaps: Vec<String>,
     pub notes: Vec<String>,

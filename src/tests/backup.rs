@@ -163,6 +163,23 @@ fn backups_and_restores_are_exempt_from_the_default_quotas_unless_they_have_thei
 }
 
 #[test]
+fn a_restore_that_waits_for_room_says_so() {
+    on_one_thread(async {
+        let simulation = &mut Simulation::ready().await;
+        put(simulation, "KafkaRestore", json!({}));
+        report(
+            simulation,
+            "restore",
+            0,
+            json!({"phase": "Restoring", "waitsFor": "a volume is full"}),
+        );
+
+        let message = says(simulation, RESTORES, "all", "Restoring").await;
+        assert_eq!(message, "wait: the restore pauses, because a volume is full");
+    });
+}
+
+#[test]
 fn a_topic_gets_its_settings_only_after_its_restore() {
     on_one_thread(async {
         let simulation = &mut Simulation::ready().await;

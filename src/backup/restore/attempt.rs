@@ -38,6 +38,7 @@ pub struct Attempt<'a> {
     pub preview: RefCell<Preview>,
     /// Records that Kafka has, or that the dry run has checked.
     pub records: Cell<i64>,
+    pub waits: super::free_space::Waits,
 }
 
 /// The partitions of one topic that have all their records.
@@ -291,6 +292,7 @@ impl Attempt<'_> {
                 .topics
                 .get(&id.topic)
                 .is_some_and(|topic| topic.offloads),
+            waits: &self.waits,
             restored: &self.records,
         }
     }
@@ -372,10 +374,15 @@ impl Attempt<'_> {
             // Each attempt counts from 0, so a blocked restore stays blocked until it gets further than before.
             let has_more_records = count(&self.report.borrow()).is_none_or(|reported| self.records.get() > reported);
             let finished_before = std::mem::replace(&mut finished, self.report.borrow().finished.len());
-            if has_more_records || finished > finished_before {
+            let has_other_wait = self.report.borrow().waits_for != self.waits_for();
+            if has_more_records || finished > finished_before || has_other_wait {
                 self.send_report(phase).await;
             }
         }
+    }
+
+    fn waits_for(&self) -> Option<String> {
+        self.waits.borrow().values().next().cloned()
     }
 
     async fn send_report(&self, phase: RestorePhase) {
@@ -432,6 +439,7 @@ impl Attempt<'_> {
             report.restored_records = Some(self.records.get());
         }
         report.phase = phase;
+        report.waits_for = self.waits_for();
         report.checkpoint = Some(self.plan.checkpoint);
         report.topics = topics;
         report.obstacles = listed(

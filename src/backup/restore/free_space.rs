@@ -3,7 +3,9 @@
 
 use crate::backup::clients::Clients;
 use crate::backup::error::BackupError;
-use crate::kafka::{ClusterMetadata, LogDir, TopicPartition};
+use crate::kafka::{ClusterMetadata, KafkaError, LogDir, TopicPartition};
+use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
@@ -13,30 +15,72 @@ pub const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// Twice the default of `log.retention.check.interval.ms`.
 const TIMEOUT: Duration = Duration::from_mins(10);
 
-/// Waits until each volume with a replica of the partition has room.
-pub async fn wait(clients: &Clients, metadata: &ClusterMetadata, id: &TopicPartition) -> Result<(), BackupError> {
-    let begun = Instant::now();
-    loop {
-        // A broker that doesn't answer is down, and then its volume doesn't fill.
-        let answers = clients.log_dirs(metadata).await;
-        let mut brokers = answers.iter();
-        let Some((broker, _)) = brokers.find(|(_, dirs)| dirs.iter().flatten().any(|dir| is_crowded(dir, id))) else {
-            return Ok(());
-        };
+/// Why each waiting partition isn't written.
+pub type Waits = RefCell<BTreeMap<TopicPartition, String>>;
 
+/// Waits until each volume with a replica of the partition has room.
+pub async fn wait(
+    clients: &Clients,
+    metadata: &ClusterMetadata,
+    id: &TopicPartition,
+    waits: &Waits,
+) -> Result<(), BackupError> {
+    let begun = Instant::now();
+    while let Some(obstacle) = obstacle(&clients.log_dirs(metadata).await, id) {
         if begun.elapsed() > TIMEOUT {
-            return Err(BackupError::Invalid(format!(
-                "a volume of broker {broker} has had less than {MIN_FREE_PERCENT} % free for {} minutes: check the \
-                 cluster's condition TieredStorageHealthy, lower the topic's local retention, or enlarge the volumes",
-                TIMEOUT.as_secs() / 60
-            )));
+            waits.borrow_mut().remove(id);
+            return Err(BackupError::Invalid(obstacle));
         }
+
+        waits.borrow_mut().insert(id.clone(), obstacle);
         sleep(CHECK_INTERVAL).await;
     }
+
+    waits.borrow_mut().remove(id);
+    Ok(())
+}
+
+/// Brokers that are down aren't in the metadata, or don't answer, and their volumes don't fill.
+fn obstacle(answers: &BTreeMap<i32, Result<Vec<LogDir>, KafkaError>>, id: &TopicPartition) -> Option<String> {
+    answers.iter().find_map(|(broker, answer)| match answer {
+        Ok(dirs) => dirs.iter().any(|dir| is_crowded(dir, id)).then(|| {
+            format!(
+                "a volume of broker {broker} has less than {MIN_FREE_PERCENT} % free: if this lasts, check the cluster's \
+                 condition TieredStorageHealthy, lower the topic's local retention, or enlarge the volumes"
+            )
+        }),
+        Err(error) if error.code().is_some() => {
+            Some(format!("broker {broker} doesn't say how full its volumes are: {}", error.explain()))
+        }
+        Err(error) => {
+            tracing::warn!(broker, error = error.explain(), "can't read the log directories of a broker");
+            None
+        }
+    })
 }
 
 fn is_crowded(dir: &LogDir, id: &TopicPartition) -> bool {
     let sizes = dir.usable_bytes.zip(dir.total_bytes);
     sizes.is_some_and(|(usable, total)| usable < total / 100 * MIN_FREE_PERCENT)
         && dir.replicas.iter().any(|replica| replica.partition == *id)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::kafka::{BrokerError, ErrorCode, Target};
+
+    #[test]
+    fn a_broker_that_rejects_the_request_may_be_full_but_one_that_is_down_is_not() {
+        let obstacle = |error| obstacle(&[(100, Err(error))].into(), &TopicPartition::new("payments", 0));
+        let rejection = BrokerError::new(ErrorCode::CLUSTER_AUTHORIZATION_FAILED, None);
+
+        assert!(obstacle(KafkaError::rejected("DescribeLogDirs", 100, rejection)).is_some());
+        assert_eq!(
+            obstacle(KafkaError::NoEndpoint {
+                target: Target::Node(100)
+            }),
+            None
+        );
+    }
 }

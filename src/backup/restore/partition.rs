@@ -31,6 +31,7 @@ pub struct Writer<'a> {
     pub accepts_loss: bool,
     /// Whether it waits while the volumes are nearly full.
     pub offloads: bool,
+    pub waits: &'a free_space::Waits,
     /// Records of all partitions that Kafka has.
     pub restored: &'a Cell<i64>,
 }
@@ -136,7 +137,7 @@ impl Writer<'_> {
             if let Some(topic) = last_topic.as_ref().filter(|_| self.offloads)
                 && space_checked_at.is_none_or(|at| at.elapsed() >= free_space::CHECK_INTERVAL)
             {
-                free_space::wait(self.clients, &topic.metadata, &self.target).await?;
+                free_space::wait(self.clients, &topic.metadata, &self.target, self.waits).await?;
                 space_checked_at = Some(Instant::now());
             }
 

@@ -104,6 +104,7 @@ impl Restore<'_> {
             plan,
             report: &self.report,
             preview: RefCell::new(preview),
+            waits: RefCell::default(),
             records: Cell::new(report.finished_records),
         };
         if self.request.dry_run {

@@ -17,6 +17,10 @@ pub async fn write(
     workload: &Workload<'_>,
     mut observation: Observation<RestoreReport>,
 ) -> Result<ReadyState, ReconcileError> {
+    let waits_for = observation
+        .reports
+        .last()
+        .and_then(|report| report.as_ref()?.waits_for.clone());
     let status = match observation.reports.pop() {
         Some(report) => of(report
             .filter(|report| report.generation == workload.settings.generation)
@@ -35,10 +39,13 @@ pub async fn write(
         (RestorePhase::Planned, _) => {
             ReadyState::ready("the dry run has ended: read the status, and set spec.dryRun to false to restore")
         }
-        (RestorePhase::Restoring, _) => ReadyState::waiting(
-            RestoreReason::Restoring,
-            "wait: records are being restored; keep their producers and consumers stopped",
-        ),
+        (RestorePhase::Restoring, _) => {
+            let message = match waits_for {
+                Some(cause) => format!("wait: the restore pauses, because {cause}"),
+                None => "wait: records are being restored; keep their producers and consumers stopped".to_owned(),
+            };
+            ReadyState::waiting(RestoreReason::Restoring, &message)
+        }
         (RestorePhase::Blocked, _) => ReadyState::waiting(
             RestoreReason::RestoreBlocked,
             status.problems.first().map_or("see the log of its pod", String::as_str),
