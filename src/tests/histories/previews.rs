@@ -112,6 +112,7 @@ fn comparable(mut objects: BTreeSet<String>, preview: &Preview) -> BTreeSet<Stri
 async fn play(edits: &[Vec<Event>], reclaim: &str, all: &mut Vec<Changes>) -> Result<(), String> {
     let mut world = World::new(Start {
         is_early: false,
+        has_both_roles: false,
         names_digests: false,
         binds_at_once: false,
     })

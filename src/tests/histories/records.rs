@@ -23,6 +23,14 @@ pub enum RecordEvent {
         last: usize,
         /// Chooses the broker that keeps all records of each partition.
         fullest: usize,
+        /// This broker stays down for longer than the others wait.
+        dead: Option<i32>,
+    },
+    /// The first broker has the longest logs, of an earlier epoch. Then the last leader loses its volume.
+    DeposedLeader,
+    /// All brokers but this one crash, and lose their second volume.
+    LoseDataVolumes {
+        except: usize,
     },
 }
 
@@ -41,8 +49,22 @@ pub fn events() -> impl Strategy<Value = RecordEvent> {
         1 => Just(RecordEvent::CancelRebalance),
         1 => Just(RecordEvent::StallCopies),
         2 => (0..4_usize, fates).prop_map(|(last, volume)| RecordEvent::PowerFailure { last, volume }),
-        2 => (0..4_usize, 0..3_usize).prop_map(|(last, fullest)| RecordEvent::PowerCut { last, fullest }),
+        3 => power_cuts(),
+        1 => Just(RecordEvent::DeposedLeader),
     ]
+}
+
+/// For three nodes with both roles and two volumes.
+pub fn events_with_both_roles() -> impl Strategy<Value = RecordEvent> {
+    prop_oneof![
+        power_cuts(),
+        (0..3_usize).prop_map(|except| RecordEvent::LoseDataVolumes { except })
+    ]
+}
+
+fn power_cuts() -> impl Strategy<Value = RecordEvent> {
+    let dead = prop::option::weighted(0.3, 100..103);
+    (0..4_usize, 0..3_usize, dead).prop_map(|(last, fullest, dead)| RecordEvent::PowerCut { last, fullest, dead })
 }
 
 pub fn produce(simulation: &Simulation, records: i64) {
@@ -104,6 +126,35 @@ pub fn power_cut(simulation: &Simulation, last: usize, fullest: usize) {
                 state.replication.store(*broker, &id, (records - lost).max(0));
             }
         }
+    }
+}
+
+pub fn depose_leader(simulation: &Simulation) {
+    simulation.end_process("orders-brokers-100-0");
+    brokers::update(&simulation.kafka);
+
+    let mut state = simulation.kafka.state();
+    for (partition, replicas) in (0..).zip(state.topics["payments"].replicas.clone()) {
+        if replicas.first() == Some(&100) {
+            state
+                .replication
+                .uncommitted
+                .insert((100, TopicPartition::new("payments", partition)), 800);
+        }
+    }
+    drop(state);
+
+    power_failure(simulation, 2, VolumeFate::Lost);
+}
+
+pub fn lose_data_volumes(simulation: &Simulation, except: usize) {
+    let mut pods = broker_pods(simulation);
+    pods.remove(except);
+
+    for (name, _) in pods {
+        simulation.end_process(&name);
+        simulation.replace_claim(&format!("data-1-{name}"));
+        simulation.delete("pods", &name);
     }
 }
 

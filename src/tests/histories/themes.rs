@@ -10,12 +10,15 @@ use proptest::sample::select;
 use serde_json::{Value, json};
 
 /// The Kubernetes cluster in which a history begins.
+#[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 #[derive(Clone, Copy, Debug)]
 pub struct Start {
     /// The events begin while the Kafka cluster is being created.
     pub is_early: bool,
     pub names_digests: bool,
     pub binds_at_once: bool,
+    /// The brokers are also the controllers.
+    pub has_both_roles: bool,
 }
 
 pub struct History {
@@ -44,6 +47,8 @@ pub fn history(number: u64) -> History {
         15
     } else if number % 23 == 19 {
         16
+    } else if number % 29 == 18 {
+        17
     } else if number % 7 == 6 {
         14
     } else {
@@ -93,6 +98,11 @@ pub fn history(number: u64) -> History {
             2 => troubles(),
         ]
         .boxed(),
+        17 => prop_oneof![
+            6 => super::records::events_with_both_roles().prop_map(Event::Records),
+            1 => trouble(select(vec![Trouble::RestartOperator, Trouble::KafkaUnreachable])),
+        ]
+        .boxed(),
         _ => everything(),
     };
 
@@ -107,6 +117,7 @@ pub fn history(number: u64) -> History {
     let sometimes = || prop::bool::weighted(0.25);
     let start = (sometimes(), sometimes()).prop_map(move |(names_digests, binds_at_once)| Start {
         is_early: theme == 0,
+        has_both_roles: theme == 17,
         names_digests,
         binds_at_once,
     });

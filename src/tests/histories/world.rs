@@ -52,7 +52,18 @@ impl World {
         simulation.create();
         simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
             cluster["spec"]["maintenance"]["listenerOverlap"] = json!("30s");
+
+            if start.has_both_roles {
+                let mut pool = cluster["spec"]["nodePools"][1].take();
+                let storage = json!({"volumes": [{"size": "2Gi"}, {"size": "2Gi"}]});
+                json_patch::merge(
+                    &mut pool,
+                    &json!({"roles": ["Controller", "Broker"], "firstNodeId": 100, "storage": storage}),
+                );
+                cluster["spec"]["nodePools"] = json!([pool]);
+            }
         });
+        simulation.kafka.state().replication.has_both_roles = start.has_both_roles;
         if !start.is_early {
             assert!(simulation.until(Simulation::is_ready).await);
         }
@@ -269,9 +280,23 @@ impl World {
                 self.settle().await?;
                 records::power_failure(&self.simulation, last, volume);
             }
-            RecordEvent::PowerCut { last, fullest } => {
+            RecordEvent::PowerCut { last, fullest, dead } => {
                 self.settle().await?;
+                self.simulation.kafka.state().dead.extend(dead);
                 records::power_cut(&self.simulation, last, fullest);
+
+                if dead.is_some() {
+                    let others_run = |world: &mut Self| world.simulation.kafka.brokers_up().len() >= 2;
+                    self.until("brokers wait for ever for a dead one", others_run).await?;
+                }
+            }
+            RecordEvent::DeposedLeader => {
+                self.settle().await?;
+                records::depose_leader(&self.simulation);
+            }
+            RecordEvent::LoseDataVolumes { except } => {
+                self.settle().await?;
+                records::lose_data_volumes(&self.simulation, except);
             }
         }
         Ok(())

@@ -6,7 +6,7 @@ use super::partition::Election;
 use super::replicas::Replication;
 use super::replication;
 use super::request::Key;
-use crate::kafka::{LogEnd, PartitionState};
+use crate::kafka::PartitionState;
 use crate::model::start_check::{self, StartCheck};
 use crate::planner::broker_start::{LocalLog, StartObstacle, WaitingReplicas};
 use crate::planner::start_decision::{
@@ -43,8 +43,17 @@ pub fn update(kafka: &Kafka) -> Vec<i32> {
         }
     }
 
-    replication::update(&mut kafka.state(), &running);
+    if lacks_quorum(kafka) {
+        kafka.state().replication.active = running.iter().copied().collect();
+    } else {
+        replication::update(&mut kafka.state(), &running);
+    }
     running
+}
+
+fn lacks_quorum(kafka: &Kafka) -> bool {
+    let has_both_roles = kafka.state().replication.has_both_roles;
+    has_both_roles && kafka.quorum().1.is_none()
 }
 
 pub fn partitions(kafka: &Kafka) -> Vec<PartitionState> {
@@ -84,7 +93,7 @@ pub fn start(kafka: &Kafka, pod: &Value) -> Result<(), StartObstacle> {
     let broker = node_id(pod);
     let check = start_check(kafka);
     let volumes = volumes(kafka, pod);
-    update(kafka);
+    let running = update(kafka);
 
     if check.applies_to(broker) {
         compare(kafka, pod, &volumes, &check)?;
@@ -93,6 +102,10 @@ pub fn start(kafka: &Kafka, pod: &Value) -> Result<(), StartObstacle> {
     let mut state = kafka.state();
     state.waiting.remove(&broker);
     state.full_volumes.remove(&broker);
+    if state.replication.has_both_roles {
+        // Once there is a quorum, it fences the former process before it registers this one.
+        replication::update(&mut state, &running);
+    }
     state.replication.register(broker, volumes);
     Ok(())
 }
@@ -124,15 +137,16 @@ fn compare(kafka: &Kafka, pod: &Value, volumes: &[String], check: &StartCheck) -
         waited: Duration::from_secs((clock::seconds() - waiting.since).unsigned_abs()),
     };
 
-    waiting.known.own = stored_logs(&state, volumes, volume_facts);
+    waiting.known.own = stored_logs(&state, broker, volumes, volume_facts);
     if volume_facts.lacks_only_ends() {
         catch_up(&mut state, broker, volumes, &mut waiting.known);
     }
     let decision = input.decide(&waiting.known, |partition| {
         let records = state.replication.records_on(volumes, &partition.id());
-        Some(records.map_or(LocalLog::MISSING, |end_offset| LocalLog {
-            end_offset,
-            epoch: 0,
+        let end = records.map(|records| state.replication.log_end(broker, &partition.id(), records));
+        Some(end.map_or(LocalLog::MISSING, |end| LocalLog {
+            end_offset: end.offset,
+            epoch: end.epoch,
             may_be_stale: volume_facts.may_be_snapshot,
         }))
     });
@@ -165,6 +179,7 @@ fn kafka_facts(kafka: &Kafka, broker: i32) -> Option<KafkaFacts> {
     let mut partitions = partitions(kafka);
     partitions.retain(|partition| partition.replicas.contains(&broker));
     let running = kafka.brokers_up();
+    let lacks_quorum = lacks_quorum(kafka);
     let state = kafka.state();
 
     // A broker that has crashed doesn't wait for one that only lags, because that one reports its logs.
@@ -180,17 +195,18 @@ fn kafka_facts(kafka: &Kafka, broker: i32) -> Option<KafkaFacts> {
     (!running.is_empty()).then_some(KafkaFacts {
         partitions,
         logs,
-        lacks_quorum: false,
+        lacks_quorum,
     })
 }
 
-fn stored_logs(state: &KafkaState, volumes: &[String], facts: VolumeFacts) -> StoredLogs {
+fn stored_logs(state: &KafkaState, broker: i32, volumes: &[String], facts: VolumeFacts) -> StoredLogs {
     let replicas = volumes.iter().filter_map(|uid| state.replication.volumes.get(uid));
     let logs = replicas.flatten().filter_map(|(id, &offset)| {
         let log = StoredLog {
             topic_id: state.topics.get(&id.topic)?.id.to_string(),
-            end: LogEnd { epoch: 0, offset },
-            accepts_copies: facts.lacks_only_ends(),
+            end: state.replication.log_end(broker, id, offset),
+            accepts_copies: facts.lacks_only_ends()
+                && !state.replication.uncommitted.contains_key(&(broker, id.clone())),
         };
         Some((id.to_string(), log))
     });

@@ -23,6 +23,10 @@ pub struct Replication {
     pub crashed: BTreeSet<i32>,
     /// Brokers that another one has waited for in vain. They lose the records that only they have.
     pub abandoned: BTreeSet<i32>,
+    /// Records after the acknowledged ones, which a deposed leader has until it follows another one.
+    pub uncommitted: BTreeMap<(i32, TopicPartition), i64>,
+    /// The brokers are also the controllers, so no ISR changes while most of them are down.
+    pub has_both_roles: bool,
     /// Otherwise preferred leaders are restored at once, as with a short `leader.imbalance.check.interval.seconds`.
     pub keeps_leaders: bool,
 }
@@ -77,6 +81,20 @@ impl Replication {
         self.records_on(self.mounts.get(&broker)?, id)
     }
 
+    /// A log with uncommitted records is longer than the others, but ends in an earlier epoch.
+    pub fn log_end(&self, broker: i32, id: &TopicPartition, records: i64) -> LogEnd {
+        match self.uncommitted.get(&(broker, id.clone())) {
+            Some(uncommitted) => LogEnd {
+                epoch: 0,
+                offset: records + uncommitted,
+            },
+            None => LogEnd {
+                epoch: if records == 0 { LogEnd::UNKNOWN_EPOCH } else { 1 },
+                offset: records,
+            },
+        }
+    }
+
     /// A new replica gets the directory that was requested, or the one with the fewest replicas.
     pub fn store(&mut self, broker: i32, id: &TopicPartition, records: i64) {
         let preferred = self.preferred_dirs.remove(&(broker, id.clone()));
@@ -122,7 +140,7 @@ impl Replication {
                 (
                     *broker,
                     ReplicaLog {
-                        end: LogEnd { epoch: 0, offset },
+                        end: self.log_end(*broker, &id, offset),
                         high_watermark: offset,
                     },
                 )

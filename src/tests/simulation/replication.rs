@@ -136,6 +136,7 @@ fn fetch(state: &mut KafkaState, id: &TopicPartition, broker: i32, max_records: 
         ));
     }
 
+    state.replication.uncommitted.remove(&(broker, id.clone()));
     state.replication.store(broker, id, end.min(own + max_records));
     own + max_records >= end
 }
