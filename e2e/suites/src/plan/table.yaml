@@ -101,6 +101,12 @@ suites:
       examples/backup.yaml, examples/connect.yaml, examples/dev.yaml, examples/restore.yaml, e2e/streams,
       e2e/local-cluster/src/build/streams.rs, docs/runbooks/disaster.md]
 
+  full-disks:
+    minutes: 13
+    code: [capacity, defaults/manifests.rs, disaster/backup.rs, incidents/fixture.rs, incidents/pipelines.rs]
+    sources: [src/backup/save/round.rs, src/controller/cluster/snapshot/offline_volumes.rs, src/controller/connect,
+      src/planner/cluster/disk_protection, src/planner/cluster/volume_growth, src/planner/connector/writers.rs]
+
   hardening:
     minutes: 19
     code: [hardening, networks/mod.rs, strimzi]

@@ -106,6 +106,7 @@ pub const ALL: &[Suite] = &[
     incidents::BROKERS,
     incidents::ONE_BROKER,
     capacity::SUITE,
+    capacity::protection::SUITE,
     tiered_storage::SUITE,
     balance::SUITE,
     chaos::SUITE,

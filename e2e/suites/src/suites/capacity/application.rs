@@ -3,7 +3,7 @@
 use crate::harness::client_pod::{BIN, Client};
 use crate::harness::resources;
 use crate::suites::incidents::fixture::{CLUSTER, NAMESPACE, TIMEOUT, TestCluster};
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 use serde_json::json;
 
 const SECRET: &str = "application-kafka-credentials";
@@ -66,11 +66,23 @@ impl<'a> Application<'a> {
 
     /// Fails unless Kafka acknowledges each record.
     pub fn write(&self, writes: Writes<'_>) -> Result<()> {
-        let printed = self.pod.run(900, &format!("{} 2>&1", Self::producer(writes)))?;
+        self.longest_throttle_ms(writes).map(drop)
+    }
+
+    /// Writes in the same way, and returns the longest pause that a broker has asked for.
+    pub fn longest_throttle_ms(&self, writes: Writes<'_>) -> Result<f64> {
+        let printed = self
+            .pod
+            .run(900, &format!("{} --print-metrics 2>&1", Self::producer(writes)))?;
         let is_complete = printed.contains(&format!("\n{} records sent", writes.records))
             || printed.starts_with(&format!("{} records sent", writes.records));
         ensure!(is_complete && !printed.contains("Exception"), "{printed:.2000}");
-        Ok(())
+
+        let metric = printed.lines().find(|line| line.contains("produce-throttle-time-max"));
+        Ok(metric
+            .and_then(|line| line.split_whitespace().last())
+            .context("the producer's metrics")?
+            .parse()?)
     }
 
     pub fn is_denied(&self, topic: &str) -> Result<()> {

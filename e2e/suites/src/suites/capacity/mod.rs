@@ -2,6 +2,7 @@
 
 mod application;
 mod load;
+pub mod protection;
 mod volumes;
 
 use super::incidents::fixture::{NAMESPACE, TestCluster};

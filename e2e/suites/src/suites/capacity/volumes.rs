@@ -63,6 +63,12 @@ pub fn protect(cluster: &TestCluster<'_>, application: &Application<'_>) -> Resu
         "conditions[?(@.type==\"CapacitySufficient\")].reason",
         "VolumeCannotGrow",
     )?;
+    cluster.wait_status("cause", "WritesThrottled")?;
+
+    // With the quota, the producer would need an hour for this.
+    for broker in BROKERS {
+        cluster.leave_free(broker, 0, 9)?;
+    }
     cluster.wait_status("capacity.writes", "Denied")?;
     cluster.wait_status("nextAction", "maxSize")?;
     application.is_denied(TOPIC)?;
@@ -82,7 +88,7 @@ pub fn protect(cluster: &TestCluster<'_>, application: &Application<'_>) -> Resu
     application.stop()?;
 
     let begun = Instant::now();
-    cluster.edit(&json!({MAX_SIZE_PATH: "1500Mi"}))?;
+    cluster.edit(&json!({MAX_SIZE_PATH: "1600Mi"}))?;
     cluster.wait_status("capacity.writes", "Open")?;
     println!(
         "          writes are allowed {} s after the edit",

@@ -66,8 +66,8 @@ pub fn apply(plugin: &Plugin<'_>) -> Result<()> {
         .try_for_each(wait_ready)?;
 
     backup(context)?;
-    connector(context)?;
-    mirror(plugin)?;
+    context.apply(&connect_manifests(context, NAMESPACE)?)?;
+    mirror(plugin, NAMESPACE)?;
     ["pk/dev", "pk/orders", "pkb/all", "pkcr/copy", "pkm/east"]
         .into_iter()
         .try_for_each(wait_ready)
@@ -118,11 +118,12 @@ fn backup(context: &Context) -> Result<()> {
     context.apply(&backup.to_string()).map(drop)
 }
 
-fn connector(context: &Context) -> Result<()> {
+/// Puts the plugin on the server of this namespace, and returns the manifests of `connect.md` with that address.
+pub fn connect_manifests(context: &Context, namespace: &str) -> Result<String> {
     let jars = digest::files(&applications::jars("file")?)?;
     let jar = jars.first().context("the jar of the file connectors")?;
     context.sh(&format!(
-        "kubectl -n {NAMESPACE} cp '{}' {}:/data/",
+        "kubectl -n {namespace} cp '{}' {}:/data/",
         jar.display(),
         PLUGINS.name
     ))?;
@@ -132,35 +133,35 @@ fn connector(context: &Context) -> Result<()> {
     let (folder, _) = url.split_once("/connect-file-").context("the name of the jar")?;
 
     let here = replaced(&manifest, folder, &format!("http://{}:{}", PLUGINS.name, PLUGINS.port))?;
-    let here = replaced(&here, "[443]", &format!("[{}]", PLUGINS.port))?;
-    context.apply(&here).map(drop)
+    replaced(&here, "[443]", &format!("[{}]", PLUGINS.port))
 }
 
 /// Follows the three steps of `mirrors.md`.
-fn mirror(plugin: &Plugin<'_>) -> Result<()> {
+pub fn mirror(plugin: &Plugin<'_>, namespace: &str) -> Result<()> {
     let context = plugin.context;
 
     let manifest = printed("docs/mirrors.md", "kind: KafkaMirror")?;
-    let source = format!("{SOURCE}-scram-bootstrap.{NAMESPACE}.svc");
+    let manifest = replaced(&manifest, "namespace: kafka", &format!("namespace: {namespace}"))?;
+    let source = format!("{SOURCE}-scram-bootstrap.{namespace}.svc");
     context.apply(&replaced(&manifest, "orders.east.example.com", &source)?)?;
 
     let mut user = plugin.json("mirror permissions east")?;
-    let place = json!({"metadata": {"namespace": NAMESPACE}, "spec": {"cluster": SOURCE}});
+    let place = json!({"metadata": {"namespace": namespace}, "spec": {"cluster": SOURCE}});
     resources::merge(&mut user, &place);
     context.apply(&user.to_string())?;
-    resources::wait_ready(context, NAMESPACE, &format!("pku/mirror-{TARGET}"), READY)?;
+    resources::wait_ready(context, namespace, &format!("pku/mirror-{TARGET}"), READY)?;
 
     let name = format!("mirror-{TARGET}-kafka-credentials");
-    let credentials = context.kubectl_json(&["-n", NAMESPACE, "get", "secret", &name])?;
+    let credentials = context.kubectl_json(&["-n", namespace, "get", "secret", &name])?;
     let secret = json!({
-        "apiVersion": "v1", "kind": "Secret", "metadata": {"name": "east", "namespace": NAMESPACE},
+        "apiVersion": "v1", "kind": "Secret", "metadata": {"name": "east", "namespace": namespace},
         "data": credentials.get("data"),
     });
     context.apply(&secret.to_string())?;
     context
         .kubectl(&[
             "-n",
-            NAMESPACE,
+            namespace,
             "annotate",
             "secret",
             "east",

@@ -4,7 +4,7 @@
 //! The suite starts a local cluster of its own, with the kubelet's defaults and enforced NetworkPolicies.
 
 mod incidents;
-mod manifests;
+pub(super) mod manifests;
 mod records;
 
 use super::networks;

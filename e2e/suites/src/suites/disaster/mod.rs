@@ -1,7 +1,7 @@
 //! All namespaces are deleted with their volumes, and return by the commands of `docs/runbooks/disaster.md`.
 
 mod applications;
-mod backup;
+pub(super) mod backup;
 mod site;
 
 pub(super) use backup::restore_with_prefix;

@@ -250,6 +250,17 @@ impl<'a> TestCluster<'a> {
             .sh(&format!("cd '{}' && ({line})", self.volume_path(broker, volume)?))
     }
 
+    /// Sets the size of a file beside Kafka's logs so that the volume has this many thousandths free. Returns its path.
+    pub fn leave_free(&self, broker: i32, volume: u8, permille: u32) -> Result<String> {
+        let more =
+            format!("$(df -B1 --output=avail,size . | awk 'NR == 2 {{ printf \"%d\", $1 - $2 * {permille} / 1000 }}')");
+        let resize = format!(
+            "touch most; bytes=$(($(stat -c %s most) + {more})); truncate -s $bytes most && fallocate -l $bytes most"
+        );
+        self.in_volume(broker, volume, &resize)?;
+        Ok(format!("{}/most", self.volume_path(broker, volume)?))
+    }
+
     /// Deletes PVCs, and then their pod without a clean shutdown.
     pub fn lose_volumes(&self, broker: i32, volumes: &[u8]) -> Result<()> {
         for volume in volumes {
