@@ -57,10 +57,10 @@ suites:
       src/planner/cluster/node_certificates.rs, src/render/secrets.rs, e2e/go/programs/certmanager]
 
   chaos:
-    # It starts histories for ten minutes, and the last one takes up to five more.
-    minutes: 15
+    # On each of two clusters, it starts histories for five minutes, and the last one takes about five more.
+    minutes: 22
     estimated: true
-    code: [chaos, incidents/fixture.rs]
+    code: [chaos, defaults/manifests.rs, disaster/backup.rs, incidents]
     sources: [src/controller/cluster/execute, src/planner/cluster/plan.rs, src/planner/cluster/state,
       src/planner/cluster/state_change.rs, src/planner/rolling_update]
 

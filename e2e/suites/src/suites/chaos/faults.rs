@@ -1,22 +1,45 @@
 //! Carries out the events of a history, and ends the faults that last.
 
 use super::history::Event;
+use super::on_call;
 use crate::harness::{Processes, install};
+use crate::ledger::Ledger;
 use crate::suites::incidents::fixture::{BROKERS, NAMESPACE, TestCluster, pod};
+use crate::suites::incidents::power_cuts::{self, CONTROLLER};
 use anyhow::{Context as _, Result};
 use serde_json::json;
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Roles {
+    Separate,
+    Both,
+}
+
+impl Roles {
+    /// Position in `nodePools`.
+    const fn broker_pool(self) -> usize {
+        match self {
+            Self::Separate => 1,
+            Self::Both => 0,
+        }
+    }
+}
+
 pub struct Faults<'c, 'a> {
     cluster: &'c TestCluster<'a>,
+    roles: Roles,
+    ledger: &'c Ledger<'a>,
     frozen: Vec<Processes<'a>>,
     /// Files that fill volumes.
     ballast: Vec<String>,
 }
 
 impl<'c, 'a> Faults<'c, 'a> {
-    pub fn new(cluster: &'c TestCluster<'a>) -> Self {
+    pub fn new(cluster: &'c TestCluster<'a>, roles: Roles, ledger: &'c Ledger<'a>) -> Self {
         Self {
             cluster,
+            roles,
+            ledger,
             frozen: Vec::new(),
             ballast: Vec::new(),
         }
@@ -25,37 +48,40 @@ impl<'c, 'a> Faults<'c, 'a> {
     pub fn inject(&mut self, event: Event) -> Result<()> {
         let cluster = self.cluster;
         let context = cluster.context;
+        let pool = self.roles.broker_pool();
+
         match event {
+            // A quorum needs an odd number of voters.
+            Event::ToggleScaleOut if self.roles == Roles::Both => cluster.request("rebalance"),
             Event::ToggleScaleOut => {
                 let is_scaled = cluster.field("pk/orders", ".spec.nodePools[1].replicas")? == "4";
                 cluster.edit(&json!({"nodePools/1/replicas": if is_scaled { 3 } else { 4 }}))?;
                 cluster.request("rebalance")
             }
             Event::ToggleMemory => {
-                let memory = cluster.field("pk/orders", ".spec.nodePools[1].resources.limits.memory")?;
-                cluster.edit(
-                    &json!({"nodePools/1/resources/limits/memory": if memory == "3Gi" { "2900Mi" } else { "3Gi" }}),
-                )
+                let memory = cluster.field("pk/orders", &format!(".spec.nodePools[{pool}].resources.limits.memory"))?;
+                let next = if memory == "3Gi" { "2900Mi" } else { "3Gi" };
+                cluster.edit(&json!({format!("nodePools/{pool}/resources/limits/memory"): next}))
             }
             Event::ToggleCapacity => {
                 let is_on = cluster.field("pk/orders", ".spec.capacity.protectDisks")? == "true";
-                set_capacity(cluster, !is_on)
+                set_capacity(cluster, self.roles, !is_on)
             }
-            Event::NearlyFillAllBrokers => {
+            Event::NearlyFillAllBrokers { free_permille } => {
                 for broker in BROKERS {
-                    self.ballast.push(format!("{}/most", cluster.volume_path(broker, 0)?));
-                    let bytes = "$(df -B1 --output=avail,size . | awk 'NR == 2 { printf \"%d\", $1 - $2 / 50 }')";
-                    cluster.in_volume(broker, 0, &format!("rm -f most; fallocate -l {bytes} most"))?;
+                    self.ballast.push(cluster.leave_free(broker, 0, free_permille)?);
                 }
                 Ok(())
             }
+            Event::PowerCut { seed, dead } => self.cut_power(seed, dead),
             Event::Kill(broker) => cluster.process(broker)?.kill(),
             Event::KillAllBrokers => {
                 let mut running: Vec<Processes<'_>> =
                     BROKERS.iter().flat_map(|broker| cluster.process(*broker)).collect();
                 running.iter_mut().try_for_each(Processes::kill)
             }
-            Event::KillController => Processes::of(context, NAMESPACE, &["orders-controllers-0-0"])?.kill(),
+            Event::KillController if self.roles == Roles::Both => cluster.process(100)?.kill(),
+            Event::KillController => Processes::of(context, NAMESPACE, &[CONTROLLER])?.kill(),
             Event::KillOperator => {
                 let pods = install::pods(context)?;
                 let name = pods.iter().find_map(|pod| pod.pointer("/metadata/name")?.as_str());
@@ -79,6 +105,33 @@ impl<'c, 'a> Faults<'c, 'a> {
         }
     }
 
+    /// All replicas must be in sync first, or the one that keeps its end might lack acknowledged records.
+    fn cut_power(&mut self, seed: u8, dead: Option<i32>) -> Result<()> {
+        let cluster = self.cluster;
+        self.end()?;
+        on_call::repair(cluster)?;
+        cluster.throttle("2Mi")?;
+
+        let count: i32 = cluster
+            .field(
+                "pk/orders",
+                &format!(".spec.nodePools[{}].replicas", self.roles.broker_pool()),
+            )?
+            .parse()?;
+        let returning: Vec<i32> = (100..100 + count).filter(|broker| Some(*broker) != dead).collect();
+        let mut pods: Vec<String> = returning.iter().copied().map(pod).collect();
+        if self.roles == Roles::Separate {
+            pods.push(CONTROLLER.to_owned());
+        }
+
+        let _stopped = power_cuts::stop(cluster, &pods)?;
+        if let Some(broker) = dead {
+            self.inject(Event::Freeze(broker))?;
+        }
+        power_cuts::lose_unflushed_ends(cluster, self.ledger, &returning, seed)?;
+        power_cuts::reboot(cluster, &pods)
+    }
+
     fn evict(&self, pod: &str) -> Result<()> {
         let eviction = json!({"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": pod}});
         let path = format!("/api/v1/namespaces/{NAMESPACE}/pods/{pod}/eviction");
@@ -99,9 +152,10 @@ impl<'c, 'a> Faults<'c, 'a> {
     }
 }
 
-pub fn set_capacity(cluster: &TestCluster<'_>, is_on: bool) -> Result<()> {
+pub fn set_capacity(cluster: &TestCluster<'_>, roles: Roles, is_on: bool) -> Result<()> {
+    let max_size = format!("nodePools/{}/storage/volumes/0/maxSize", roles.broker_pool());
     cluster.edit(&json!({
         "capacity": {"protectDisks": is_on, "rebalance": if is_on { "Continuous" } else { "OnRequest" }},
-        "nodePools/1/storage/volumes/0/maxSize": if is_on { "1536Mi" } else { "1Gi" },
+        max_size: if is_on { "1536Mi" } else { "1Gi" },
     }))
 }

@@ -1,5 +1,6 @@
 //! Generates the events of a history from its seed.
 
+use crate::suites::incidents::fixture;
 use std::time::Duration;
 
 const EVENTS: usize = 8;
@@ -27,8 +28,15 @@ pub enum Event {
         broker: i32,
         volume: u8,
     },
-    /// The first volume of each broker becomes 98 % full.
-    NearlyFillAllBrokers,
+    /// The first volume of each broker gets this full.
+    NearlyFillAllBrokers {
+        free_permille: u32,
+    },
+    /// All nodes crash, and each disk loses another end. The dead broker stays away until the faults end.
+    PowerCut {
+        seed: u8,
+        dead: Option<i32>,
+    },
     /// Frozen brokers continue, and full volumes have room again.
     EndFaults,
 }
@@ -41,16 +49,13 @@ pub struct Step {
 
 pub fn generate(seed: u64) -> Vec<Step> {
     let mut steps = Vec::new();
-    let mut has_lost_volume = false;
+    let mut has_lost_copies = false;
     for index in 0..EVENTS {
-        let draw = |purpose: &str, choices: u8| {
-            let digest = local_cluster::digest::hex(format!("{seed} {index} {purpose}").as_bytes());
-            u8::from_str_radix(digest.get(..2).unwrap_or_default(), 16).unwrap_or_default() % choices
-        };
+        let draw = |purpose: &str, choices: u8| fixture::draw(&format!("{seed} {index} {purpose}"), choices);
         let broker = 100 + i32::from(draw("broker", 3));
         let volume = draw("volume", 2);
 
-        let event = match draw("event", 19) {
+        let event = match draw("event", 24) {
             0..=2 => Event::ToggleScaleOut,
             3 => Event::ToggleMemory,
             4 => Event::KillAllBrokers,
@@ -61,10 +66,19 @@ pub fn generate(seed: u64) -> Vec<Step> {
             10 => Event::FillVolume { broker, volume },
             11 => Event::EndFaults,
             16 => Event::ToggleCapacity,
-            17..=18 => Event::NearlyFillAllBrokers,
+            17 => Event::NearlyFillAllBrokers { free_permille: 20 },
+            18 => Event::NearlyFillAllBrokers { free_permille: 9 },
+            // Afterwards, some records are on one volume only.
+            19.. if !has_lost_copies => {
+                has_lost_copies = true;
+                Event::PowerCut {
+                    seed: draw("ends", u8::MAX),
+                    dead: (draw("dead", 2) == 0).then_some(broker),
+                }
+            }
             // Each acknowledged record is on two volumes. With one lost volume, all of them must survive.
-            12..=14 if !has_lost_volume => {
-                has_lost_volume = true;
+            12..=14 if !has_lost_copies => {
+                has_lost_copies = true;
                 Event::LoseVolume { broker, volume }
             }
             _ => Event::Kill(broker),

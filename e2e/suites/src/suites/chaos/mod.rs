@@ -1,19 +1,22 @@
 //! Seeded histories of overlapping edits and faults, on brokers with more than 1 GB of records, while Kafka's own clients
-//! write and read.
+//! write and read, and connectors and a backup run.
 //!
 //! `CHAOS_SEED` is the seed of the first history, and new ones begin for `CHAOS_MINUTES`. A seed repeats the events and their
-//! distances, but not Kafka's timing.
+//! distances, but not Kafka's timing. Seeds from 1000 on have nodes with both roles, and get the second half of the time.
 
 mod faults;
 mod history;
 mod on_call;
 
+use super::defaults::manifests::WORKER_VERSION;
 use super::incidents::fixture::{CLUSTER, NAMESPACE, TIMEOUT, TestCluster};
+use super::incidents::pipelines::{Pipelines, TOLERANT};
+use super::incidents::power_cuts;
 use crate::harness::suite::Suite;
 use crate::harness::{Context, Report, resources};
 use crate::ledger::{Ledger, Load};
 use anyhow::{Context as _, Result, ensure};
-use faults::Faults;
+use faults::{Faults, Roles};
 use history::Event;
 use local_cluster::versions::DEFAULT_KAFKA;
 use std::time::{Duration, Instant};
@@ -22,7 +25,7 @@ pub const SUITE: Suite = Suite {
     name: "chaos",
     about: "random edits and faults that overlap, on brokers with records",
     nodes: 1,
-    kafka: &[DEFAULT_KAFKA],
+    kafka: &[DEFAULT_KAFKA, WORKER_VERSION],
     operator: true,
     namespaces: &[NAMESPACE],
     run,
@@ -34,6 +37,8 @@ const ARCHIVE: &str = "archive";
 const ARCHIVE_RECORDS: u32 = 35_000;
 /// A topic with one replica, so that a lost volume does lose records.
 const UNREPLICATED: &str = "unreplicated";
+
+const FIRST_SEED_WITH_BOTH_ROLES: u64 = 1000;
 
 fn setting(variable: &str, default: u64) -> Result<u64> {
     match std::env::var(variable) {
@@ -49,23 +54,48 @@ fn run(context: &Context) -> Result<Report> {
         return Ok(report);
     }
 
-    let cluster = TestCluster::start(context, 3, &["1Gi", "1Gi"])?;
-    cluster.create_topic(ARCHIVE, &["100:101:102,101:102:100,102:100:101"; 4].join(","), 2)?;
-    cluster.create_topic(UNREPLICATED, "100,101,102,100,101,102", 1)?;
-    cluster.write(ARCHIVE, ARCHIVE_RECORDS)?;
-    faults::set_capacity(&cluster, true)?;
-
-    let deadline = Instant::now() + Duration::from_mins(setting("CHAOS_MINUTES", 10)?);
-    for seed in setting("CHAOS_SEED", 1)?.. {
-        let has_passed = report.prerequisite(&format!("history {seed}"), || play(&cluster, seed));
-        if !has_passed || Instant::now() > deadline {
-            break;
+    let seed = setting("CHAOS_SEED", 1)?;
+    let time = Duration::from_mins(setting("CHAOS_MINUTES", 10)?);
+    if seed >= FIRST_SEED_WITH_BOTH_ROLES {
+        play_for(context, Roles::Both, seed, time, &mut report)?;
+    } else {
+        play_for(context, Roles::Separate, seed, time / 2, &mut report)?;
+        if report.failed.is_empty() {
+            play_for(
+                context,
+                Roles::Both,
+                FIRST_SEED_WITH_BOTH_ROLES + seed,
+                time / 2,
+                &mut report,
+            )?;
         }
     }
     resources::end(context, NAMESPACE, report)
 }
 
-fn play(cluster: &TestCluster<'_>, seed: u64) -> Result<()> {
+fn play_for(context: &Context, roles: Roles, first_seed: u64, time: Duration, report: &mut Report) -> Result<()> {
+    let deadline = Instant::now() + time;
+    let cluster = match roles {
+        Roles::Separate => TestCluster::start(context, 3, &["1Gi", "1Gi"])?,
+        Roles::Both => TestCluster::start_with_both_roles(context, &["1Gi", "1Gi"])?,
+    };
+    cluster.create_topic(ARCHIVE, &["100:101:102,101:102:100,102:100:101"; 4].join(","), 2)?;
+    cluster.create_topic(UNREPLICATED, "100,101,102,100,101,102", 1)?;
+    cluster.write(ARCHIVE, ARCHIVE_RECORDS)?;
+    faults::set_capacity(&cluster, roles, true)?;
+    let pipelines = Pipelines::start(&cluster)?;
+
+    for seed in first_seed.. {
+        let has_passed = report.prerequisite(&format!("history {seed}"), || play(&cluster, roles, &pipelines, seed));
+        if !has_passed || Instant::now() > deadline {
+            break;
+        }
+    }
+    Ok(())
+}
+
+fn play(cluster: &TestCluster<'_>, roles: Roles, pipelines: &Pipelines<'_, '_>, seed: u64) -> Result<()> {
+    power_cuts::write_future_record(cluster, TOLERANT)?;
     cluster.write(UNREPLICATED, 600)?;
     let unreplicated = cluster.count(UNREPLICATED)?;
     let load = Load {
@@ -76,17 +106,21 @@ fn play(cluster: &TestCluster<'_>, seed: u64) -> Result<()> {
     cluster.throttle("2Mi")?;
 
     let steps = history::generate(seed);
-    let mut faults = Faults::new(cluster);
+    let mut faults = Faults::new(cluster, roles, &ledger);
     for step in &steps {
         match faults.inject(step.event) {
             Ok(()) => println!("          {:?}, then {:?}", step.event, step.pause),
+            Err(error) if matches!(step.event, Event::PowerCut { .. }) => return Err(error),
             // An earlier fault may have removed the process or the volume.
             Err(error) => println!("          {:?} didn't apply: {:.100}", step.event, error.to_string()),
+        }
+        if let Err(error) = pipelines.append(100) {
+            println!("          the worker gets no lines: {:.100}", error.to_string());
         }
         std::thread::sleep(step.pause);
     }
     faults.end()?;
-    cluster.throttle("100Mi")?;
+    drop(faults);
     on_call::repair(cluster)?;
 
     ledger.wait_written(200, TIMEOUT)?;
@@ -97,12 +131,13 @@ fn play(cluster: &TestCluster<'_>, seed: u64) -> Result<()> {
     );
     records.verdict()?;
     cluster.expect_records(ARCHIVE, ARCHIVE_RECORDS)?;
+    pipelines.verify()?;
 
     let lost = unreplicated.saturating_sub(cluster.count(UNREPLICATED)?);
     let reported = cluster.status("dataLoss.message")?;
-    println!("          {lost} unreplicated records lost; the status says {reported:?}");
+    println!("          {lost} unreplicated records lost; the status says: {reported:.300}");
     ensure!(
-        lost > 0 || reported.is_empty(),
+        lost > 0 || !reported.contains("has lost"),
         "the status reports a loss that didn't happen"
     );
     let has_lost_volume = steps.iter().any(|step| matches!(step.event, Event::LoseVolume { .. }));

@@ -11,6 +11,8 @@ const STEADY: Duration = Duration::from_secs(15);
 
 /// Returns once nothing is left but to acknowledge a loss.
 pub fn repair(cluster: &TestCluster<'_>) -> Result<()> {
+    cluster.throttle("100Mi")?;
+
     let mut last_action = String::new();
     let mut since = Instant::now();
     cluster.context.wait_until("the cluster is healthy", TIMEOUT, || {

@@ -11,6 +11,7 @@ pub const NAMESPACE: &str = "incidents";
 pub const CLUSTER: &str = "orders";
 pub const BROKERS: [i32; 3] = [100, 101, 102];
 pub const TIMEOUT: Duration = Duration::from_mins(3);
+const SMALL_JVM: [&str; 2] = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"];
 
 pub struct TestCluster<'a> {
     pub context: &'a Context,
@@ -24,6 +25,12 @@ pub fn pod(broker: i32) -> String {
 
 pub fn address(broker: i32) -> String {
     format!("{}.{CLUSTER}-nodes.{NAMESPACE}.svc:9091", pod(broker))
+}
+
+/// A number below `choices` that depends only on the text.
+pub fn draw(seed: &str, choices: u8) -> u8 {
+    let digest = local_cluster::digest::hex(seed.as_bytes());
+    u8::from_str_radix(digest.get(..2).unwrap_or_default(), 16).unwrap_or_default() % choices
 }
 
 pub fn broker_pool(name: &str, replicas: i32, sizes: &[&str]) -> Value {
@@ -43,11 +50,21 @@ pub fn broker_pool(name: &str, replicas: i32, sizes: &[&str]) -> Value {
 impl<'a> TestCluster<'a> {
     /// Replaces the cluster of the last test.
     pub fn start(context: &'a Context, brokers: i32, sizes: &[&str]) -> Result<Self> {
-        Self::start_with_jvm(
+        Self::start_with_jvm(context, brokers, sizes, &SMALL_JVM)
+    }
+
+    /// Three brokers that are also the controllers.
+    pub fn start_with_both_roles(context: &'a Context, sizes: &[&str]) -> Result<Self> {
+        let mut pool = broker_pool("brokers", 3, sizes);
+        resources::merge(
+            &mut pool,
+            &json!({"roles": ["Controller", "Broker"], "firstNodeId": 100}),
+        );
+        Self::start_with(
             context,
-            brokers,
-            sizes,
-            &["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"],
+            3,
+            &[],
+            &json!({"nodePools": [pool], "tuning": {"jvm": {"options": SMALL_JVM}}}),
         )
     }
 

@@ -1,16 +1,15 @@
 //! Brokers lose power. The test stops their processes, shortens their last segments, and kills them.
 
-use super::fixture::{BROKERS, CLUSTER, NAMESPACE, TIMEOUT, TestCluster, address, broker_pool, pod};
+use super::fixture::{BROKERS, CLUSTER, NAMESPACE, TIMEOUT, TestCluster, address, draw, pod};
 use super::lost_volumes::follow_status;
 use crate::harness::{Processes, install};
 use crate::ledger::{Ledger, Load};
 use anyhow::{Result, ensure};
 use local_cluster::build::ledger;
-use serde_json::json;
 use std::collections::BTreeSet;
 use std::time::Instant;
 
-const CONTROLLER: &str = "orders-controllers-0-0";
+pub const CONTROLLER: &str = "orders-controllers-0-0";
 const THREE_PARTITIONS: &str = "100:101:102,101:102:100,102:100:101";
 const JAR: &str = "/tmp/ledger.jar";
 
@@ -23,19 +22,13 @@ fn in_replicas(cluster: &TestCluster<'_>, broker: i32, pattern: &str, line: &str
     Ok(output)
 }
 
-/// `size` is the new one, as for `truncate`. In it, `$bytes` is the present size.
-fn cut(cluster: &TestCluster<'_>, broker: i32, pattern: &str, size: &str) -> Result<()> {
-    let line =
-        format!("last=$(ls *.log | tail -1) && bytes=$(stat -c %s $last) && truncate -s {size} $last && echo cut");
-    in_replicas(cluster, broker, pattern, &line).map(drop)
-}
-
 fn cut_in_half(cluster: &TestCluster<'_>, broker: i32, partition: &str) -> Result<()> {
-    cut(cluster, broker, partition, "$((bytes / 2))")
+    let line = "last=$(ls *.log | tail -1) && truncate -s $(($(stat -c %s $last) / 2)) $last && echo cut";
+    in_replicas(cluster, broker, partition, line).map(drop)
 }
 
 /// The processes go on if the result is dropped before they are killed.
-fn stop<'a>(cluster: &TestCluster<'a>, pods: &[String]) -> Result<Processes<'a>> {
+pub fn stop<'a>(cluster: &TestCluster<'a>, pods: &[String]) -> Result<Processes<'a>> {
     let names: Vec<&str> = pods.iter().map(String::as_str).collect();
     let mut processes = Processes::of(cluster.context, NAMESPACE, &names)?;
     processes.stop()?;
@@ -43,7 +36,7 @@ fn stop<'a>(cluster: &TestCluster<'a>, pods: &[String]) -> Result<Processes<'a>>
 }
 
 /// New pods start at once. The kubelet would delay the start of a container more after each crash.
-fn reboot(cluster: &TestCluster<'_>, pods: &[String]) -> Result<()> {
+pub fn reboot(cluster: &TestCluster<'_>, pods: &[String]) -> Result<()> {
     let names = pods.iter().map(String::as_str);
     let words: Vec<&str> = ["delete", "pod", "--grace-period=1"].into_iter().chain(names).collect();
     cluster.kubectl(&words).map(drop)
@@ -163,12 +156,18 @@ pub fn dead_machine(cluster: &mut TestCluster<'_>) -> Result<()> {
     expect_whole(cluster, "dead", 2, 2000)
 }
 
-pub fn timestamps_out_of_order(cluster: &mut TestCluster<'_>) -> Result<()> {
-    cluster.create_topic("dated", "100:101:102", 2)?;
+/// All later records of the partition have smaller timestamps than this one.
+pub fn write_future_record(cluster: &TestCluster<'_>, topic: &str) -> Result<()> {
     cluster.admin.put(&ledger::jar()?.to_string_lossy(), JAR)?;
     cluster
         .admin
-        .java(JAR, "-XX:TieredStopAtLevel=1 ledger.FutureRecord", "dated")?;
+        .java(JAR, "-XX:TieredStopAtLevel=1 ledger.FutureRecord", topic)
+        .map(drop)
+}
+
+pub fn timestamps_out_of_order(cluster: &mut TestCluster<'_>) -> Result<()> {
+    cluster.create_topic("dated", "100:101:102", 2)?;
+    write_future_record(cluster, "dated")?;
 
     // The first leader gets the longest log, with records that no other broker has.
     let mut followers = stop(cluster, &[pod(101)])?;
@@ -195,7 +194,33 @@ pub fn timestamps_out_of_order(cluster: &mut TestCluster<'_>) -> Result<()> {
     expect_whole(cluster, "dated", 1, 501)
 }
 
-/// In each partition, one broker keeps all records, and the others lose up to 25 kB.
+/// In each partition of the ledger, one of these stopped brokers keeps all records, and the others lose up to 25 kB.
+pub fn lose_unflushed_ends(cluster: &TestCluster<'_>, ledger: &Ledger<'_>, brokers: &[i32], seed: u8) -> Result<()> {
+    let mut volumes = Vec::new();
+    for broker in brokers {
+        volumes.extend([cluster.volume_path(*broker, 0)?, cluster.volume_path(*broker, 1)?]);
+    }
+    let listing = cluster
+        .context
+        .sh(&format!("find {} -mindepth 2 -maxdepth 2 -type d", volumes.join(" ")))?;
+
+    let mut commands = Vec::new();
+    for topic in 0..2 {
+        for partition in 0..6 {
+            let name = format!("/{}-{partition}", ledger.topic(topic)?);
+            let mut replicas: Vec<&str> = listing.lines().filter(|path| path.ends_with(&name)).collect();
+            ensure!(replicas.len() > 1, "the replicas of {name} are {replicas:?}");
+            replicas.remove(draw(&format!("{seed} {topic} {partition}"), replicas.len().try_into()?).into());
+
+            for (index, replica) in replicas.iter().enumerate() {
+                let bytes = 97 * u32::from(draw(&format!("{seed} {topic} {partition} {index}"), u8::MAX));
+                commands.push(format!("truncate -s -{bytes} $(ls {replica}/*.log | tail -1)"));
+            }
+        }
+    }
+    cluster.context.sh(&commands.join(" && ")).map(drop)
+}
+
 pub fn under_load(cluster: &mut TestCluster<'_>) -> Result<()> {
     let load = Load {
         rate: 600,
@@ -209,22 +234,7 @@ pub fn under_load(cluster: &mut TestCluster<'_>) -> Result<()> {
         cluster.settle()?;
         ledger.wait_written(3000, TIMEOUT)?;
         let _stopped = stop(cluster, &pods)?;
-
-        for partition in 0..6 {
-            let draw = |purpose: i32| {
-                let digest = local_cluster::digest::hex(format!("{seed} {partition} {purpose}").as_bytes());
-                u8::from_str_radix(digest.get(..2).unwrap_or_default(), 16).map(i32::from)
-            };
-            let intact = 100 + draw(0)? % 3;
-            for broker in BROKERS.into_iter().filter(|broker| *broker != intact) {
-                cut(
-                    cluster,
-                    broker,
-                    &format!("cuts-*-{partition}"),
-                    &format!("-{}", 97 * draw(broker)?),
-                )?;
-            }
-        }
+        lose_unflushed_ends(cluster, &ledger, &BROKERS, seed)?;
 
         reboot(cluster, &pods)?;
         let returned = Instant::now();
@@ -245,12 +255,7 @@ pub fn under_load(cluster: &mut TestCluster<'_>) -> Result<()> {
 }
 
 pub fn both_roles(cluster: &mut TestCluster<'_>) -> Result<()> {
-    let mut pool = broker_pool("brokers", 3, &["1Gi", "1Gi"]);
-    let roles = json!({"roles": ["Controller", "Broker"], "firstNodeId": 100});
-    crate::harness::resources::merge(&mut pool, &roles);
-    let jvm = json!({"options": ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]});
-    let patch = json!({"nodePools": [pool], "tuning": {"jvm": jvm}});
-    *cluster = TestCluster::start_with(cluster.context, 3, &[], &patch)?;
+    *cluster = TestCluster::start_with_both_roles(cluster.context, &["1Gi", "1Gi"])?;
 
     cluster.create_topic("shared", THREE_PARTITIONS, 2)?;
     cluster.write("shared", 3000)?;
