@@ -36,9 +36,10 @@ pub fn read(path: &Path) -> io::Result<Vec<Entry>> {
     let mut lines = text.lines();
     let has_known_version = lines.next().is_none_or(|version| version == VERSION);
     let entries: Option<Vec<Entry>> = lines.skip(1).map(entry).collect();
-    entries
-        .filter(|_| has_known_version)
-        .ok_or_else(|| io::Error::other(format!("{} has an unknown format", path.display())))
+    match entries {
+        Some(entries) if has_known_version => Ok(entries),
+        _ => Err(io::Error::other(format!("{} has an unknown format", path.display()))),
+    }
 }
 
 /// Replaces the file in one step, if `change` changes its entries.

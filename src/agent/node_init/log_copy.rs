@@ -163,8 +163,10 @@ fn verified_end(chunk: &[u8], before: LogEnd) -> io::Result<LogEnd> {
         end = Some(segments::end_of(&batch));
     }
 
-    end.filter(|_| batches.position == chunk.len() as u64)
-        .ok_or_else(|| io::Error::other("the other broker has sent an invalid batch"))
+    match end {
+        Some(end) if batches.position == chunk.len() as u64 => Ok(end),
+        _ => Err(io::Error::other("the other broker has sent an invalid batch")),
+    }
 }
 
 #[cfg(test)]

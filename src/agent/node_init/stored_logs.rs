@@ -68,9 +68,12 @@ impl StoredReplicas {
             let entry = entry?;
             let name = entry.file_name().to_string_lossy().into_owned();
             let path = entry.path();
+            if name == METADATA_PARTITION || !path.is_dir() {
+                continue;
+            }
+
             // The names of deleted and future replicas end with a word.
-            let Some(key) = checkpoint::partition_key(&name).filter(|_| name != METADATA_PARTITION && path.is_dir())
-            else {
+            let Some(key) = checkpoint::partition_key(&name) else {
                 continue;
             };
 

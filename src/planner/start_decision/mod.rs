@@ -238,7 +238,12 @@ impl StartInput<'_> {
     }
 
     fn waits_for(&self, absent: &BTreeSet<i32>) -> Vec<StartObstacle> {
-        let awaited = absent.iter().filter(|_| self.waited < TIME_LIMIT);
-        awaited.map(|&broker| StartObstacle::BrokerAbsent { broker }).collect()
+        if self.waited >= TIME_LIMIT {
+            return Vec::new();
+        }
+        absent
+            .iter()
+            .map(|&broker| StartObstacle::BrokerAbsent { broker })
+            .collect()
     }
 }
