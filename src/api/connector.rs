@@ -84,6 +84,13 @@ pub struct KafkaConnectorStatus {
     /// How often the operator has restarted failed tasks.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub restarts: Option<i64>,
+    /// What the connector would do if Kafka denied its writes, by the settings that the workers last reported. Absent
+    /// for a sink without dead letters.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub on_denied_write: Option<OnDeniedWrite>,
+    /// `capacity.protectDisks` of the cluster has stopped the connector, and it hasn't been resumed yet.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub suspended: bool,
     /// Conditions: `Ready`, `Reconciling` and `Stalled`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub conditions: Vec<Condition>,
@@ -114,4 +121,13 @@ pub enum TaskState {
     Restarting,
     Failed,
     Unknown,
+}
+
+/// What a connector does with a record that Kafka denies.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+pub enum OnDeniedWrite {
+    /// The task fails, and sends the record again after its restart.
+    Fail,
+    /// The record is lost, because of `errors.tolerance`.
+    Drop,
 }

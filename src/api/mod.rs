@@ -62,7 +62,9 @@ pub use cluster::{
 pub use conditions::ConditionType;
 pub(crate) use connect::LEAST_WORKER_GRACE_PERIOD;
 pub use connect::{InstalledPlugin, KafkaConnect, KafkaConnectSpec, KafkaConnectStatus, MOST_WORKERS, WorkerPods};
-pub use connector::{ConnectorState, KafkaConnector, KafkaConnectorSpec, KafkaConnectorStatus, TaskState, TaskStatus};
+pub use connector::{
+    ConnectorState, KafkaConnector, KafkaConnectorSpec, KafkaConnectorStatus, OnDeniedWrite, TaskState, TaskStatus,
+};
 pub use exception_status::{ExceptionStatus, ExceptionType};
 pub use exceptions::{AnonymousAccess, Exception};
 /// Another name of [`forbidden_settings`], for programs that use it.

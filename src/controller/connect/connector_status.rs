@@ -2,7 +2,7 @@
 
 use super::decide::{self, Action, History};
 use super::requests::Refusal;
-use crate::api::{KafkaConnector, KafkaConnectorStatus, TaskState, TaskStatus};
+use crate::api::{KafkaConnector, KafkaConnectorStatus, OnDeniedWrite, TaskState, TaskStatus};
 use crate::connect::{Config, Connector, Failure, Instance, State, TargetState, cause};
 use crate::controller::context::Context;
 use crate::controller::events::publish_event_of;
@@ -17,6 +17,7 @@ use crate::planner::connector::access::{WorkerAccess, missing_acl};
 use crate::planner::connector::hints::{self, Hints};
 use crate::planner::connector::settings::{self, KafkaFacts, Settings};
 use crate::planner::connector::worker_log::Standstill;
+use crate::planner::connector::writers;
 use crate::planner::ready_state::ReadyState;
 use crate::planner::reasons::ConnectorReason;
 use crate::runtime::metrics::{ConnectorGauges, ConnectorLabels};
@@ -99,19 +100,23 @@ pub struct Report {
     ready: ReadyState,
     state: Option<TaskState>,
     tasks: Vec<TaskStatus>,
+    on_denied_write: Option<OnDeniedWrite>,
+    is_suspended: bool,
     gauges: ConnectorGauges,
 }
 
 impl Report {
     pub fn unknown(resource: Arc<KafkaConnector>, ready: ReadyState) -> Self {
-        let restarts = resource.status.as_ref().and_then(|status| status.restarts);
+        let last = resource.status.clone().unwrap_or_default();
         Self {
             resource,
             ready,
             state: Some(TaskState::Unknown),
             tasks: Vec::new(),
+            on_denied_write: last.on_denied_write,
+            is_suspended: last.suspended,
             gauges: ConnectorGauges {
-                restarts,
+                restarts: last.restarts,
                 ..ConnectorGauges::default()
             },
         }
@@ -146,6 +151,10 @@ impl ObservedConnector<'_> {
                 .live
                 .map(|live| self.state_of(live.failure().unwrap_or(&live.instance))),
             tasks: self.live.map(|live| self.tasks(live)).unwrap_or_default(),
+            on_denied_write: self
+                .live
+                .and_then(|live| writers::on_denied_write(live.is_sink, &live.config.0)),
+            is_suspended: self.suspension.is_some(),
             gauges: ConnectorGauges {
                 ready: None,
                 running_tasks: self.live.map_or(0, running).try_into().ok(),
@@ -350,6 +359,8 @@ pub async fn write(context: &Context, key: &ClusterKey, reports: Vec<Report>) ->
         ready,
         state,
         tasks,
+        on_denied_write,
+        is_suspended,
         mut gauges,
     } in reports
     {
@@ -366,6 +377,8 @@ pub async fn write(context: &Context, key: &ClusterKey, reports: Vec<Report>) ->
             state,
             tasks,
             restarts: gauges.restarts,
+            on_denied_write,
+            suspended: is_suspended,
             conditions: ready.conditions(&old.conditions, generation, context.now()),
             next_action: Some(ready.message().to_owned()),
         };

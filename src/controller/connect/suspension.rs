@@ -22,9 +22,10 @@ impl Suspension {
             return Some(Self::Lasts);
         }
 
-        let mut conditions = resource.status.iter().flat_map(|status| &status.conditions);
-        let was_suspended = conditions.any(|condition| condition.reason == ConnectorReason::WritesDenied.into_str());
-        (was_suspended && live?.instance.state == State::Stopped).then_some(Self::Ends)
+        // Workers that have just started haven't assigned the connector yet.
+        let was_suspended = resource.status.as_ref().is_some_and(|status| status.suspended);
+        let may_be_stopped = matches!(live?.instance.state, State::Stopped | State::Unassigned);
+        (was_suspended && may_be_stopped).then_some(Self::Ends)
     }
 
     pub fn state(self, cluster: &str) -> ReadyState {

@@ -1,8 +1,9 @@
 //! The connectors that must stop before `protectDisks` denies writes. With `errors.tolerance: all`, Connect counts a
 //! rejected record or dead letter as done (`WorkerSourceTask.producerSendFailed`, `DeadLetterQueueReporter.report`).
 
-use crate::api::{KafkaConnector, TaskState};
+use crate::api::{KafkaConnector, OnDeniedWrite, TaskState};
 use kube::ResourceExt as _;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 #[derive(Clone, Default)]
@@ -15,7 +16,8 @@ pub struct WritingConnectors {
 impl WritingConnectors {
     pub fn of(connectors: &[Arc<KafkaConnector>]) -> Self {
         let writers = || connectors.iter().filter(|connector| may_write(connector));
-        let dropping = writers().filter(|connector| ignores_errors(connector) && may_run(connector));
+        let dropping =
+            writers().filter(|connector| worst_case(connector) == Some(OnDeniedWrite::Drop) && may_run(connector));
 
         Self {
             exist: writers().next().is_some(),
@@ -24,16 +26,30 @@ impl WritingConnectors {
     }
 }
 
-/// This must also be known while no worker answers. A sink whose class has an unusual name is stopped needlessly.
 pub fn may_write(connector: &KafkaConnector) -> bool {
-    let spec = &connector.spec;
-    let is_sink = spec.class.rsplit('.').next().is_some_and(|name| name.contains("Sink"));
-    !is_sink || spec.config.contains_key("errors.deadletterqueue.topic.name")
+    worst_case(connector).is_some()
 }
 
-fn ignores_errors(connector: &KafkaConnector) -> bool {
-    let tolerance = connector.spec.config.get("errors.tolerance");
-    tolerance.is_some_and(|value| !value.trim().eq_ignore_ascii_case("none"))
+/// The spec may be applied at any moment. If it's rejected, the settings that the status describes keep running.
+fn worst_case(connector: &KafkaConnector) -> Option<OnDeniedWrite> {
+    // This must also be known while no worker answers. A sink whose class has an unusual name is stopped needlessly.
+    let spec = &connector.spec;
+    let is_sink = spec.class.rsplit('.').next().is_some_and(|name| name.contains("Sink"));
+
+    let running = connector.status.as_ref().and_then(|status| status.on_denied_write);
+    on_denied_write(is_sink, &spec.config).max(running)
+}
+
+/// `None` for a connector that writes no records.
+pub fn on_denied_write(is_sink: bool, config: &BTreeMap<String, String>) -> Option<OnDeniedWrite> {
+    if is_sink && !config.contains_key("errors.deadletterqueue.topic.name") {
+        return None;
+    }
+
+    match config.get("errors.tolerance") {
+        Some(tolerance) if !tolerance.trim().eq_ignore_ascii_case("none") => Some(OnDeniedWrite::Drop),
+        _ => Some(OnDeniedWrite::Fail),
+    }
 }
 
 fn may_run(connector: &KafkaConnector) -> bool {

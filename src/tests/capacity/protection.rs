@@ -295,7 +295,7 @@ fn a_connector_that_writes_stops_before_a_denial_and_resumes_even_with_a_rejecte
     on_one_thread(async {
         let mut simulation = with_connectors().await;
         simulation.edit(CONNECTORS, "tolerant", |connector| {
-            connector["spec"]["config"]["invalid"] = json!("no");
+            connector["spec"]["config"] = json!({"invalid": "no"});
         });
         says(&mut simulation, CONNECTORS, "tolerant", "InvalidConfig").await;
 
@@ -308,7 +308,11 @@ fn a_connector_that_writes_stops_before_a_denial_and_resumes_even_with_a_rejecte
         assert_eq!(connector_states(&simulation), ["RUNNING", "STOPPED"]);
         says(&mut simulation, CONNECTORS, "tolerant", "WritesDenied").await;
 
+        simulation.kafka.state().connect.is_unreachable = true;
+        says(&mut simulation, CONNECTORS, "tolerant", "ConnectNotReady").await;
         find_filled(&mut simulation, &BROKERS, 50).await;
+
+        simulation.kafka.state().connect.is_unreachable = false;
         says(&mut simulation, CONNECTORS, "tolerant", "InvalidConfig").await;
         assert_eq!(connector_states(&simulation), ["RUNNING", "RUNNING"]);
     });
