@@ -336,3 +336,29 @@ fn an_offline_volume_that_is_full_grows_once_and_its_broker_restarts() {
         assert_eq!(simulation.disruptions().into_values().collect::<Vec<_>>(), [1]);
     });
 }
+
+#[test]
+fn an_offline_volume_on_a_shared_file_system_does_not_grow() {
+    on_one_thread(async {
+        let mut simulation = Simulation::new(None);
+        simulation.create();
+        allow_expansion(&simulation);
+        edit_brokers(
+            &simulation,
+            &json!({"storage": {"volumes": [{"size": "2Gi"}, {"size": "2Gi", "maxSize": "9Gi"}]}}),
+        );
+        simulation.settle().await.unwrap();
+
+        simulation.api.state().max_volume_bytes = None;
+        for size in simulation.kafka.state().replication.sizes.values_mut() {
+            *size = 100 << 30;
+        }
+        readings(&mut simulation, 1).await;
+        super::overflow_second_volume(&simulation, 101);
+        readings(&mut simulation, 4).await;
+
+        let events = format!("{:?}", simulation.api.state().events);
+        assert!(sufficient(&simulation).contains("VolumeFull"));
+        assert!(!events.contains("VolumeResized"), "{events}");
+    });
+}

@@ -41,8 +41,10 @@ fn resize_failure(volume: &PoolVolume<'_>, notices: &[Notice]) -> Option<String>
     };
 
     short.find_map(|claim| {
-        let rejection = notices.iter().find(|notice| notice.message.contains(&claim.name));
-        let rejection = rejection.filter(|_| claim.size.requested < volume.bytes());
+        let is_rejected = claim.size.requested < volume.bytes();
+        let rejection = notices
+            .iter()
+            .find(|notice| is_rejected && notice.message.contains(&claim.name));
         let cause = claim
             .failure(volume.input)
             .or_else(|| Some(rejection?.message.clone()))?;

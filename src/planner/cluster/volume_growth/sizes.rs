@@ -204,18 +204,34 @@ impl PoolVolume<'_> {
         let shortages = complete.filter_map(|claim| {
             let usage = self.input.volume_usage(claim.node, self.index);
             let usage = usage.filter(|usage| usage.total.0 >= claim.capacity / 100 * FILE_SYSTEM_PERCENT);
-            if usage.is_some_and(|usage| claim.shares_file_system(usage)) {
-                return None;
-            }
 
             let is_short = usage.is_some_and(|usage| self.is_short(usage)) || self.has_run_full(claim.node);
-            is_short.then(|| Shortage {
+            let is_shared = || usage.map_or_else(|| self.has_shared_class(), |usage| claim.shares_file_system(usage));
+            (is_short && !is_shared()).then(|| Shortage {
                 node: claim.node,
                 capacity: claim.capacity,
                 daily_growth: usage.map_or(0, |usage| usage.growth_in_a_day.0),
             })
         });
         shortages.max_by_key(|shortage| shortage.daily_growth)
+    }
+
+    /// Kafka reports no size for an offline volume, so the pool's other volumes of its StorageClass stand in for it.
+    fn has_shared_class(&self) -> bool {
+        let class = |index: usize| self.pool.volumes.get(index).map(|volume| &volume.storage_class);
+        let is_shared = |node: &Node<'_>, index| {
+            let usage = self.input.volume_usage(node.id, index)?;
+            Some(claim(self.input, node, index)?.shares_file_system(usage))
+        };
+
+        let nodes = self.input.nodes();
+        nodes
+            .iter()
+            .filter(|node| node.pool.name == self.pool.name)
+            .any(|node| {
+                (0..node.disks.len())
+                    .any(|index| class(index) == class(self.index) && is_shared(node, index) == Some(true))
+            })
     }
 
     /// A step can't be undone, so a burst of writes to a nearly empty volume doesn't cause one.
