@@ -263,6 +263,6 @@ fn describe(lost: &ShortList, possibly_lost: &ShortList) -> impl Iterator<Item =
             possibly_lost.to_string()
         )
     });
-    let certain = (!lost.is_empty()).then(|| format!("Kafka has lost at least {:.800}", lost.to_string()));
+    let certain = (!lost.is_empty()).then(|| format!("{} {:.800}", data_loss::CERTAIN_LOSS, lost.to_string()));
     possible.into_iter().chain(certain)
 }

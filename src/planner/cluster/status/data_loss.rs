@@ -9,11 +9,16 @@ use jiff::Timestamp;
 const MAX_MESSAGE_CHARS: usize = 8000;
 const MAX_ADVICE_CHARS: usize = 850;
 
+/// How the message of a loss begins that isn't only possible.
+pub(crate) const CERTAIN_LOSS: &str = "Kafka has lost at least";
+const SEPARATOR: &str = "; before that, ";
+const OMITTED: &str = "there were more, which the events DataLost have";
+
 /// Adds a loss to those that nobody has acknowledged. The newest comes first, because its event has only the beginning.
 pub(crate) fn with_new_loss(input: &ClusterInput, unsaved: Option<&DataLossStatus>, message: &str) -> DataLossStatus {
     let earlier = unsaved.or_else(|| input.status()?.data_loss.as_ref());
     let message = match earlier.filter(|loss| is_unacknowledged(input, loss)) {
-        Some(earlier) => format!("{message}; before that, {}", earlier.message),
+        Some(earlier) => combine(message, &earlier.message),
         None => message.to_owned(),
     };
 
@@ -21,6 +26,25 @@ pub(crate) fn with_new_loss(input: &ClusterInput, unsaved: Option<&DataLossStatu
         noticed_at: rfc3339(input.now),
         message: cut(&message, MAX_MESSAGE_CHARS, "the events DataLost have earlier losses"),
     }
+}
+
+/// If they don't all fit, the oldest possible losses give way first.
+fn combine(newest: &str, earlier: &str) -> String {
+    let mut losses = vec![newest];
+    losses.extend(earlier.split(SEPARATOR).filter(|loss| *loss != newest));
+
+    while losses.join(SEPARATOR).chars().count() > MAX_MESSAGE_CHARS {
+        let may_go = |loss: &&str| !loss.starts_with(CERTAIN_LOSS) && ![newest, OMITTED].contains(loss);
+        let Some(oldest) = losses.iter().rposition(may_go) else {
+            break;
+        };
+
+        losses.remove(oldest);
+        if !losses.contains(&OMITTED) {
+            losses.push(OMITTED);
+        }
+    }
+    losses.join(SEPARATOR)
 }
 
 pub fn status(input: &ClusterInput) -> Option<DataLossStatus> {
@@ -51,4 +75,24 @@ pub fn advice(loss: &DataLossStatus) -> String {
         cut(&loss.message, MAX_ADVICE_CHARS, "status.dataLoss has more"),
         loss.noticed_at
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn possible_losses_neither_repeat_nor_displace_a_certain_one() {
+        let certain = format!("{CERTAIN_LOSS} offsets 5 to 9 of payments-0");
+        let possible = |number| format!("Kafka may have lost records of clicks-{number}");
+
+        let mut message = certain.clone();
+        for number in (0..500).chain([499, 498]) {
+            message = combine(&possible(number), &message);
+        }
+
+        assert!(message.chars().count() <= MAX_MESSAGE_CHARS);
+        assert!(message.starts_with(&[498, 499, 497].map(possible).join(SEPARATOR)));
+        assert!(message.ends_with(&[&certain, OMITTED].join(SEPARATOR)));
+    }
 }
