@@ -151,6 +151,7 @@ fn is_uneven_for_long(input: &ClusterInput, last: Option<Timestamp>, plan: &mut 
         && (load.is_some_and(|load| load.imbalance() > UNEVEN_RATIO) || volumes(input).any(differ));
     if !is_uneven {
         plan.report.uneven_since = None;
+        plan.report.has_skipped_rebalance = false;
         return false;
     }
 
@@ -178,7 +179,11 @@ fn do_moves_help(input: &ClusterInput, plan: &mut Plan) -> bool {
         return true;
     }
 
-    // Events expire after an hour, so there is one for as long as this lasts.
+    if plan.report.has_skipped_rebalance {
+        return false;
+    }
+    plan.report.has_skipped_rebalance = true;
+
     let parts = [
         vec!["the load is uneven, but no rebalance would help".to_owned()],
         notes,

@@ -33,6 +33,8 @@ pub struct Report {
     pub rebalance: Option<RebalanceStatus>,
     /// Since when the load is uneven, or when it was last found that moves wouldn't help.
     pub uneven_since: Option<Timestamp>,
+    /// An event has said that moves wouldn't help, and the load has been uneven since.
+    pub(crate) has_skipped_rebalance: bool,
     /// The plan of the present rebalance.
     pub spread: Option<RequestedSpread>,
     /// Partitions that are copied between the directories of a broker. Restarts wait for them.

@@ -224,6 +224,10 @@ fn a_continuous_rebalance_that_would_not_help_names_the_busy_partition() {
             events.contains("RebalanceSkipped") && events.contains("hot-0"),
             "{events}"
         );
+
+        simulation.api.state().events.clear();
+        write(&mut simulation, 18, 5).await;
+        assert!(!format!("{:?}", simulation.api.state().events).contains("RebalanceSkipped"));
         assert_eq!(moves(&simulation), 0);
     });
 }
