@@ -10,6 +10,8 @@ const PROVISIONED_BY: &str = "pv.kubernetes.io/provisioned-by";
 const REQUESTED_PROVISIONER: &str = "volume.kubernetes.io/storage-provisioner";
 const SELECTED_NODE: &str = "volume.kubernetes.io/selected-node";
 const BOUNDED: &str = "productionkafka.dev/bounded";
+/// A test sets this annotation on a PVC whose volume must not grow.
+const REFUSE_EXPANSION: &str = "productionkafka.dev/refuse-expansion";
 
 #[derive(Debug, PartialEq)]
 pub enum Action<'a> {
@@ -101,7 +103,7 @@ fn creation<'a>(claim: &'a Value, objects: &[Value], folder: &Path) -> Option<Ac
 fn expansion<'a>(claim: &'a Value, volume: &'a Value, folder: &Path) -> Option<Action<'a>> {
     let requested = text(claim, "/spec/resources/requests/storage")?;
     let capacity = text(claim, "/status/capacity/storage")?;
-    if bytes(requested)? <= bytes(capacity)? {
+    if bytes(requested)? <= bytes(capacity)? || annotation(claim, REFUSE_EXPANSION).is_some() {
         return None;
     }
 

@@ -111,3 +111,20 @@ pub fn one_of_two(cluster: &mut TestCluster<'_>) -> Result<()> {
     }
     cluster.delete_topic(&topics.join(","))
 }
+
+pub fn two_losses(cluster: &mut TestCluster<'_>) -> Result<()> {
+    for (topic, broker) in [("first", 101), ("second", 102)] {
+        cluster.create_topic(topic, &broker.to_string(), 1)?;
+        cluster.write(topic, 100)?;
+        cluster.lose_volumes(broker, &[0, 1])?;
+        cluster.wait_status("dataLoss.message", &format!("{topic}-0"))?;
+        cluster.wait_status("brokers", "3/3")?;
+    }
+
+    let message = cluster.status("dataLoss.message")?;
+    ensure!(message.contains("first-0"), "{message}");
+
+    cluster.delete_topic("first,second")?;
+    cluster.request("acknowledge-data-loss")?;
+    cluster.settle()
+}

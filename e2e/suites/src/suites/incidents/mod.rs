@@ -13,6 +13,7 @@ pub(super) mod power_cuts;
 mod repairs;
 mod single_broker;
 mod stalled_volume;
+mod volume_status;
 
 use crate::harness::suite::Suite;
 use crate::harness::{Context, Report, resources};
@@ -68,6 +69,7 @@ const OF_LOST_VOLUMES: &[(&str, Test)] = &[
         "one lost volume of two costs no record of the other",
         lost_volumes::one_of_two,
     ),
+    ("a second loss is reported beside the first", lost_volumes::two_losses),
 ];
 
 const OF_POWER_CUTS: &[(&str, Test)] = &[
@@ -165,8 +167,21 @@ const OF_ONE_BROKER: &[(&str, Test)] = &[
         single_broker::full_volume,
     ),
     (
+        "volume status: a retention below the segment size gets a warning",
+        volume_status::retention_below_segment,
+    ),
+    (
+        "volume status: a refused size is quoted, and can be reverted",
+        volume_status::refused_size,
+    ),
+    (
         "a move doesn't fill the smaller of two volumes",
         single_broker::unequal_volumes,
+    ),
+    // It replaces the cluster.
+    (
+        "volume status: a folder on a full disk doesn't grow",
+        volume_status::shared_file_system,
     ),
 ];
 
