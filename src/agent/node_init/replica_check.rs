@@ -14,13 +14,16 @@ use crate::model::start_check::StartCheck;
 use crate::planner::broker_start::{LocalLog, StartObstacle};
 use crate::planner::start_decision::{FullerReplica, KafkaFacts, KnownLogs, StartDecision, StartInput, VolumeFacts};
 use crate::runtime::server::AdminServer;
+use futures::future::join_all;
 use std::collections::BTreeMap;
 use std::net::Ipv6Addr;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::net::TcpStream;
 
 const TLS_DIRECTORY: &str = "/etc/kafka/tls";
+const CONNECT_TIMEOUT: Duration = Duration::from_millis(300);
 
 pub struct ReplicaCheck<'a> {
     broker: i32,
@@ -61,7 +64,10 @@ impl<'a> ReplicaCheck<'a> {
         };
 
         // A broker that has offered to copy goes on with that, because the others wait for it.
-        if input.needs_peers() || self.exchange.is_some() && volumes.lacks_only_ends() {
+        let copies = input.needs_peers() || self.exchange.is_some() && volumes.lacks_only_ends();
+        // With both roles, Kafka could only answer the brokers that wait once they have started and given it a quorum.
+        let may_be_awaited = self.config.is_controller && kafka.is_err();
+        if copies || may_be_awaited && (self.exchange.is_some() || self.is_any_port_open(cluster).await) {
             self.exchange(cluster, volumes).await?.catch_up().await;
         }
         let known = self.exchange.as_ref().map(|exchange| exchange.known().clone());
@@ -130,6 +136,16 @@ impl<'a> ReplicaCheck<'a> {
             (*id, endpoint)
         });
         endpoints.collect()
+    }
+
+    /// While no Kafka answers, an open port belongs to a broker that waits. This costs less than reading all logs.
+    async fn is_any_port_open(&self, cluster: &StartCheck) -> bool {
+        let peers = self.peers(cluster).into_values();
+        let attempts = peers.map(|peer| tokio::time::timeout(CONNECT_TIMEOUT, TcpStream::connect(peer.address)));
+        join_all(attempts)
+            .await
+            .iter()
+            .any(|attempt| matches!(attempt, Ok(Ok(_))))
     }
 
     async fn client(&self, cluster: &StartCheck) -> Result<KafkaClient, NodeInitError> {

@@ -128,7 +128,9 @@ impl StartInput<'_> {
             Err(cause) => decision.obstacles = self.without_kafka(cause, known),
         }
 
-        if self.needs_peers() && self.waited < TIME_LIMIT {
+        let has_intact_logs = !(self.volumes.has_crashed || self.volumes.may_be_snapshot || self.volumes.has_lost_one);
+        let offers_logs = self.needs_peers() || has_intact_logs && self.kafka.is_err();
+        if offers_logs && self.waited < TIME_LIMIT {
             let copying = known
                 .copying_peers()
                 .map(|broker| StartObstacle::BrokerCopying { broker });

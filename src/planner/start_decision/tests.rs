@@ -181,3 +181,14 @@ fn without_a_quorum_an_empty_replica_starts_if_one_in_sync_answers() {
         assert_eq!(kinds(&decision), expected);
     }
 }
+
+#[test]
+fn after_a_clean_shutdown_a_broker_waits_only_for_those_that_copy_from_it() {
+    let clean = StartInput {
+        volumes: VolumeFacts::default(),
+        ..input(None, Duration::ZERO)
+    };
+
+    assert_eq!(kinds(&decide(&clean, &known(&[(2, 1, 400)]))), ["BrokerCopying"]);
+    assert_eq!(decide(&clean, &known(&[(2, 1, 600)])).obstacles, []);
+}

@@ -267,5 +267,22 @@ pub fn both_roles(cluster: &mut TestCluster<'_>) -> Result<()> {
     reboot(cluster, &two)?;
     expect_whole(cluster, "shared", 3, 3000)?;
 
-    cut_one_partition_each(cluster, &BROKERS.map(pod), "payments")
+    cut_one_partition_each(cluster, &BROKERS.map(pod), "payments")?;
+    only_clean_node_has_all(cluster)
+}
+
+/// Its Kafka can't answer the two others, because it needs them for a quorum.
+fn only_clean_node_has_all(cluster: &TestCluster<'_>) -> Result<()> {
+    cluster.create_topic("clean", "100:101:102", 2)?;
+    cluster.write("clean", 1000)?;
+
+    cluster.kubectl(&["delete", "pod", &pod(102)])?;
+    let crashed = [pod(100), pod(101)];
+    let _stopped = stop(cluster, &crashed)?;
+    for broker in [100, 101] {
+        cut_in_half(cluster, broker, "clean-0")?;
+    }
+    reboot(cluster, &crashed)?;
+
+    expect_whole(cluster, "clean", 1, 1000)
 }
