@@ -12,10 +12,11 @@ use crate::api::{
     KafkaMirror, KafkaUser, KafkaUserSpec, MirrorWrites, Pattern, PatternType, ProductionKafka, UserAuthentication,
     UserAuthenticationType,
 };
+use crate::cli::field_managers;
 use crate::k8s::client::ClientError;
 use crate::mirror::settings::PREFIX;
 use kube::ResourceExt;
-use kube::api::{Api, ListParams, Patch, PatchParams};
+use kube::api::{Api, ListParams, Patch};
 use serde_json::json;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
@@ -136,8 +137,12 @@ async fn read(api: &Api<KafkaMirror>, name: &str) -> Result<KafkaMirror, MirrorE
 }
 
 async fn edit(api: &Api<KafkaMirror>, name: &str, spec: serde_json::Value) -> Result<(), MirrorError> {
-    let patch = Patch::Merge(json!({"spec": spec}));
-    let edited = api.patch(name, &PatchParams::default(), &patch).await;
+    let patch = json!({"spec": spec});
+    field_managers::warn_about_reverts(&read(api, name).await?, &patch);
+
+    let edited = api
+        .patch(name, &field_managers::patch_params(), &Patch::Merge(patch))
+        .await;
     edited
         .map(drop)
         .map_err(|source| MirrorError::Write(name.to_owned(), source))

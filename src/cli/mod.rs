@@ -16,6 +16,7 @@ mod connector;
 pub(crate) mod crd;
 mod error;
 pub(crate) mod examples;
+mod field_managers;
 mod fields;
 pub(crate) mod flags;
 mod import;

@@ -7,11 +7,12 @@
 use super::flags::{KubeFlags, OutputFlag};
 use super::output;
 use crate::api::{ConditionType, NodePhase, NodeStatus, ProductionKafka, ProductionKafkaStatus};
+use crate::cli::field_managers;
 use crate::k8s::client::ClientError;
 use crate::planner::cluster::unsafe_recovery::ANNOTATION;
 use crate::unsafe_recovery::checks::{LogEnd, LostQuorum, objections};
 use kube::ResourceExt;
-use kube::api::{Api, Patch, PatchParams};
+use kube::api::{Api, Patch};
 use serde_json::json;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -71,7 +72,9 @@ async fn explain(args: &Args) -> Result<(), QuorumError> {
     let chosen = decide(&status, id).map_err(QuorumError::Refused)?;
 
     let patch = json!({"metadata": {"annotations": {ANNOTATION: chosen.to_string()}}});
-    let patched = api.patch(name, &PatchParams::default(), &Patch::Merge(patch)).await;
+    let patched = api
+        .patch(name, &field_managers::patch_params(), &Patch::Merge(patch))
+        .await;
     patched.map_err(|source| QuorumError::Write(name.clone(), source))?;
 
     args.output.progress(format_args!(

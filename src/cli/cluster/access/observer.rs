@@ -3,6 +3,7 @@
 use crate::api::{AUDIT_UNTIL, KafkaUser, ProductionKafka};
 use crate::cli::cluster::selected::SelectedCluster;
 use crate::cli::error::CommandError;
+use crate::cli::field_managers;
 use crate::cli::terminal::Progress;
 use crate::error::ReconcileError;
 use crate::k8s::request::{allowed, bounded};
@@ -19,7 +20,7 @@ use futures::future::join_all;
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt as _;
-use kube::api::{Api, ListParams, LogParams, Patch, PatchParams};
+use kube::api::{Api, ListParams, LogParams, Patch};
 use serde_json::json;
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -123,10 +124,7 @@ impl<'a> Observer<'a> {
     }
 
     async fn log_until(&self, until: Timestamp) -> Result<(), ReconcileError> {
-        let params = PatchParams {
-            field_manager: Some("kubectl-productionkafka".into()),
-            ..PatchParams::default()
-        };
+        let params = field_managers::patch_params();
         let patch =
             Patch::Merge(json!({"metadata": {"annotations": {AUDIT_UNTIL: crate::api::conditions::rfc3339(until)}}}));
 

@@ -9,7 +9,7 @@ use crate::api::ProductionKafka;
 use crate::cli::error::{CommandError, CommandResult, exit_code};
 use crate::cli::port_forward::PortForward;
 use crate::cli::terminal::Progress;
-use crate::cli::{offline, output, plan};
+use crate::cli::{field_managers, offline, output, plan};
 use crate::controller::dry_run::{self, Preview};
 use crate::controller::{Environment, Settings};
 use crate::k8s::request::bounded;
@@ -78,6 +78,11 @@ pub async fn run(request: Request, args: EditArgs) -> CommandResult {
     let format = args.cluster.output;
     let now = Timestamp::from_second(Timestamp::now().as_second()).unwrap_or_default();
 
+    let warnings = match request.node() {
+        Some(_) => Vec::new(),
+        None => field_managers::warn_about_reverts(&cluster.resource, &request.patch(now)),
+    };
+
     // A pause must not wait for the plan. Other requests are sent afterwards, or the plan would miss the operator's
     // first step.
     let is_urgent = request == Request::Pause && !args.dry_run;
@@ -88,7 +93,7 @@ pub async fn run(request: Request, args: EditArgs) -> CommandResult {
     }
 
     let document = serde_json::json!({
-        "requested": !args.dry_run, "patch": request.patch(now),
+        "requested": !args.dry_run, "patch": request.patch(now), "warnings": warnings,
         "plan": preview.as_ref().ok().map(plan::report::Document::of), "planError": preview.as_ref().err(),
     });
     format.print(&document, || {
@@ -136,8 +141,7 @@ async fn send(
 ) -> Result<ProductionKafka, CommandError> {
     let params = PatchParams {
         dry_run,
-        field_manager: Some("kubectl-productionkafka".into()),
-        ..PatchParams::default()
+        ..field_managers::patch_params()
     };
     let patch = Patch::Merge(request.patch(now));
     let key = &cluster.key;

@@ -3,6 +3,7 @@
 use crate::api::conditions::rfc3339;
 use crate::cli::cluster::selected::SelectedCluster;
 use crate::cli::error::CommandError;
+use crate::cli::field_managers;
 use crate::k8s::request::bounded;
 use crate::model::start_check::ACCEPT_DATA_LOSS;
 use crate::planner::broker_start::{REASONS_PREFIX, REPORT_PREFIX, WAIT_ENDED, WaitReasons, WaitingReplicas};
@@ -11,7 +12,7 @@ use crate::render::labels::BROKER;
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt as _;
-use kube::api::{LogParams, Patch, PatchParams};
+use kube::api::{LogParams, Patch};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::json;
@@ -94,10 +95,7 @@ impl WaitingBroker {
         let released = can_start && is_confirmed;
 
         if released {
-            let params = PatchParams {
-                field_manager: Some("kubectl-productionkafka".into()),
-                ..PatchParams::default()
-            };
+            let params = field_managers::patch_params();
             let patch = json!({"metadata": {"annotations": {ACCEPT_DATA_LOSS: rfc3339(Timestamp::now())}}});
             let patch = Patch::Merge(patch);
             let api = cluster.api::<Pod>();

@@ -10,12 +10,13 @@ use crate::api::{
     SavedTopic, TopicWildcard,
 };
 use crate::cli::error::{CommandError, CommandResult, exit_code};
+use crate::cli::field_managers;
 use crate::cli::flags::{self, OutputFlag};
 use crate::cli::output;
 use crate::cli::terminal::Progress;
 use crate::k8s::request::bounded;
 use jiff::Timestamp;
-use kube::api::{DeleteParams, ListParams, Patch, PatchParams, PostParams};
+use kube::api::{DeleteParams, ListParams, Patch, PostParams};
 use kube::{Api, Client, ResourceExt as _};
 use serde_json::json;
 use std::io::{self, IsTerminal as _};
@@ -234,7 +235,7 @@ impl Restore {
 
     async fn start(&self) -> Result<(), CommandError> {
         let patch = Patch::Merge(json!({"spec": {"dryRun": false}}));
-        let parameters = PatchParams::default();
+        let parameters = field_managers::patch_params();
         let request = self.api.patch(&self.name, &parameters, &patch);
         bounded("patch", "KafkaRestore", &self.namespace, &self.name, request).await?;
         Ok(())
