@@ -9,12 +9,12 @@ use super::flags::{KubeFlags, OutputFlag};
 use super::{output, yaml};
 use crate::api::{
     AclOperation, AclPermission, AclResource, AclResourceType, AclRule, ConditionStatus, ConditionType, ExtraMetadata,
-    KafkaMirror, KafkaUser, KafkaUserSpec, MirrorWrites, Pattern, PatternType, ProductionKafka, UserAuthentication,
-    UserAuthenticationType,
+    KafkaMirror, KafkaUser, KafkaUserSpec, MirrorRole, MirrorWrites, Pattern, PatternType, ProductionKafka,
+    UserAuthentication, UserAuthenticationType,
 };
 use crate::cli::field_managers;
 use crate::k8s::client::ClientError;
-use crate::mirror::settings::PREFIX;
+use crate::mirror::settings::{PREFIX, REQUEST_FORMAT};
 use kube::ResourceExt;
 use kube::api::{Api, ListParams, Patch};
 use serde_json::json;
@@ -87,6 +87,11 @@ enum MirrorError {
     SeveralWaysBack(String),
     #[error("KafkaMirror {name} isn't ready for a switch, so nothing was changed: {why}")]
     NotReady { name: String, why: String },
+    #[error(
+        "spec.role of KafkaMirror {0} was changed back, so the takeover has stopped: commit the roles to Git, or suspend \
+         Argo CD or Flux and run this command again"
+    )]
+    Undone(String),
     #[error("not done after {} s: {next}", after.as_secs())]
     Overdue { after: Duration, next: String },
     #[error(transparent)]
@@ -150,7 +155,7 @@ async fn edit(api: &Api<KafkaMirror>, name: &str, spec: serde_json::Value) -> Re
 
 /// A text that differs each time, for a field of the spec whose value counts only once.
 fn new_request_id() -> String {
-    jiff::Timestamp::now().strftime("%Y-%m-%dT%H-%M-%SZ").to_string()
+    jiff::Timestamp::now().strftime(REQUEST_FORMAT).to_string()
 }
 
 async fn acknowledge(place: &MirrorArgs) -> Result<(), MirrorError> {
@@ -169,14 +174,33 @@ async fn promote(api: &Api<KafkaMirror>, place: &MirrorArgs, accept_loss: bool) 
     let loss = if accept_loss { "Accept" } else { "Refuse" };
     let spec = json!({"role": "Primary", "promotion": {"loss": loss, "request": new_request_id()}});
     edit(api, &place.name, spec).await?;
-    follow(api, place, Instant::now()).await
+    follow(api, place, None, Instant::now()).await
+}
+
+/// The mirror of the cluster that hands over.
+struct FormerPrimary {
+    api: Api<KafkaMirror>,
+    name: String,
+}
+
+async fn read_with_role(api: &Api<KafkaMirror>, name: &str, role: MirrorRole) -> Result<KafkaMirror, MirrorError> {
+    let mirror = read(api, name).await?;
+    if mirror.spec.role != role {
+        return Err(MirrorError::Undone(name.to_owned()));
+    }
+    Ok(mirror)
 }
 
 /// Prints what the mirror waits for until applications can write here.
-async fn follow(api: &Api<KafkaMirror>, place: &MirrorArgs, begun: Instant) -> Result<(), MirrorError> {
+async fn follow(
+    api: &Api<KafkaMirror>,
+    place: &MirrorArgs,
+    former: Option<&FormerPrimary>,
+    begun: Instant,
+) -> Result<(), MirrorError> {
     let mut last_action = String::new();
     loop {
-        let mirror = read(api, &place.name).await?;
+        let mirror = read_with_role(api, &place.name, MirrorRole::Primary).await?;
         let generation = mirror.metadata.generation;
         let status = mirror.status.unwrap_or_default();
 
@@ -198,6 +222,9 @@ async fn follow(api: &Api<KafkaMirror>, place: &MirrorArgs, begun: Instant) -> R
         if accepts_writes {
             place.output.print(&status, String::new);
             return Ok(());
+        }
+        if let Some(former) = former {
+            read_with_role(&former.api, &former.name, MirrorRole::Standby).await?;
         }
         if begun.elapsed() > TAKEOVER_TIMEOUT {
             return Err(MirrorError::Overdue {
@@ -236,20 +263,23 @@ async fn switch(place: &MirrorArgs, from: &str, to: Option<String>) -> Result<()
         several => return Err(MirrorError::SeveralWaysBack(switch_checks::names(several))),
     };
     let namespace = back.namespace().unwrap_or_default();
-    let there: Api<KafkaMirror> = Api::namespaced(other, &namespace);
+    let former = FormerPrimary {
+        api: Api::namespaced(other, &namespace),
+        name: back.name_any(),
+    };
 
     let begun = Instant::now();
     place.output.progress(format_args!(
         "   0 s  the cluster in context {from} stops accepting writes\n"
     ));
-    edit(&there, &back.name_any(), json!({"role": "Standby"})).await?;
+    edit(&former.api, &former.name, json!({"role": "Standby"})).await?;
     edit(
         &here,
         &place.name,
         json!({"role": "Primary", "promotion": {"loss": "Refuse"}}),
     )
     .await?;
-    follow(&here, place, begun).await
+    follow(&here, place, Some(&former), begun).await
 }
 
 /// The user for the other cluster: it reads topics, their settings, positions of groups, and reports of mirrors.

@@ -6,7 +6,7 @@ use super::report::{PendingDecision, Report};
 use super::report_topic::{self, ReportError, ReportWriter};
 use super::roles::{self, Mark};
 use super::session::Summary;
-use super::settings::Settings;
+use super::settings::{REQUEST_FORMAT, Settings};
 use crate::api::{MirrorRole, MirrorStart, PromotionLoss};
 use jiff::Timestamp;
 use std::collections::BTreeSet;
@@ -196,10 +196,14 @@ fn continued(last: Option<Report>, settings: &Settings, cluster_id: &str) -> Rep
         report.complete_until = None;
     }
 
+    // The command sets the role together with its consent, so a standby has that consent only if the role was reverted.
+    let is_of_command = jiff::civil::DateTime::strptime(REQUEST_FORMAT, &spec.promotion.request).is_ok();
+    let has_expired = spec.role == MirrorRole::Standby && is_of_command;
+
     // An `Accept` that stays in the manifest stays used. Otherwise the next planned switch would lose records.
     if spec.role == MirrorRole::Standby && spec.promotion.loss != PromotionLoss::Accept {
         report.accepted = None;
-    } else if roles::uses_up(report.mark, spec.promotion.loss) {
+    } else if has_expired || roles::uses_up(report.mark, spec.promotion.loss) {
         report.accepted = Some(spec.promotion.request.clone());
     }
 

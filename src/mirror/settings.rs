@@ -10,6 +10,8 @@ use std::time::Duration;
 
 /// Beginning of the names of the topic with the mirror's report, of its groups and of its transactional ids.
 pub const PREFIX: &str = "__productionkafka-mirror-";
+/// Format of the time that the commands write as their request.
+pub(crate) const REQUEST_FORMAT: &str = "%Y-%m-%dT%H-%M-%SZ";
 /// Why a pattern selects nothing, as the end of a sentence about it.
 pub const BELONGS_TO_CLUSTER: &str =
     "belongs to Kafka or to the operator, and means nothing in another cluster: remove it";

@@ -503,3 +503,24 @@ async fn an_accepted_loss_that_stays_in_the_manifest_does_not_count_for_a_later_
     };
     Box::pin(sites.mirror(waits)).await;
 }
+
+#[tokio::test]
+async fn the_consent_of_a_reverted_command_expires_and_one_from_the_manifest_stays() {
+    for (request, takes_over) in [("2026-11-03T14-03-20Z", false), ("prepared", true)] {
+        let mut sites = Sites::start().await;
+        sites.east_takes_over();
+        sites.promotion.loss = PromotionLoss::Accept;
+        sites.promotion.request = request.into();
+        let is_following = |report: &Report| report.phase == MirrorPhase::Mirroring;
+        let follows = async { drop(sites.until_reported("it follows", is_following).await) };
+        Box::pin(sites.mirror(follows)).await;
+
+        sites.role = MirrorRole::Primary;
+        let decides = async {
+            let decided = |report: &Report| report.open || report.phase == MirrorPhase::Promoting;
+            let report = sites.until_reported("a decision", decided).await;
+            assert_eq!(report.mark.epoch == 3, takes_over, "{request}");
+        };
+        Box::pin(sites.mirror(decides)).await;
+    }
+}
