@@ -7,6 +7,7 @@ use crate::api::{
     Condition, ConditionStatus, ConditionType, KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore,
     MirrorPhase, RestorePhase, TaskState,
 };
+use crate::planner::reasons::CommonReason;
 use jiff::Timestamp;
 use kube::core::ObjectMeta;
 
@@ -21,12 +22,17 @@ struct CommonStatus {
 
 fn entry(kind: Kind, metadata: &ObjectMeta, runbook: Runbook, status: CommonStatus) -> Entry {
     let mut candidates = Vec::from_iter(Diagnosis::of_generation(metadata, status.observed_generation));
-    let is_ready = crate::api::conditions::is_true(&status.conditions, ConditionType::Ready);
+    let is_hibernated = status
+        .conditions
+        .iter()
+        .any(|condition| condition.reason == CommonReason::ClusterHibernated.into_str());
+    let is_ready = !is_hibernated && crate::api::conditions::is_true(&status.conditions, ConditionType::Ready);
 
     for condition in &status.conditions {
         let is_proof = condition.is_any(&[ConditionType::CaughtUp, ConditionType::Complete]);
         let health = match condition.status {
             ConditionStatus::False if condition.reason == "NotRestored" => status.unready,
+            ConditionStatus::True if is_hibernated && condition.is(ConditionType::Ready) => Health::Paused,
             ConditionStatus::True if condition.is(ConditionType::Ready) => Health::Healthy,
             ConditionStatus::False if condition.is(ConditionType::Ready) => status.unready,
             ConditionStatus::Unknown if condition.is(ConditionType::Ready) || (is_proof && is_ready) => Health::Unknown,

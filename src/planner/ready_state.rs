@@ -1,7 +1,7 @@
 //! The state of a topic, user or other resource of a cluster, and its conditions.
 
 use super::reasons::CommonReason;
-use crate::api::conditions::{condition, merge};
+use crate::api::conditions::{condition, is_true, merge};
 use crate::api::metadata::over_limit;
 use crate::api::{Condition, ConditionStatus, ConditionType};
 use crate::model::validate::findings::Findings;
@@ -98,10 +98,21 @@ impl ReadyState {
         };
         let condition_of = |kind, is_true| condition(kind, status(is_true), self.reason, &self.message, generation);
 
+        // What was ready stays ready while its cluster is hibernated. Otherwise Flux and Helm would wait for it.
+        let was_ready = is_true(old, ConditionType::Ready)
+            && old
+                .iter()
+                .any(|old| old.is(ConditionType::Ready) && old.observed_generation == generation);
+        let stage = if was_ready && self.has_reason(CommonReason::ClusterHibernated) {
+            Stage::Ready
+        } else {
+            self.stage
+        };
+
         let new = vec![
-            condition_of(ConditionType::Ready, self.stage == Stage::Ready),
-            condition_of(ConditionType::Reconciling, self.stage == Stage::Waiting),
-            condition_of(ConditionType::Stalled, self.stage == Stage::Refused),
+            condition_of(ConditionType::Ready, stage == Stage::Ready),
+            condition_of(ConditionType::Reconciling, stage == Stage::Waiting),
+            condition_of(ConditionType::Stalled, stage == Stage::Refused),
         ];
         merge(Some(old), new, now)
     }

@@ -166,11 +166,15 @@ fn workers_restart_for_a_secret_and_stop_with_their_cluster() {
                 .await
         );
 
+        simulation.settle().await.unwrap();
+        says(simulation, CONNECTORS, "one", "Ready").await;
+
         for (hibernated, reason) in [(true, "ClusterHibernated"), (false, "Ready")] {
             simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
                 cluster["spec"]["maintenance"]["hibernated"] = json!(hibernated);
             });
             says(simulation, CONNECTORS, "one", reason).await;
+            assert_eq!(simulation.condition(CONNECTORS, "one", "Ready")["status"], "True");
             assert!(
                 simulation
                     .until(|simulation| uid(simulation).is_none() == hibernated)

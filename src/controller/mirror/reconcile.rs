@@ -95,6 +95,11 @@ async fn run(
     cache: &mut MirrorsCache,
 ) -> Result<Requeue, ReconcileError> {
     let mut requeue = Requeue::after(IDLE_INTERVAL);
+    let cluster = if context.stores.is_hibernated(key) {
+        None
+    } else {
+        cluster
+    };
     let granted = match cluster {
         Some(handle) => grant(context, handle, mirrors, cache).await,
         None => Ok(()),
