@@ -1,6 +1,5 @@
-# Health checks for Argo CD, which it reads from its ConfigMap. Merge this data into argocd-cm. A resource is healthy if
-# its Ready condition is True for the current generation, and degraded if it is Stalled, which means that you must
-# change it, or if a task, pod, backup or restore has failed.
+# Health checks for Argo CD, which it reads from its ConfigMap. Merge this data into argocd-cm.
+# docs/gitops.md explains each result.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -19,14 +18,32 @@ data:
     if found.Stalled and found.Stalled.status == "True" then
       return {status = "Degraded", message = found.Stalled.message}
     end
-    local failures = {TaskFailed = true, WorkerFailed = true, PodFailed = true, BackupFailed = true, RestoreBlocked = true}
-    if found.Ready and failures[found.Ready.reason] then
-      return {status = "Degraded", message = found.Ready.message}
+    local ready = found.Ready or {}
+    local message = status.nextAction or ready.message or ""
+    local failures = {
+      AclMissing = true, AuthorityLost = true, BackupFailed = true, PartitionsOffline = true, PodFailed = true,
+      RestoreBlocked = true, TaskFailed = true, WorkerFailed = true, WritesDenied = true,
+    }
+    -- A new cluster has no leader either. Its condition Ready is still as old as the others.
+    for _, condition in pairs(found) do
+      if (condition.lastTransitionTime or "") < (ready.lastTransitionTime or "") then
+        failures.NoLeader = true
+      end
     end
-    if found.Ready and found.Ready.status == "True" then
-      return {status = "Healthy", message = found.Ready.message}
+    if failures[ready.reason or ""] then
+      return {status = "Degraded", message = ready.message}
     end
-    return {status = "Progressing", message = status.nextAction or (found.Ready and found.Ready.message) or ""}
+    -- Argo CD doesn't load Lua's string library, and ";" is the character after ":".
+    if message >= "fix:" and message < "fix;" then
+      return {status = "Degraded", message = message}
+    end
+    if ready.status ~= "True" or (found.Reconciling and found.Reconciling.status == "True") then
+      return {status = "Progressing", message = message}
+    end
+    if status.cause == "Paused" or status.cause == "MaintenanceWindowClosed" then
+      return {status = "Suspended", message = message}
+    end
+    return {status = "Healthy", message = ready.message}
   resource.customizations.health.productionkafka.dev_KafkaBackup: *health
   resource.customizations.health.productionkafka.dev_KafkaConnect: *health
   resource.customizations.health.productionkafka.dev_KafkaConnector: *health

@@ -46,7 +46,10 @@ kind: Application
 metadata:
   name: kafka
   namespace: argocd
-  annotations: {argocd.argoproj.io/sync-wave: "2"}
+  annotations:
+    argocd.argoproj.io/sync-wave: "2"
+    # Without this, a default within a list, such as the patternType of an ACL, is a difference for ever.
+    argocd.argoproj.io/compare-options: ServerSideDiff=true
 spec:
   project: default
   source:
