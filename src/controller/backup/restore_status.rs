@@ -75,7 +75,7 @@ fn succeeded(status: &KafkaRestoreStatus) -> ReadyState {
     };
 
     ReadyState::ready(&format!(
-        "the topics are restored{except}: {first}start the applications, and delete this resource"
+        "the topics are restored{except}: {first}start the applications, and delete this resource, also from Git"
     ))
 }
 
