@@ -5,10 +5,17 @@ use super::kubernetes_names::{is_label_key, is_label_value};
 use crate::api::ExtraMetadata;
 use std::collections::BTreeMap;
 
+/// The recommended labels that the operator sets. Users may set the others, such as `part-of`.
+const OWNED_KEYS: [&str; 4] = [
+    "app.kubernetes.io/component",
+    "app.kubernetes.io/instance",
+    "app.kubernetes.io/managed-by",
+    "app.kubernetes.io/name",
+];
+
 /// Beginnings of keys that only the operator sets.
-const OWNED_PREFIXES: [&str; 7] = [
+const OWNED_PREFIXES: [&str; 6] = [
     "productionkafka.dev/",
-    "app.kubernetes.io/",
     "pod-security.kubernetes.io/",
     "statefulset.kubernetes.io/",
     // These annotations could weaken the pod's AppArmor or seccomp profile.
@@ -29,7 +36,9 @@ type Map = BTreeMap<String, String>;
 
 /// Checks the `labels` and `annotations` of the field `path`.
 pub fn check(labels: &Map, annotations: &Map, path: &str, findings: &mut Findings) {
-    let is_owned = |key: &&String| OWNED_PREFIXES.iter().any(|prefix| key.starts_with(prefix));
+    let is_owned = |key: &&String| {
+        OWNED_KEYS.contains(&key.as_str()) || OWNED_PREFIXES.iter().any(|prefix| key.starts_with(prefix))
+    };
     for (kind, map) in [("labels", labels), ("annotations", annotations)] {
         for key in map.keys().filter(is_owned) {
             findings.add(
@@ -90,5 +99,21 @@ fn keys<'a>(keys: impl Iterator<Item = &'a str>, path: &str, findings: &mut Find
             format!("{path}[{key}]"),
             "isn't a Kubernetes key: write name or example.com/name",
         );
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_recommended_labels_that_the_operator_sets_are_reserved() {
+        for (name, is_free) in [("part-of", true), ("version", true), ("instance", false)] {
+            let labels = Map::from([(format!("app.kubernetes.io/{name}"), "shop".to_owned())]);
+            let mut findings = Findings::default();
+            check(&labels, &Map::new(), "spec.services", &mut findings);
+
+            assert_eq!(findings.0.is_empty(), is_free, "{name}");
+        }
     }
 }
