@@ -109,6 +109,8 @@ rbac:
 # evict or delete pods and to delete PVCs and StatefulSets. They also reject forbidden broker settings when they are applied.
 admissionPolicies:
   enabled: true
+  # Also reject the deletion of a namespace that has a cluster with `maintenance.deletionProtection`.
+  protectNamespaces: false
   # Registries and repositories from which the operator may run images: its own, and those of Kafka and plugins.
   # registry.example.com/kafka allows every tag of this repository and every repository below it, but not
   # registry.example.com/kafka-tools. Empty: all images.

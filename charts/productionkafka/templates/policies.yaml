@@ -42,6 +42,42 @@ spec:
   policyName: {{ printf "%s-protected-clusters" $clusterName }}
   validationActions: [Deny]
 ---
+{{- if .Values.admissionPolicies.protectNamespaces }}
+# Rejects the request to delete a namespace with a protected cluster, so the namespace never becomes Terminating.
+#
+# The failure policy is Ignore, because other namespaces must be deletable while the CRD is missing.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ printf "%s-protected-namespaces" $clusterName }}
+  labels: {{- include "productionkafka.labels" . | nindent 4 }}
+spec:
+  failurePolicy: Ignore
+  paramKind: {apiVersion: productionkafka.dev/v1alpha1, kind: ProductionKafka}
+  matchConstraints:
+    resourceRules:
+    - {apiGroups: [""], apiVersions: [v1], resources: [namespaces], operations: [DELETE]}
+  validations:
+  - expression: >-
+      has(oldObject.metadata.deletionTimestamp) || params == null ||
+      !params.spec.?maintenance.?deletionProtection.orValue(false)
+    messageExpression: >-
+      "namespace " + oldObject.metadata.name + " has ProductionKafka " + params.metadata.name +
+      ", which is protected from deletion: set spec.maintenance.deletionProtection to false first"
+    reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: {{ printf "%s-protected-namespaces" $clusterName }}
+  labels: {{- include "productionkafka.labels" . | nindent 4 }}
+spec:
+  policyName: {{ printf "%s-protected-namespaces" $clusterName }}
+  # All ProductionKafkas in that namespace.
+  paramRef: {selector: {}, parameterNotFoundAction: Allow}
+  validationActions: [Deny]
+---
+{{- end }}
 # Rejects the deletion of a protected cluster's PVCs, CA Secrets, identity ConfigMap and record of deleted users'
 # certificates. The cluster can't be restored without them.
 apiVersion: admissionregistration.k8s.io/v1

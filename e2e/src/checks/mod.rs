@@ -35,7 +35,8 @@ const VARIANTS: [(&str, &str); 3] = [
         "watchNamespaces: [team-a, team-b]\nreplicas: 2\nstatusPage: {enabled: true, from: [{podSelector: {}}]}\n\
          manualUrl: https://manual.example/\npodMonitor: {enabled: true}\n\
          prometheusRule: {enabled: true, runbooks: https://runbooks.example/kafka}\ndashboards: {enabled: true}\n\
-         rbac: {readNodes: false, userRoles: false}\nadmissionPolicies: {images: [registry.example/]}\n",
+         rbac: {readNodes: false, userRoles: false}\nadmissionPolicies: \
+         {images: [registry.example/], protectNamespaces: true}\n",
     ),
     (
         "no cluster-wide objects, other names, own security contexts",
