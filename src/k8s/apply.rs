@@ -403,6 +403,27 @@ pub async fn replace(
     Ok(written)
 }
 
+/// Replaces exactly the version that was read. Without one, the object must not exist.
+pub(crate) async fn create_or_replace(
+    kubernetes: &Kubernetes,
+    namespace: &str,
+    child: &DesiredObject,
+    resource_version: Option<&str>,
+) -> Result<DynamicObject, ReconcileError> {
+    if let Some(version) = resource_version {
+        return replace(kubernetes, namespace, child, version).await;
+    }
+
+    create(kubernetes, namespace, child)
+        .await?
+        .ok_or_else(|| ReconcileError::Foreign {
+            kind: child.kind.as_str(),
+            namespace: namespace.to_owned(),
+            name: child.name.clone(),
+            owner: "nobody".into(),
+        })
+}
+
 /// Deletes the object with exactly this uid. Succeeds if it's already gone.
 pub async fn delete(kubernetes: &Kubernetes, key: &ObjectKey, uid: &str) -> Result<(), ReconcileError> {
     guard(kubernetes)?;

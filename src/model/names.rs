@@ -107,6 +107,11 @@ impl ClusterNames {
         format!("{}-former-users", self.cluster)
     }
 
+    /// ConfigMap with the users that were deleted while the cluster had no resource.
+    pub(crate) fn deleted_users(&self) -> String {
+        format!("{}-deleted-users", self.cluster)
+    }
+
     /// ConfigMap with the last spec that was accepted.
     pub fn accepted(&self) -> String {
         format!("{}-accepted", self.cluster)

@@ -1,47 +1,28 @@
 //! Deletes users. Their credentials, quotas and ACLs are deleted first, for all users in the same requests, then the
 //! finalizer is removed. What doesn't belong to the resource stays: if the resource was never applied, that is
-//! everything. If the cluster doesn't exist, there's nothing to delete.
+//! everything. If the cluster doesn't exist, `pending_deletions` does that later.
 
 use super::cache::{RunningJob, UsersCache};
 use super::change::Change;
 use super::foreign_access::Others;
 use super::ownership::is_renamed;
 use super::principals::{FINALIZER, has_finalizer, mtls_names, name_of};
-use super::revoked_certificates::{self, is_recorded};
+use super::revoked_certificates::is_recorded;
 use super::scram;
 use super::snapshot::UsersSnapshot;
 use crate::api::{KafkaUser, TeamResource, UserAuthenticationType};
-use crate::controller::cluster::deletion_protection;
 use crate::controller::context::Context;
 use crate::error::ReconcileError;
 use crate::k8s::finalizers::{self, Finalizer};
 use crate::kafka::AclBinding;
-use crate::model::names::ClusterKey;
 use crate::planner::acl::batches::PrincipalAcls;
 use crate::planner::quotas;
 use kube::ResourceExt;
 use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
 
-/// Removes the finalizers of all users if the cluster doesn't exist. If it exists but doesn't answer, the users wait.
-pub async fn release_without_cluster(
-    context: &Context,
-    key: &ClusterKey,
-    leaving: &[Arc<KafkaUser>],
-) -> Result<(), ReconcileError> {
-    let waiting = leaving.iter().filter(|user| has_finalizer(user));
-    let removals: Vec<_> = waiting.map(|user| (Arc::clone(user), Finalizer::Remove)).collect();
-    if removals.is_empty() || deletion_protection::cluster_exists(context, key).await? {
-        return Ok(());
-    }
-
-    let users: Vec<&KafkaUser> = removals.iter().map(|(user, _)| user.as_ref()).collect();
-    revoked_certificates::record_without_cluster(context, key, &users).await?;
-    first_problem(finalizers::of_each(context, FINALIZER, removals).await?)
-}
-
 /// The first error. The finalizers of the other users were tried, too.
-fn first_problem(results: Vec<(Arc<KafkaUser>, Result<(), ReconcileError>)>) -> Result<(), ReconcileError> {
+pub(super) fn first_problem(results: Vec<(Arc<KafkaUser>, Result<(), ReconcileError>)>) -> Result<(), ReconcileError> {
     results.into_iter().try_for_each(|(_, result)| result)
 }
 
@@ -51,16 +32,20 @@ pub fn names(user: &KafkaUser, snapshot: &UsersSnapshot) -> Vec<String> {
     if user.spec.authentication.kind != UserAuthenticationType::Mtls {
         return vec![own];
     }
+    names_with_certificates(&own, snapshot)
+}
 
+/// The name of the first certificate, and those of later ones that have ACLs.
+pub(super) fn names_with_certificates(own: &str, snapshot: &UsersSnapshot) -> Vec<String> {
     let prefix = format!("User:{own}~");
     let later_names = snapshot
         .principals
         .range(prefix.clone()..)
         .take_while(|principal| principal.starts_with(&prefix))
         .filter_map(|principal| principal.strip_prefix("User:"))
-        .filter(|name| mtls_names(name, &own))
+        .filter(|name| mtls_names(name, own))
         .map(str::to_owned);
-    std::iter::once(own.clone()).chain(later_names).collect()
+    std::iter::once(own.to_owned()).chain(later_names).collect()
 }
 
 /// ACLs under this name that stay when the resource is deleted.

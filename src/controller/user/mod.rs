@@ -13,6 +13,7 @@ pub(crate) mod foreign_access;
 pub(crate) mod key_stores;
 mod ownership;
 pub(crate) mod password_from;
+mod pending_deletions;
 pub(crate) mod principals;
 pub(crate) mod quotas;
 pub mod reconcile;

@@ -4,11 +4,11 @@
 //! While nothing changes, a reconciliation reads and writes nothing. Once a minute everything is compared with Kafka.
 
 use super::cache::UsersCache;
-use super::principals::{FINALIZER, has_finalizer};
+use super::principals::{FINALIZER, has_finalizer, name_of};
 use super::reconciliation::{CHUNK, Reconciliation};
 use super::{
-    acl_job_state, acls, anonymous, change, deletion, ownership, refresh, revocation, revoked_certificates,
-    secret_updates, status, succession, teams, validation,
+    acl_job_state, acls, anonymous, change, deletion, ownership, pending_deletions, refresh, revocation,
+    revoked_certificates, secret_updates, status, succession, teams, validation,
 };
 use crate::api::{KafkaUser, TeamResource};
 use crate::controller::cluster::handle::ClusterHandle;
@@ -98,13 +98,14 @@ async fn run_steps(
     ownership::note_applied(reconciliation);
     secret_updates::rescue(reconciliation).await;
     let Some(handle) = reconciliation.cluster else {
-        deletion::release_without_cluster(reconciliation.context, key, &reconciliation.leaving).await?;
+        pending_deletions::release_without_cluster(reconciliation.context, key, &reconciliation.leaving).await?;
         return Ok((report_missing_cluster(reconciliation, key), false));
     };
 
     reconciliation.cache.cluster_missing.ended();
     acls::close_topics(reconciliation, key);
     acl_job_state::follow(reconciliation.context, handle, reconciliation.cache).await?;
+    let unrevoked = Box::pin(pending_deletions::finish(reconciliation, handle)).await?;
 
     let newest = ownership::newest(reconciliation);
     let endangered = ownership::endangered(reconciliation);
@@ -133,6 +134,11 @@ async fn run_steps(
     } = validation::of(&reconciliation.staying, handle, &reconciliation.cache.users);
     teams::reject(&reconciliation.staying, handle, reconciliation.cache, &mut refused);
     ownership::postpone_adoptions(reconciliation, &mut refused);
+    for user in &reconciliation.staying {
+        if let Some(name) = unrevoked.get(&name_of(user)) {
+            refused.insert(user.full_name(), pending_deletions::waiting(name));
+        }
+    }
     for (name, cached) in &mut reconciliation.cache.users {
         cached.tolerated = tolerated.remove(name);
     }

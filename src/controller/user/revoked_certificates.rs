@@ -15,7 +15,6 @@ use crate::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::{apply, request};
 use crate::model::ClusterNames;
-use crate::model::names::ClusterKey;
 use crate::pki;
 use crate::planner::revoked_certificates::{Certificates, Former};
 use crate::render::labels::{MANAGED_BY, OPERATOR};
@@ -114,25 +113,19 @@ pub fn is_recorded(user: &KafkaUser, cache: &UsersCache) -> bool {
 /// cluster state, and with it the CA that has signed them.
 pub async fn record_without_cluster(
     context: &Context,
-    key: &ClusterKey,
+    names: &ClusterNames,
     users: &[&KafkaUser],
 ) -> Result<(), ReconcileError> {
-    let names = ClusterNames {
-        cluster: key.name.clone(),
-        namespace: key.namespace.clone(),
-        domain: context.settings.cluster_domain.clone(),
-    };
-
     let is_holder =
         |user: &&&KafkaUser| user.spec.authentication.kind == UserAuthenticationType::Mtls && was_applied(user);
     let mut holders = users.iter().filter(is_holder).peekable();
-    let state = ObjectKey::new(ObjectKind::ConfigMap, &key.namespace, &names.identity());
+    let state = ObjectKey::new(ObjectKind::ConfigMap, &names.namespace, &names.identity());
     if holders.peek().is_none() || request::get(context, &state).await?.is_none() {
         return Ok(());
     }
 
     let mut record = Record::default();
-    load(context, &names, &mut record).await?;
+    load(context, names, &mut record).await?;
     record.wanted = record.stored.clone();
 
     for user in holders {
@@ -157,7 +150,7 @@ pub async fn record_without_cluster(
         );
     }
 
-    write(context, &names, &mut record).await
+    write(context, names, &mut record).await
 }
 
 /// Reads the record if its ConfigMap has changed. People may remove a user from it if they know that nobody else has
@@ -190,21 +183,8 @@ async fn write(context: &Context, names: &ClusterNames, record: &mut Record) -> 
     }
 
     let child = render::former_users_config_map(names, record.wanted.texts());
-    let namespace = &names.namespace;
     record.is_read = false;
-    let written = match &record.version {
-        Some(version) => Some(apply::replace(context, namespace, &child, version).await?),
-        None => apply::create(context, namespace, &child).await?,
-    };
-
-    let Some(written) = written else {
-        return Err(ReconcileError::Foreign {
-            kind: "ConfigMap",
-            namespace: namespace.clone(),
-            name: child.name,
-            owner: "nobody".into(),
-        });
-    };
+    let written = apply::create_or_replace(context, &names.namespace, &child, record.version.as_deref()).await?;
 
     record.version = written.resource_version();
     record.stored = record.wanted.clone();

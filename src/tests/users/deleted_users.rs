@@ -1,6 +1,7 @@
 //! Deleted users lose their access at once, and no user waits for another one's keys or ACL Job.
 
 use super::{is_ready, put, rights_of, topic, until_ready};
+use crate::tests::incidents::created_again;
 use crate::tests::simulation::{Simulation, clock, on_one_thread};
 use serde_json::json;
 
@@ -189,5 +190,45 @@ fn a_user_is_ready_before_its_job_has_ended_and_that_job_cannot_undo_its_deletio
                 .iter()
                 .all(|acl| acl.principal != "User:twin")
         );
+    });
+}
+
+#[test]
+fn users_that_were_deleted_with_their_cluster_lose_their_access_and_can_be_created_again() {
+    on_one_thread(async {
+        let mut simulation = with_many_users().await;
+        created_again(&mut simulation, |simulation, _| {
+            for number in 0..USER_COUNT {
+                simulation.delete("kafkausers", &name(number));
+            }
+        })
+        .await;
+        simulation.kill();
+        put(&simulation, "app-0", &json!({"acls": [topic("payments", &["Write"])]}));
+        until_ready(&mut simulation, "app-0").await;
+        simulation.settle().await.unwrap();
+
+        assert_eq!(rights_of(&simulation, "User:app-0"), ["Allow Write payments *"]);
+        assert_eq!(have_access(&simulation), 2, "the ACLs and the password of app-0");
+        assert!(simulation.get("configmaps", "orders-deleted-users").is_none());
+        simulation.assert_no_violations();
+    });
+}
+
+#[test]
+fn a_user_that_was_deleted_with_its_cluster_keeps_the_acls_of_others() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        let mut foreign = simulation.kafka.state().acls.last().unwrap().clone();
+        foreign.principal = "User:shop".into();
+        simulation.kafka.state().acls.insert(foreign);
+        let before = rights_of(&simulation, "User:shop");
+        put(&simulation, "shop", &json!({"acls": [topic("carts", &["Read"])]}));
+        until_ready(&mut simulation, "shop").await;
+
+        created_again(&mut simulation, |simulation, _| simulation.delete("kafkausers", "shop")).await;
+        simulation.settle().await.unwrap();
+
+        assert_eq!(rights_of(&simulation, "User:shop"), before);
     });
 }

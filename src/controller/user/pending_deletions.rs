@@ -1,0 +1,258 @@
+//! Finishes the deletion of users that were deleted while their cluster had no resource, as by `helm uninstall`. Their
+//! access is still on the volumes. A ConfigMap lists them until a new resource has adopted the cluster.
+
+use super::change::Change;
+use super::deletion::{first_problem, kept, names_with_certificates};
+use super::foreign_access::{Others, was_applied};
+use super::principals::{FINALIZER, has_finalizer, name_of};
+use super::reconciliation::Reconciliation;
+use super::snapshot::UsersSnapshot;
+use super::{quotas, refresh, revoked_certificates, scram};
+use crate::api::{KafkaUser, TeamResource as _, UserAuthenticationType};
+use crate::controller::cluster::deletion_protection;
+use crate::controller::cluster::handle::ClusterHandle;
+use crate::controller::context::Context;
+use crate::controller::queue::requeue::RECHECK_INTERVAL;
+use crate::error::{ReconcileError, in_kafka};
+use crate::k8s::applied_cache::ObjectKey;
+use crate::k8s::finalizers::{self, Finalizer};
+use crate::k8s::{apply, request};
+use crate::kafka::AclBinding;
+use crate::model::ClusterNames;
+use crate::model::names::ClusterKey;
+use crate::planner::acl::line;
+use crate::planner::quotas as quota;
+use crate::planner::ready_state::ReadyState;
+use crate::planner::reasons::UserReason;
+use crate::render::labels::{MANAGED_BY, OPERATOR};
+use crate::render::{self, ObjectKind};
+use kube::ResourceExt as _;
+use kube::core::DynamicObject;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+/// An entry of the ConfigMap. Its key is the uid of the `KafkaUser`.
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct DeletedUser {
+    name: String,
+    #[serde(rename = "type")]
+    kind: UserAuthenticationType,
+    /// What the principal had before its resource. It stays.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    other_acls: BTreeSet<String>,
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    other_quotas: BTreeSet<String>,
+}
+
+impl DeletedUser {
+    /// `None` for a user that was never applied.
+    fn of(user: &KafkaUser) -> Option<Self> {
+        let others = Others::recorded(user)?;
+        let name = name_of(user);
+        Some(Self {
+            kind: user.spec.authentication.kind,
+            other_acls: kept(user, &others, &name).iter().map(line::write).collect(),
+            other_quotas: others.quotas,
+            name,
+        })
+    }
+
+    fn names(&self, snapshot: &UsersSnapshot) -> Vec<String> {
+        match self.kind {
+            UserAuthenticationType::Mtls => names_with_certificates(&self.name, snapshot),
+            UserAuthenticationType::ScramSha512 | UserAuthenticationType::External => vec![self.name.clone()],
+        }
+    }
+}
+
+fn key(names: &ClusterNames) -> ObjectKey {
+    ObjectKey::new(ObjectKind::ConfigMap, &names.namespace, &names.deleted_users())
+}
+
+async fn read(context: &Context, names: &ClusterNames) -> Result<Option<DynamicObject>, ReconcileError> {
+    let live = request::get(context, &key(names)).await?;
+    Ok(live.filter(|live| live.labels().get(MANAGED_BY).is_some_and(|manager| manager == OPERATOR)))
+}
+
+fn entries(live: &DynamicObject) -> BTreeMap<String, String> {
+    let data = live.data.get("data").and_then(Value::as_object).into_iter().flatten();
+    data.filter_map(|(uid, text)| Some((uid.clone(), text.as_str()?.to_owned())))
+        .collect()
+}
+
+/// Removes the finalizers of all users if the cluster doesn't exist. If it exists but doesn't answer, the users wait.
+pub(super) async fn release_without_cluster(
+    context: &Context,
+    key: &ClusterKey,
+    leaving: &[Arc<KafkaUser>],
+) -> Result<(), ReconcileError> {
+    let waiting = leaving.iter().filter(|user| has_finalizer(user));
+    let removals: Vec<_> = waiting.map(|user| (Arc::clone(user), Finalizer::Remove)).collect();
+    if removals.is_empty() || deletion_protection::cluster_exists(context, key).await? {
+        return Ok(());
+    }
+
+    let users: Vec<&KafkaUser> = removals.iter().map(|(user, _)| user.as_ref()).collect();
+    let names = ClusterNames {
+        cluster: key.name.clone(),
+        namespace: key.namespace.clone(),
+        domain: context.settings.cluster_domain.clone(),
+    };
+    revoked_certificates::record_without_cluster(context, &names, &users).await?;
+    record(context, &names, &users).await?;
+
+    first_problem(finalizers::of_each(context, FINALIZER, removals).await?)
+}
+
+async fn record(context: &Context, names: &ClusterNames, users: &[&KafkaUser]) -> Result<(), ReconcileError> {
+    let entry = |user: &&KafkaUser| Some((user.uid()?, json!(DeletedUser::of(user)?).to_string()));
+    let mut texts: BTreeMap<String, String> = users.iter().filter_map(entry).collect();
+
+    // Without the cluster state, nothing can be adopted.
+    let state = ObjectKey::new(ObjectKind::ConfigMap, &names.namespace, &names.identity());
+    if texts.is_empty() || request::get(context, &state).await?.is_none() {
+        return Ok(());
+    }
+
+    let live = read(context, names).await?;
+    texts.extend(live.iter().flat_map(entries));
+    let child = render::users_config_map(names, &names.deleted_users(), texts);
+    let version = live.and_then(|live| live.resource_version());
+    apply::create_or_replace(context, &names.namespace, &child, version.as_deref())
+        .await
+        .map(drop)
+}
+
+/// Returns the names that aren't free yet. New users with them must wait, so that they inherit nothing.
+pub(super) async fn finish(
+    reconciliation: &mut Reconciliation<'_>,
+    handle: &ClusterHandle,
+) -> Result<BTreeSet<String>, ReconcileError> {
+    let context = reconciliation.context;
+    let names = &handle.cluster.names;
+    if context.objects.child(&key(names)).is_none() {
+        return Ok(BTreeSet::new());
+    }
+    let Some(live) = read(context, names).await? else {
+        return Ok(BTreeSet::new());
+    };
+
+    let is_applied = |user: &KafkaUser| {
+        let cached = reconciliation.cache.users.get(&user.full_name());
+        was_applied(user) || cached.is_some_and(|cached| cached.others.is_some())
+    };
+    let applied = reconciliation.staying.iter().filter(|user| is_applied(user));
+    let in_use: BTreeSet<String> = applied.map(|user| name_of(user)).collect();
+
+    let mut deleted = Vec::new();
+    for (uid, text) in entries(&live) {
+        match serde_json::from_str::<DeletedUser>(&text) {
+            Ok(user) if in_use.contains(&user.name) => {}
+            Ok(user) => deleted.push(user),
+            Err(error) => {
+                tracing::warn!(uid, text, %error, "can't read the record of a deleted user, which keeps its access");
+            }
+        }
+    }
+
+    // Only the next observation proves a deletion. An ACL Job of the former resource could still bring ACLs back.
+    let remaining = revoke(reconciliation, handle, &deleted).await?;
+    if remaining.is_empty() && reconciliation.cache.is_alone {
+        apply::delete(context, &key(names), &live.uid().unwrap_or_default()).await?;
+    } else {
+        reconciliation.requeue.wait(RECHECK_INTERVAL);
+    }
+    Ok(remaining)
+}
+
+/// The state of a new user whose name isn't free yet.
+pub(super) fn waiting(name: &str) -> ReadyState {
+    let message =
+        format!("the access of the deleted user {name} is being revoked; then this resource manages that name");
+    ReadyState::waiting(UserReason::NameTaken, &message)
+}
+
+/// Returns the users that still had something in Kafka. It leaves no snapshot, so Kafka is observed again afterwards.
+async fn revoke(
+    reconciliation: &mut Reconciliation<'_>,
+    handle: &ClusterHandle,
+    deleted: &[DeletedUser],
+) -> Result<BTreeSet<String>, ReconcileError> {
+    let context = reconciliation.context;
+    let admin = handle.admin.as_ref();
+
+    let principals = deleted.iter().map(|user| format!("User:{}", user.name)).collect();
+    reconciliation.cache.snapshot = None;
+    refresh::refresh(admin, reconciliation.cache, None, &principals, context.now()).await?;
+    let Some(mut snapshot) = reconciliation.cache.snapshot.take() else {
+        return Ok(deleted.iter().map(|user| user.name.clone()).collect());
+    };
+
+    // Such a user replaces the password in one step, and may bring one that only an existing user can have.
+    let with_password = reconciliation
+        .staying
+        .iter()
+        .filter(|user| user.spec.authentication.password_from.is_some());
+    let with_password: BTreeSet<String> = with_password.map(|user| name_of(user)).collect();
+
+    let mut change = Change::default();
+    let mut acls: Vec<AclBinding> = Vec::new();
+    let mut remaining = BTreeSet::new();
+    let count = |change: &Change, acls: &[AclBinding]| change.scram.deletions.len() + change.quotas.len() + acls.len();
+
+    for user in deleted {
+        let before = count(&change, &acls);
+        if user.kind == UserAuthenticationType::ScramSha512 && !with_password.contains(&user.name) {
+            change.scram.deletions.extend(scram::removal(&user.name, &snapshot));
+        }
+
+        for name in user.names(&snapshot) {
+            let entity = quota::entity(&name);
+            let actual = snapshot.quotas.get(&entity);
+            change
+                .quotas
+                .extend(quota::change(entity, None, actual, &user.other_quotas));
+
+            let granted = snapshot.acls.get(&format!("User:{name}")).into_iter().flatten();
+            acls.extend(
+                granted
+                    .filter(|acl| !user.other_acls.contains(&line::write(acl)))
+                    .cloned(),
+            );
+        }
+        if count(&change, &acls) > before {
+            remaining.insert(user.name.clone());
+        }
+    }
+
+    let mut rejections = Vec::new();
+    for batch in acls.chunks(quotas::BATCH) {
+        let outcomes = admin
+            .delete_acls(batch.to_vec())
+            .await
+            .map_err(in_kafka("delete the ACLs of deleted users"))?;
+        rejections.extend(
+            outcomes
+                .into_values()
+                .filter_map(|outcome| Some(outcome.err()?.to_string())),
+        );
+    }
+    rejections.extend(
+        scram::carry_out(admin, &context.environment, change.scram, &mut snapshot)
+            .await?
+            .into_values(),
+    );
+    rejections.extend(
+        quotas::carry_out(admin, change.quotas, &mut snapshot)
+            .await?
+            .into_values(),
+    );
+
+    if let Some(error) = rejections.first() {
+        tracing::warn!(error, "Kafka rejects the deletion of a user; the operator tries again");
+    }
+    Ok(remaining)
+}
