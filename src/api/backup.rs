@@ -1,5 +1,6 @@
 //! `KafkaBackup`: records, topic settings and group positions, saved continuously to object storage.
 
+use super::immutable::OnceApplied;
 use super::{Condition, DurationText, EgressRule, Pattern, PatternType, PodTemplate, Resources};
 use kube::{CustomResource, KubeSchema};
 use schemars::JsonSchema;
@@ -24,9 +25,9 @@ use serde::{Deserialize, Serialize};
     printcolumn(name = "Ready", type_ = "string", json_path = ".status.conditions[?(@.type=='Ready')].status"),
     printcolumn(name = "Next action", type_ = "string", json_path = ".status.nextAction", priority = 1),
     printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp"),
-    validation = ("size(self.metadata.name) <= 40 && !self.metadata.name.contains('.')", "metadata.name can have at most 40 characters and no dots: it's part of the names of pods")
+    validation = ("size(self.metadata.name) <= 40 && !self.metadata.name.contains('.')", "metadata.name can have at most 40 characters and no dots: it's part of the names of pods"),
+    validation = OnceApplied::Backup.keeps("cluster", "create a KafkaBackup for the other cluster")
 )]
-#[x_kube(validation = ("self.cluster == oldSelf.cluster", "cluster can't be changed: create a KafkaBackup for the other cluster"))]
 #[serde(rename_all = "camelCase")]
 pub struct KafkaBackupSpec {
     /// Name of the ProductionKafka in the same namespace.

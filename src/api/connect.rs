@@ -1,5 +1,6 @@
 //! `KafkaConnect`: a group of Kafka Connect workers, with everything that their connectors may use.
 
+use super::immutable::OnceApplied;
 use super::{
     AclRule, Condition, EgressRule, LogLevel, Plugin, PodTemplate, PoolJvm, Resources, UserRole, default_version,
     settings,
@@ -31,9 +32,9 @@ pub const MOST_WORKERS: i32 = 100;
     printcolumn(name = "Ready", type_ = "string", json_path = ".status.conditions[?(@.type=='Ready')].status"),
     printcolumn(name = "Next action", type_ = "string", json_path = ".status.nextAction", priority = 1),
     printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp"),
-    validation = ("size(self.metadata.name) <= 40 && !self.metadata.name.contains('.')", "metadata.name can have at most 40 characters and no dots: it's part of the workers' host names")
+    validation = ("size(self.metadata.name) <= 40 && !self.metadata.name.contains('.')", "metadata.name can have at most 40 characters and no dots: it's part of the workers' host names"),
+    validation = OnceApplied::Connect.keeps("cluster", "create a KafkaConnect for the other cluster")
 )]
-#[x_kube(validation = ("self.cluster == oldSelf.cluster", "cluster can't be changed: create a KafkaConnect for the other cluster"))]
 #[serde(rename_all = "camelCase")]
 pub struct KafkaConnectSpec {
     /// Name of the ProductionKafka in the same namespace. It needs a listener with `ScramSha512` or `Mtls`.

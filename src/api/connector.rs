@@ -1,5 +1,6 @@
 //! `KafkaConnector`: one connector on the workers of a `KafkaConnect`.
 
+use super::immutable::OnceApplied;
 use super::{Condition, settings};
 use kube::{CustomResource, KubeSchema};
 use schemars::JsonSchema;
@@ -25,9 +26,9 @@ use std::collections::BTreeMap;
     printcolumn(name = "Ready", type_ = "string", json_path = ".status.conditions[?(@.type=='Ready')].status"),
     printcolumn(name = "Next action", type_ = "string", json_path = ".status.nextAction", priority = 1),
     printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp"),
-    validation = ("size(self.metadata.name) <= 120", "metadata.name can have at most 120 characters: it's part of names in Kafka")
+    validation = ("size(self.metadata.name) <= 120", "metadata.name can have at most 120 characters: it's part of names in Kafka"),
+    validation = OnceApplied::Connector.keeps("connect", "the connector's offsets belong to its KafkaConnect")
 )]
-#[x_kube(validation = ("self.connect == oldSelf.connect", "connect can't be changed: the connector's offsets belong to its KafkaConnect"))]
 #[serde(rename_all = "camelCase")]
 pub struct KafkaConnectorSpec {
     /// Name of the KafkaConnect in the same namespace.

@@ -1,5 +1,6 @@
 //! `KafkaMirror`: a copy of topics of another Kafka cluster, ready to take over.
 
+use super::immutable::OnceApplied;
 use super::{Condition, DurationText, Pattern, PatternType, Resources, WorkerPods};
 use kube::{CustomResource, KubeSchema};
 use schemars::JsonSchema;
@@ -27,10 +28,10 @@ use std::collections::BTreeMap;
     printcolumn(name = "Next action", type_ = "string", json_path = ".status.nextAction", priority = 1),
     printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp"),
     validation = ("size(self.metadata.name) <= 20", "metadata.name can have at most 20 characters: it's part of the names of the mirror's pod and topic"),
-    validation = ("!has(self.spec.mirrorMaker) || !self.metadata.name.contains('.')", "with mirrorMaker, metadata.name can have no dots: it's part of the workers' host names")
+    validation = ("!has(self.spec.mirrorMaker) || !self.metadata.name.contains('.')", "with mirrorMaker, metadata.name can have no dots: it's part of the workers' host names"),
+    validation = OnceApplied::Mirror.keeps("cluster", "create a KafkaMirror for the other cluster")
 )]
 #[x_kube(
-    validation = ("self.cluster == oldSelf.cluster", "cluster can't be changed: create a KafkaMirror for the other cluster"),
     validation = ("(has(self.topicPrefix) ? self.topicPrefix : '') == (has(oldSelf.topicPrefix) ? oldSelf.topicPrefix : '')", "topicPrefix can't be changed: create another KafkaMirror")
 )]
 #[serde(rename_all = "camelCase")]

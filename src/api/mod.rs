@@ -26,6 +26,7 @@ mod connector;
 mod exception_status;
 mod exceptions;
 pub mod forbidden_settings;
+mod immutable;
 pub(crate) mod json;
 mod listeners;
 mod logging;

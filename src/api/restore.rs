@@ -1,6 +1,7 @@
 //! `KafkaRestore`: brings topics back from a backup, once.
 
 use super::backup::everything;
+use super::immutable::OnceApplied;
 use super::{BackupPods, Condition, ObjectStorage, Pattern, TopicWildcard};
 use kube::{CustomResource, KubeSchema};
 use schemars::JsonSchema;
@@ -26,10 +27,10 @@ use serde::{Deserialize, Serialize};
     printcolumn(name = "Ready", type_ = "string", json_path = ".status.conditions[?(@.type=='Ready')].status"),
     printcolumn(name = "Next action", type_ = "string", json_path = ".status.nextAction", priority = 1),
     printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp"),
-    validation = ("size(self.metadata.name) <= 40 && !self.metadata.name.contains('.')", "metadata.name can have at most 40 characters and no dots: it's part of the names of pods")
+    validation = ("size(self.metadata.name) <= 40 && !self.metadata.name.contains('.')", "metadata.name can have at most 40 characters and no dots: it's part of the names of pods"),
+    validation = OnceApplied::Restore.keeps("cluster", "create another KafkaRestore")
 )]
 #[x_kube(
-    validation = ("self.cluster == oldSelf.cluster", "cluster can't be changed: create another KafkaRestore"),
     validation = ("oldSelf.dryRun || (!self.dryRun && self.storage.url == oldSelf.storage.url && self.topics == oldSelf.topics && self.groups == oldSelf.groups && (has(self.until) ? has(oldSelf.until) && self.until == oldSelf.until : !has(oldSelf.until)) && (has(self.prefix) ? self.prefix : '') == (has(oldSelf.prefix) ? oldSelf.prefix : ''))", "what is restored can only be changed in a dry run: create another KafkaRestore"),
     validation = ("oldSelf.dryRun || (has(self.endAtCheckpoint) && self.endAtCheckpoint) == (has(oldSelf.endAtCheckpoint) && oldSelf.endAtCheckpoint)", "endAtCheckpoint can only be changed in a dry run: create another KafkaRestore")
 )]

@@ -1,5 +1,6 @@
 //! `KafkaTopic`: a topic of a cluster.
 
+use super::immutable::{KEEPS_PARTITIONS, OnceApplied};
 use super::{Condition, settings};
 use kube::{CustomResource, KubeSchema};
 use schemars::JsonSchema;
@@ -27,15 +28,13 @@ use std::collections::BTreeMap;
         type_ = "string",
         json_path = ".status.conditions[?(@.type=='Ready')].status"
     ),
-    printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp")
+    printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp"),
+    validation = OnceApplied::Topic.keeps("cluster", "create a KafkaTopic for the other cluster"),
+    validation = OnceApplied::Topic.keeps("clusterNamespace", "delete the resource and create it again"),
+    validation = OnceApplied::Topic.keeps("topicName", "create another KafkaTopic"),
+    validation = OnceApplied::Topic.requires("partitions", KEEPS_PARTITIONS, "partitions can't be lowered: Kafka can't take partitions away without losing their records")
 )]
 /// A topic.
-#[x_kube(
-    validation = ("self.cluster == oldSelf.cluster", "cluster can't be changed: create a KafkaTopic for the other cluster"),
-    validation = ("has(self.clusterNamespace) == has(oldSelf.clusterNamespace) && (!has(self.clusterNamespace) || self.clusterNamespace == oldSelf.clusterNamespace)", "clusterNamespace can't be changed: delete the resource and create it again"),
-    validation = ("has(self.topicName) == has(oldSelf.topicName) && (!has(self.topicName) || self.topicName == oldSelf.topicName)", "topicName can't be changed: create another KafkaTopic"),
-    validation = ("!has(self.partitions) || !has(oldSelf.partitions) || self.partitions >= oldSelf.partitions", "partitions can't be lowered: Kafka can't take partitions away without losing their records")
-)]
 #[serde(rename_all = "camelCase")]
 pub struct KafkaTopicSpec {
     /// Name of the ProductionKafka.

@@ -1,5 +1,6 @@
 //! `KafkaUser`: credentials and ACLs of one application.
 
+use super::immutable::OnceApplied;
 use super::{Condition, DurationText, ExtraMetadata};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::{CustomResource, KubeSchema};
@@ -24,18 +25,18 @@ use serde::{Deserialize, Serialize};
     printcolumn(name = "Secret", type_ = "string", json_path = ".status.secret"),
     printcolumn(name = "Ready", type_ = "string", json_path = ".status.conditions[?(@.type=='Ready')].status"),
     printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp"),
-    validation = ("size(self.metadata.name) <= 60", "metadata.name can have at most 60 characters: it's the user's name in Kafka and part of its certificate")
+    validation = ("size(self.metadata.name) <= 60", "metadata.name can have at most 60 characters: it's the user's name in Kafka and part of its certificate"),
+    validation = OnceApplied::User.keeps("cluster", "create a KafkaUser for the other cluster"),
+    validation = OnceApplied::User.keeps("clusterNamespace", "delete the resource and create it again"),
+    validation = OnceApplied::User.keeps("authentication.type", "create a KafkaUser with another name, move the application to its Secret, then delete this one"),
+    validation = OnceApplied::User.keeps("authentication.principalName", "delete the KafkaUser and create it again")
 )]
 /// A user of applications. The operator creates its credentials and grants what is listed here, nothing else.
 #[x_kube(
-    validation = ("self.cluster == oldSelf.cluster", "cluster can't be changed: create a KafkaUser for the other cluster"),
-    validation = ("has(self.clusterNamespace) == has(oldSelf.clusterNamespace) && (!has(self.clusterNamespace) || self.clusterNamespace == oldSelf.clusterNamespace)", "clusterNamespace can't be changed: delete the resource and create it again"),
     validation = ("!has(self.listener) || self.authentication.type != 'External'", "listener isn't possible with type: External: such a user has no Secret"),
     validation = ("!has(self.pkcs12) || !self.pkcs12 || self.authentication.type != 'External'", "pkcs12 isn't possible with type: External: such a user has no Secret"),
     validation = ("!has(self.secretAlias) || self.authentication.type != 'External'", "secretAlias isn't possible with type: External: such a user has no Secret"),
     validation = ("!has(self.secretAlias) || !self.secretAlias.endsWith('-kafka-credentials')", "secretAlias can't end with -kafka-credentials: such names belong to the Secrets of users"),
-    validation = ("self.authentication.type == oldSelf.authentication.type", "authentication.type can't be changed: create a KafkaUser with another name, move the application to its Secret, then delete this one"),
-    validation = ("!has(self.authentication.principalName) && !has(oldSelf.authentication.principalName) || has(self.authentication.principalName) && has(oldSelf.authentication.principalName) && self.authentication.principalName == oldSelf.authentication.principalName", "authentication.principalName can't be changed: delete the KafkaUser and create it again")
 )]
 #[serde(rename_all = "camelCase")]
 pub struct KafkaUserSpec {

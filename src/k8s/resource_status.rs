@@ -4,7 +4,7 @@ use super::access::{Kubernetes, STATUS_MANAGER};
 use super::request::bounded;
 use crate::error::ReconcileError;
 use crate::runtime::metrics::Verb;
-use kube::api::{Api, Patch, PatchParams};
+use kube::api::{Api, ObjectMeta, Patch, PatchParams};
 use kube::core::NamespaceResourceScope;
 use kube::{Resource, ResourceExt};
 use serde::Serialize;
@@ -62,13 +62,29 @@ pub async fn write_status<K: Written, S: Serialize>(
     object: &K,
     status: &S,
 ) -> Result<(), ReconcileError> {
+    write_status_at(kubernetes, object, status, None).await
+}
+
+/// With a `resource_version`, the write fails if the object has changed since.
+pub(crate) async fn write_status_at<K: Written, S: Serialize>(
+    kubernetes: &Kubernetes,
+    object: &K,
+    status: &S,
+    resource_version: Option<String>,
+) -> Result<(), ReconcileError> {
     let kind = K::named_kind();
     let (api, namespace, name) = place(kubernetes, object)?;
 
+    let metadata = ObjectMeta {
+        name: Some(name.clone()),
+        uid: object.uid(),
+        resource_version,
+        ..ObjectMeta::default()
+    };
     let body = json!({
         "apiVersion": K::api_version(&()),
         "kind": K::kind(&()),
-        "metadata": {"name": name, "uid": object.uid()},
+        "metadata": metadata,
         "status": status,
     });
 

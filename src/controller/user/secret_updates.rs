@@ -421,7 +421,7 @@ async fn write(
     };
 
     cached.others = Some(recorded.unwrap_or(before.others));
-    let written = status::report(context, user, cached, &status::pending()).await;
+    let written = status::report_applied(context, user, cached).await;
     if written.is_err() {
         cached.others = None;
     }

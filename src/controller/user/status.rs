@@ -4,7 +4,7 @@ use super::cache::{UserCache, UsersCache, changes};
 use super::credentials;
 use super::foreign_access::was_applied;
 use super::password_from;
-use super::principals::{bindings_of, name_of, principal};
+use super::principals::{bindings_of, mtls_names, name_of, principal};
 use super::reconciliation::{CHUNK, Reconciliation};
 use crate::api::{KafkaUser, KafkaUserStatus, RotationPhase, RotationStatus, TeamResource, UserAuthenticationType};
 use crate::controller::context::Context;
@@ -92,7 +92,7 @@ pub async fn write_statuses(
         .collect();
 
     let tasks = taken.into_iter().map(|(mut cached, user, ready_state)| async move {
-        let written = report(context, &user, &mut cached, &ready_state).await;
+        let written = report(context, &user, &mut cached, &ready_state, None).await;
         (user, cached, ready_state, written)
     });
     let results: Vec<_> = bulk::send(tasks.collect()).await;
@@ -175,12 +175,25 @@ fn was_ready(user: &KafkaUser) -> bool {
     user.status.as_ref().is_some_and(|status| status.secret.is_some())
 }
 
+/// Records that the operator manages the user from now on.
+pub(super) async fn report_applied(
+    context: &Context,
+    user: &KafkaUser,
+    cached: &mut UserCache,
+) -> Result<bool, ReconcileError> {
+    // Between its first status and this one, the user's name can be edited. The record must not pass to another name.
+    let is_editable = !was_applied(user) && user.status.as_ref().is_some_and(|status| !status.conditions.is_empty());
+    let version = if is_editable { user.resource_version() } else { None };
+    report(context, user, cached, &pending(), version).await
+}
+
 /// Writes the status if it has changed. Returns whether it did.
-pub async fn report(
+async fn report(
     context: &Context,
     user: &KafkaUser,
     cached: &mut UserCache,
     ready_state: &ReadyState,
+    resource_version: Option<String>,
 ) -> Result<bool, ReconcileError> {
     let old = user.status.clone().unwrap_or_default();
     let over_limit = ready_state::of_stub(user);
@@ -192,7 +205,7 @@ pub async fn report(
         return Ok(false);
     }
 
-    resource_status::write_status(context, user, &wanted).await?;
+    resource_status::write_status_at(context, user, &wanted, resource_version).await?;
     cached.said = Some(hash);
     Ok(true)
 }
@@ -214,7 +227,10 @@ fn status(
     }
 
     // Without the Secret, the status is all that knows the name of the user's last certificate.
-    let reported = || old.principal.as_deref()?.strip_prefix("User:").map(str::to_owned);
+    let reported = || {
+        let name = old.principal.as_deref()?.strip_prefix("User:")?;
+        mtls_names(name, &name_of(user)).then(|| name.to_owned())
+    };
     let name = cached.own.as_ref().map(|own| principal(user, own.rotation.generation));
     let name = name.or_else(reported).unwrap_or_else(|| name_of(user));
 

@@ -3,7 +3,7 @@
 
 use super::fixture::evidence;
 use super::invalid_clusters_table::{By, CASES, Case};
-use super::invalid_users_and_topics::{TOPIC_CHANGES, TOPICS, USER_CHANGES, USERS};
+use super::invalid_users_and_topics::{TOPICS, USERS};
 use crate::harness::{Context, Report, diagnosis};
 use anyhow::{Context as _, Result, bail, ensure};
 use local_cluster::exec;
@@ -26,9 +26,9 @@ pub fn run(context: &Context, report: &mut Report) {
         ),
         || every(&api, |case| refused_by_api(context, case, base(case.name))),
     );
-    let count = USERS.len() + TOPICS.len() + USER_CHANGES.len() + TOPIC_CHANGES.len();
+    let count = USERS.len() + TOPICS.len();
     report.test(
-        &format!("{count} bad users, topics and changes of them are refused by the API server, with the reason"),
+        &format!("{count} bad users and topics are refused by the API server, with the reason"),
         || applications(context),
     );
     report.test(
@@ -77,19 +77,13 @@ fn topic() -> Value {
     application("KafkaTopic", &json!({"cluster": "valid", "partitions": 3}))
 }
 
-/// Tests invalid users and topics, then invalid changes of existing ones. The invalid requests are dry runs.
+/// Tests invalid users and topics, as dry runs. The suite `manifests` has invalid changes.
 fn applications(context: &Context) -> Result<()> {
     let of = |cases: &'static [Case]| cases.iter().collect::<Vec<_>>();
     dry_run(context, &user())?;
     dry_run(context, &topic())?;
     every(&of(USERS), |case| refused_by_api(context, case, user()))?;
-    every(&of(TOPICS), |case| refused_by_api(context, case, topic()))?;
-    context.apply(&format!("{}\n---\n{}", user(), topic()))?;
-    every(&of(USER_CHANGES), |case| change_refused(context, case, user()))?;
-    every(&of(TOPIC_CHANGES), |case| change_refused(context, case, topic()))?;
-    context
-        .kubectl(&["-n", NAMESPACE, "delete", "pku,pkt", "--all", "--wait", "--timeout=60s"])
-        .map(drop)
+    every(&of(TOPICS), |case| refused_by_api(context, case, topic()))
 }
 
 fn changed(case: &Case, mut resource: Value) -> Result<Value> {
@@ -140,33 +134,12 @@ fn every(cases: &[&Case], check: impl Fn(&Case) -> Result<()>) -> Result<()> {
 }
 
 fn dry_run(context: &Context, resource: &Value) -> Result<String> {
-    tried(context, "create", resource)
-}
-
-fn tried(context: &Context, verb: &str, resource: &Value) -> Result<String> {
-    let words = ["kubectl", verb, "--dry-run=server", "--validate=strict", "-f", "-"];
+    let words = ["kubectl", "create", "--dry-run=server", "--validate=strict", "-f", "-"];
     exec::output_with_input(&mut context.command(&words)?, &resource.to_string())
 }
 
 fn refused_by_api(context: &Context, case: &Case, base: Value) -> Result<()> {
     refused(dry_run(context, &changed(case, base)?), case)
-}
-
-/// Sends an invalid change, and repeats it after a conflict. The operator updates finalizer and status meanwhile,
-/// and a conflict says nothing about the change itself.
-fn change_refused(context: &Context, case: &Case, base: Value) -> Result<()> {
-    let change = changed(case, base)?;
-    let answer = context.wait_until("the change is judged", Duration::from_secs(30), || {
-        match tried(context, "replace", &change) {
-            Err(error) if is_conflict(&error) => Err(error),
-            answer => Ok(Some(answer)),
-        }
-    })?;
-    refused(answer, case)
-}
-
-fn is_conflict(error: &anyhow::Error) -> bool {
-    format!("{error:#}").contains("Error from server (Conflict)")
 }
 
 fn refused(result: Result<String>, case: &Case) -> Result<()> {
@@ -236,8 +209,6 @@ mod tests {
         };
         differ(CASES, &base);
         differ(USERS, &|_| user());
-        differ(USER_CHANGES, &|_| user());
         differ(TOPICS, &|_| topic());
-        differ(TOPIC_CHANGES, &|_| topic());
     }
 }

@@ -1,5 +1,4 @@
-//! Invalid `KafkaUser` and `KafkaTopic` resources, and changes that aren't allowed. The API server must reject all
-//! of them.
+//! Invalid `KafkaUser` and `KafkaTopic` resources. The API server must reject all of them.
 
 use super::invalid_clusters_table::{Case, api};
 
@@ -170,39 +169,6 @@ pub const TOPICS: &[Case] = &[
     ),
 ];
 
-/// Changes of an existing user.
-pub const USER_CHANGES: &[Case] = &[
-    api(
-        "user-moves",
-        &[("/spec/cluster", r#""other""#)],
-        &["cluster can't be changed"],
-    ),
-    api(
-        "user-of-another-type",
-        &[("/spec/authentication/type", r#""Mtls""#)],
-        &["authentication.type can't be changed", "with another name"],
-    ),
-];
-
-/// Changes of an existing topic.
-pub const TOPIC_CHANGES: &[Case] = &[
-    api(
-        "topic-moves",
-        &[("/spec/cluster", r#""other""#)],
-        &["cluster can't be changed"],
-    ),
-    api(
-        "fewer-partitions",
-        &[("/spec/partitions", "2")],
-        &["partitions can't be lowered"],
-    ),
-    api(
-        "another-topic",
-        &[("/spec/topicName", r#""other""#)],
-        &["topicName can't be changed"],
-    ),
-];
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -210,10 +176,7 @@ mod tests {
 
     #[test]
     fn all_cases_are_distinct_and_complete() {
-        let all: Vec<&Case> = [USERS, TOPICS, USER_CHANGES, TOPIC_CHANGES]
-            .into_iter()
-            .flatten()
-            .collect();
+        let all: Vec<&Case> = [USERS, TOPICS].into_iter().flatten().collect();
         let names: BTreeSet<&str> = all.iter().map(|case| case.name).collect();
         assert_eq!(names.len(), all.len());
         assert!(all.iter().all(|case| !case.says.is_empty() && !case.changes.is_empty()));
