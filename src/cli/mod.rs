@@ -17,7 +17,7 @@ pub(crate) mod crd;
 mod error;
 pub(crate) mod examples;
 mod field_managers;
-mod fields;
+mod files;
 pub(crate) mod flags;
 mod import;
 mod mirror;

@@ -1,17 +1,17 @@
 //! Reads a cluster from a file alone, and validates it with those rules of the operator that need nothing else.
 
+use super::files::Files;
 use super::resource_file;
 use super::resource_file::FileError;
 use crate::api::{EncryptionRequirement, ProductionKafka};
 use crate::model::validate::is_dns_label;
 use crate::model::{Cluster, Findings, ValidationFacts, validate};
-use std::path::PathBuf;
 
 /// Which file, and what it doesn't say itself.
 #[derive(Debug, clap::Args)]
 pub struct Source {
-    /// File with the ProductionKafka, YAML or JSON; `-`: standard input. Other resources in it are passed over.
-    pub file: PathBuf,
+    #[command(flatten)]
+    pub files: Files,
     /// Its namespace, if the file names none.
     #[arg(short, long)]
     pub namespace: Option<String>,
@@ -47,32 +47,38 @@ fn listed(findings: &Findings) -> String {
 /// The validated cluster. Rules that need a Kubernetes cluster (StorageClasses, zones, Secrets) aren't checked, and
 /// deletion protection is assumed to be available.
 pub fn cluster(source: &Source) -> Result<Cluster, OfflineError> {
-    let text = resource_file::read(&source.file)?;
-    let resource = resource_file::resource(&text, source.namespace.as_deref(), "default")?;
-    validated(&resource, source).map_err(OfflineError::Refused)
+    let document = resource_file::single_cluster(source.files.documents()?)?;
+    let resource = resource_file::cluster(document, source.namespace.as_deref(), "default")?;
+    validated(&resource, &facts(&source.cluster_domain, source.zones.clone())).map_err(OfflineError::Refused)
 }
 
-fn validated(resource: &ProductionKafka, source: &Source) -> Result<Cluster, Findings> {
-    let mut resource = resource.clone();
-    // The encryption of StorageClasses can be checked only in a Kubernetes cluster.
-    resource.spec.security.encryption_at_rest.requirement = EncryptionRequirement::Report;
-
-    let facts = ValidationFacts {
-        cluster_domain: source.cluster_domain.clone(),
-        zones: Some(source.zones.clone()),
+/// The facts of an operator that allows everything.
+pub fn facts(cluster_domain: &str, zones: Vec<String>) -> ValidationFacts {
+    ValidationFacts {
+        cluster_domain: cluster_domain.to_owned(),
+        zones: Some(zones),
         may_delete_volumes: true,
         protects: true,
         allows_exceptions: true,
         ..ValidationFacts::default()
-    };
-    validate(&resource, &facts)
+    }
+}
+
+pub fn validated(resource: &ProductionKafka, facts: &ValidationFacts) -> Result<Cluster, Findings> {
+    let mut resource = resource.clone();
+    // The encryption of StorageClasses can be checked only in a Kubernetes cluster.
+    resource.spec.security.encryption_at_rest.requirement = EncryptionRequirement::Report;
+    validate(&resource, facts)
 }
 
 /// Takes a path, so that tests read the file like users do.
 #[cfg(test)]
 pub fn of_path(path: &std::path::Path) -> Result<Cluster, OfflineError> {
     cluster(&Source {
-        file: path.to_owned(),
+        files: Files {
+            file: vec![path.to_owned()],
+            ..Files::default()
+        },
         namespace: None,
         cluster_domain: "cluster.local".into(),
         zones: ["a", "b", "c"].map(str::to_owned).into(),

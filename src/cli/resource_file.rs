@@ -1,13 +1,13 @@
 //! Reads the single `ProductionKafka` of a file, like `kubectl` would. Other resources are skipped, because files often
 //! contain several kinds.
 
-use super::fields;
 use super::text::{self, TextError};
 use super::yaml::{self, YamlError};
 use crate::api::ProductionKafka;
-use kube::Resource;
+use crate::model::crd_schema::{self, Patterns, SchemaCheck, UnknownField};
+use kube::{CustomResourceExt as _, Resource};
 use serde_json::Value;
-use std::io::Read as _;
+use std::io::Read;
 use std::path::{Path, PathBuf};
 
 /// Why a file has no usable resource.
@@ -27,6 +27,8 @@ pub enum FileError {
     },
     #[error(transparent)]
     Yaml(#[from] YamlError),
+    #[error("read {0}")]
+    Within(PathBuf, #[source] Box<FileError>),
     #[error("{0}; {1}")]
     Space(YamlError, String),
     #[error("the file holds {0} resources of kind ProductionKafka; it must have exactly one")]
@@ -44,10 +46,9 @@ pub enum FileError {
 /// Reads a file, or standard input for `-`.
 pub fn read(path: &Path) -> Result<String, FileError> {
     let bytes = if path == Path::new("-") {
-        let mut bytes = Vec::new();
-        std::io::stdin().read_to_end(&mut bytes).map(|_| bytes)
+        read_limited(std::io::stdin())
     } else {
-        std::fs::read(path)
+        std::fs::File::open(path).and_then(read_limited)
     };
 
     let path = path.to_owned();
@@ -57,9 +58,21 @@ pub fn read(path: &Path) -> Result<String, FileError> {
     }
 }
 
+fn read_limited(source: impl Read) -> std::io::Result<Vec<u8>> {
+    const MAX_MIB: u64 = 256;
+
+    let mut limited = source.take(MAX_MIB << 20);
+    let mut bytes = Vec::new();
+    limited.read_to_end(&mut bytes)?;
+    if limited.limit() == 0 {
+        return Err(std::io::Error::other(format!("it has {MAX_MIB} MiB or more: split it")));
+    }
+    Ok(bytes)
+}
+
 /// The resource with its namespace: from the file, else `given`, else `otherwise`.
-pub fn resource(text: &str, given: Option<&str>, otherwise: &str) -> Result<ProductionKafka, FileError> {
-    let mut resource = parsed(single_cluster(text)?)?;
+pub fn cluster(document: Value, given: Option<&str>, otherwise: &str) -> Result<ProductionKafka, FileError> {
+    let mut resource = parsed(document)?;
     if resource.metadata.name.is_none() {
         return Err(FileError::Name);
     }
@@ -83,11 +96,11 @@ pub fn resource(text: &str, given: Option<&str>, otherwise: &str) -> Result<Prod
     Ok(resource)
 }
 
-/// The single `ProductionKafka`, also inside a `List`.
-fn single_cluster(text: &str) -> Result<Value, FileError> {
+/// The single `ProductionKafka`.
+pub fn single_cluster(documents: Vec<Value>) -> Result<Value, FileError> {
     let mut found = Vec::new();
     let mut others = Vec::new();
-    for resource in documents(text)? {
+    for resource in documents {
         match kind_of(&resource) {
             Some("ProductionKafka") => found.push(resource),
             other => others.push(other.unwrap_or("a resource without kind").to_owned()),
@@ -111,12 +124,12 @@ pub fn documents(text: &str) -> Result<Vec<Value>, FileError> {
     Ok(documents.into_iter().flat_map(items).collect())
 }
 
-fn kind_of(resource: &Value) -> Option<&str> {
+pub fn kind_of(resource: &Value) -> Option<&str> {
     resource.get("kind").and_then(Value::as_str)
 }
 
 /// The resources of a `List`, which `kubectl get -o yaml` writes, or the resource itself.
-fn items(mut resource: Value) -> Vec<Value> {
+pub fn items(mut resource: Value) -> Vec<Value> {
     let is_list = kind_of(&resource).is_some_and(|kind| kind.ends_with("List"));
     match resource.get_mut("items") {
         Some(Value::Array(items)) if is_list => std::mem::take(items),
@@ -125,7 +138,7 @@ fn items(mut resource: Value) -> Vec<Value> {
 }
 
 /// Describes what the file contains instead.
-fn describe_contents(kinds: &[String]) -> String {
+pub fn describe_contents(kinds: &[String]) -> String {
     const MAX_LISTED_KINDS: usize = 5;
 
     if kinds.is_empty() {
@@ -168,11 +181,20 @@ fn parsed(mut resource: Value) -> Result<ProductionKafka, FileError> {
 
 /// Problems that the API server would reject, but these commands ignore. Removes empty fields, like the API server.
 fn warnings(resource: &mut Value) -> Vec<String> {
-    let unknown = fields::checked::<ProductionKafka>(resource);
-    let unknown = unknown
-        .iter()
-        .map(|field| format!("{field} doesn't exist and is ignored"));
-    let mut warnings: Vec<String> = unknown.collect();
+    let schema = crd_schema::of(&ProductionKafka::crd());
+    let schema = schema.pointer("/properties/spec").unwrap_or_default();
+    let unknown = resource
+        .get_mut("spec")
+        .map(|spec| SchemaCheck::of(spec, schema, "spec", &mut Patterns::default()).unknown);
+
+    let describe = |field: UnknownField| {
+        let hint = field
+            .meant
+            .map(|meant| format!(" (is {meant} meant?)"))
+            .unwrap_or_default();
+        format!("{}{hint} doesn't exist and is ignored", field.path)
+    };
+    let mut warnings: Vec<String> = unknown.into_iter().flatten().map(describe).collect();
 
     if resource.get("apiVersion").is_none() {
         warnings.push(format!(
@@ -188,6 +210,10 @@ mod tests {
     use super::*;
 
     const EXAMPLE: &str = include_str!("../../examples/production.yaml");
+
+    fn resource(text: &str, given: Option<&str>, otherwise: &str) -> Result<ProductionKafka, FileError> {
+        cluster(single_cluster(documents(text)?)?, given, otherwise)
+    }
 
     #[test]
     fn the_cluster_is_found_among_other_resources() {

@@ -11,6 +11,7 @@ pub mod cluster;
 pub mod cluster_state;
 pub mod config_values;
 pub mod connect;
+pub(crate) mod crd_schema;
 pub mod dynamic_config;
 pub mod encryption_at_rest;
 pub mod kafka_uuid;

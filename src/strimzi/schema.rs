@@ -1,6 +1,7 @@
 //! Checks a converted spec against its CRD, except for the CEL rules.
 
 use crate::api::{KafkaConnect, KafkaConnector, KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka};
+use crate::model::crd_schema::{Patterns, limit_violation};
 use kube::CustomResourceExt as _;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -23,6 +24,7 @@ pub struct SchemaCheck {
     /// Fields that the CRD doesn't have.
     pub removed: Vec<String>,
     pub violations: Vec<String>,
+    patterns: Patterns,
 }
 
 impl SchemaCheck {
@@ -37,7 +39,7 @@ impl SchemaCheck {
     }
 
     fn walk(&mut self, value: &mut Value, schema: &Value, path: &str) {
-        if let Some(why) = violation(value, schema) {
+        if let Some(why) = limit_violation(value, schema, &mut self.patterns) {
             self.violations.push(format!("{path} {why}"));
         }
 
@@ -69,40 +71,4 @@ impl SchemaCheck {
             _ => {}
         }
     }
-}
-
-fn violation(value: &Value, schema: &Value) -> Option<String> {
-    if let Some((text, pattern)) = value.as_str().zip(schema.get("pattern").and_then(Value::as_str))
-        && regex::Regex::new(pattern).is_ok_and(|pattern| !pattern.is_match(text))
-    {
-        return Some(format!("must match {pattern}"));
-    }
-
-    let (size, [least, most], unit) = match value {
-        Value::String(text) => (
-            text.chars().count().try_into().ok()?,
-            ["minLength", "maxLength"],
-            " characters",
-        ),
-        Value::Array(items) => (items.len().try_into().ok()?, ["minItems", "maxItems"], " items"),
-        Value::Object(fields) => (
-            fields.len().try_into().ok()?,
-            ["minProperties", "maxProperties"],
-            " entries",
-        ),
-        other => (other.as_i64()?, ["minimum", "maximum"], ""),
-    };
-
-    let limit = |name| schema.get(name)?.as_f64()?.to_string().parse::<i64>().ok();
-    if let Some(least) = limit(least)
-        && size < least
-    {
-        return Some(format!("needs at least {least}{unit}"));
-    }
-    if let Some(most) = limit(most)
-        && size > most
-    {
-        return Some(format!("can have at most {most}{unit}"));
-    }
-    None
 }

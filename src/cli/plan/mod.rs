@@ -4,6 +4,7 @@
 
 pub(crate) mod report;
 
+use super::files::Files;
 use super::flags::KubeFlags;
 use super::port_forward::PortForward;
 use super::{output, resource_file};
@@ -22,7 +23,6 @@ use crate::runtime::lease::Fence;
 use crate::runtime::metrics::Metrics;
 use crate::runtime::telemetry;
 use kube::runtime::events::{Recorder, Reporter};
-use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::Arc;
 
@@ -39,8 +39,8 @@ uses the status instead and says so. It doesn't repeat the checks of the API ser
 #[derive(Debug, clap::Args)]
 #[command(after_help = AFTER_HELP)]
 pub struct Args {
-    /// File with the ProductionKafka, YAML or JSON; `-`: standard input. Other resources in it are passed over.
-    file: PathBuf,
+    #[command(flatten)]
+    files: Files,
     #[command(flatten)]
     kube: KubeFlags,
     /// For people, or for programs.
@@ -95,9 +95,9 @@ pub async fn run(args: Args) -> ExitCode {
 }
 
 async fn report_of(args: &Args) -> Result<(String, Verdict), PlanError> {
-    let text = resource_file::read(&args.file)?;
+    let document = resource_file::single_cluster(args.files.documents()?)?;
     let client = args.kube.client().await?;
-    let resource = resource_file::resource(&text, args.kube.namespace.as_deref(), client.default_namespace())?;
+    let resource = resource_file::cluster(document, args.kube.namespace.as_deref(), client.default_namespace())?;
 
     let settings = Settings {
         operator_image: DEFAULT_OPERATOR_IMAGE.to_owned(),
