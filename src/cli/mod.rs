@@ -32,6 +32,7 @@ mod run;
 pub(crate) mod status;
 mod terminal;
 mod text;
+mod validate;
 mod verify;
 pub mod yaml;
 
@@ -91,6 +92,8 @@ enum Command {
     Report(cluster::report::Args),
     /// Print the custom resource definitions, or write one file per kind.
     Crd(crd::Args),
+    /// Check files and folders with the operator's resources, without a Kubernetes cluster.
+    Validate(validate::Args),
     /// Show what applying a ProductionKafka would change, restart and wait for, without changing anything.
     Plan(plan::Args),
     /// Print the objects that the operator would create for a ProductionKafka, without a Kubernetes cluster.
@@ -207,6 +210,7 @@ fn dispatch(chosen: Command) -> ExitCode {
         Command::Reference => print(command_reference::markdown(command())),
         Command::Run(args) => block_on(true, run::run(*args)),
         Command::Crd(args) => exit(crd::run(&args)),
+        Command::Validate(args) => validate::run(&args),
         Command::Plan(args) => block_on(false, plan::run(args)),
         Command::Render(args) => exit(render::run(&args)),
         Command::Capacity(args) => capacity::run(&args),

@@ -1,5 +1,7 @@
 //! Reads and writes YAML. All other code uses this module, so that the library can be replaced.
 
+pub(crate) mod positions;
+
 use serde::{Serialize, de::DeserializeOwned};
 use serde_saphyr::DuplicateKeyPolicy;
 
@@ -56,6 +58,43 @@ pub fn documents<T: DeserializeOwned>(text: &str) -> Result<Vec<T>, YamlError> {
         serde_saphyr::Error::Budget { .. } => YamlError::TooLarge,
         _ => YamlError::Read(error.to_string()),
     })
+}
+
+/// One document, for a caller that reports lines itself.
+pub(crate) struct Parsed {
+    /// Or why the text isn't valid.
+    pub value: Result<serde_json::Value, String>,
+    /// The line of the error, or of the first key that is repeated.
+    pub problem_line: Option<usize>,
+}
+
+pub(crate) fn parse(text: &str) -> Parsed {
+    let read = |policy| serde_saphyr::from_str_with_options(text, options(policy));
+    let line = |error: &serde_saphyr::Error| usize::try_from(error.location()?.line()).ok();
+
+    let repeated = match read(DuplicateKeyPolicy::Error) {
+        Ok(value) => {
+            return Parsed {
+                value: Ok(value),
+                problem_line: None,
+            };
+        }
+        Err(error) => line(&error),
+    };
+    match read(DuplicateKeyPolicy::LastWins) {
+        Ok(value) => Parsed {
+            value: Ok(value),
+            problem_line: repeated,
+        },
+        Err(error) => {
+            let message = error.without_snippet().to_string();
+            let cause = message.split(" at line ").next().unwrap_or_default();
+            Parsed {
+                value: Err(format!("not valid YAML: {cause}")),
+                problem_line: line(&error),
+            }
+        }
+    }
 }
 
 fn options(duplicate_keys: DuplicateKeyPolicy) -> serde_saphyr::Options {

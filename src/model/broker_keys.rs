@@ -3,12 +3,13 @@
 //! `broker_keys.tsv` has one line for each setting that users may change, taken from the definitions in `KafkaConfig`.
 //! Its columns are name, minor releases of Kafka 4, type, and allowed values: a range (`1..`, `0..100`) or words
 //! (`a|b`). A leading `~` means that upper and lower case are the same. An end-to-end test compares the names with
-//! those that running brokers report.
+//! those that running brokers report. `topic_keys.tsv` has the same for the settings of topics, from `LogConfig`.
 
 use super::KafkaVersion;
 use super::similar_names::nearest;
 
 const TABLE: &str = include_str!("broker_keys.tsv");
+const TOPIC_TABLE: &str = include_str!("topic_keys.tsv");
 
 struct Key {
     name: &'static str,
@@ -18,8 +19,8 @@ struct Key {
     allowed: &'static str,
 }
 
-fn keys() -> impl Iterator<Item = Key> {
-    TABLE.lines().filter_map(|line| {
+fn keys(table: &'static str) -> impl Iterator<Item = Key> {
+    table.lines().filter_map(|line| {
         let mut columns = line.split('\t');
         let name = columns.next()?;
         let releases = columns.next()?;
@@ -38,13 +39,23 @@ fn keys() -> impl Iterator<Item = Key> {
 
 /// Names of all settings that this release has and that users may change.
 pub fn names(version: KafkaVersion) -> impl Iterator<Item = &'static str> {
-    keys().filter(move |key| key.is_in(version)).map(|key| key.name)
+    keys(TABLE).filter(move |key| key.is_in(version)).map(|key| key.name)
 }
 
 /// Why a broker would reject the setting; `None` if it's valid.
 pub fn problem(name: &str, value: &str, version: KafkaVersion) -> Option<String> {
-    let Some(key) = keys().find(|key| key.name == name) else {
-        let meant = nearest(name, names(version)).map_or_else(String::new, |meant| format!(" (is {meant} meant?)"));
+    problem_in(TABLE, name, value, version)
+}
+
+/// The same for a setting of a topic.
+pub(crate) fn topic_problem(name: &str, value: &str, version: KafkaVersion) -> Option<String> {
+    problem_in(TOPIC_TABLE, name, value, version)
+}
+
+fn problem_in(table: &'static str, name: &str, value: &str, version: KafkaVersion) -> Option<String> {
+    let Some(key) = keys(table).find(|key| key.name == name) else {
+        let names = keys(table).filter(|key| key.is_in(version)).map(|key| key.name);
+        let meant = nearest(name, names).map_or_else(String::new, |meant| format!(" (is {meant} meant?)"));
         return Some(format!(
             "Kafka {version} has no such setting{meant}: correct or remove it"
         ));
@@ -154,10 +165,10 @@ mod tests {
 
     #[test]
     fn every_line_of_the_table_parses() {
-        assert_eq!(keys().count(), TABLE.lines().count());
-        assert!(keys().all(|key| ["boolean", "double", "int", "list", "long", "string"].contains(&key.kind)));
+        assert_eq!(keys(TABLE).count(), TABLE.lines().count());
+        assert!(keys(TABLE).all(|key| ["boolean", "double", "int", "list", "long", "string"].contains(&key.kind)));
         for (key, _) in crate::model::dynamic_config::SINCE {
-            assert!(keys().any(|known| known.name == key), "{key}");
+            assert!(keys(TABLE).any(|known| known.name == key), "{key}");
         }
     }
 }

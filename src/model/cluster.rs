@@ -1,5 +1,6 @@
 //! A cluster that has passed validation. Kubernetes and Kafka accept everything that is rendered from it.
 
+use super::client_listener::ClientAuth;
 use super::pool::{BLOCK, Pool, Roles, is_collector};
 use super::workload::{BrokerLimits, Workload};
 use super::{ClientListener, ClusterNames, ClusterState, KafkaVersion, NodeNames, NodeVolume, dynamic_config};
@@ -154,6 +155,13 @@ pub struct MountedVolume {
 }
 
 impl Cluster {
+    /// Whether the resource has a listener with this authentication, and with the name if one is given.
+    pub(crate) fn has_listener(&self, wanted: &ClientAuth, named: Option<&str>) -> bool {
+        self.listeners
+            .iter()
+            .any(|listener| listener.authentication == *wanted && named.is_none_or(|name| name == listener.name))
+    }
+
     /// How full the operator's own copies may make a volume: below the critical alert, and with a tenth free in any
     /// case.
     pub fn max_fill_percent(&self) -> u64 {

@@ -86,9 +86,8 @@ pub fn rejection(topic: &KafkaTopic, cluster: &Cluster, owners: &Owners) -> Opti
     let name = name_of(topic);
     let wanted = factor(topic, cluster);
 
-    if is_internal(&name) {
-        let message = format!("spec.topicName: {name} is a topic of Kafka itself: choose another name");
-        return Some(ReadyState::refused(TopicReason::InternalTopic, &message));
+    if let Some(state) = internal_name(&name) {
+        return Some(state);
     }
 
     let other = owners.get(&name).filter(|owner| owner.full_name() != topic.full_name());
@@ -105,6 +104,35 @@ pub fn rejection(topic: &KafkaTopic, cluster: &Cluster, owners: &Owners) -> Opti
         return Some(ready_state);
     }
 
+    if let Some(state) = long_setting(topic) {
+        return Some(state);
+    }
+
+    if wanted > cluster.brokers() {
+        let message = format!(
+            "spec.replicationFactor: {wanted} replicas need as many brokers, there are {}: lower it, or add brokers",
+            cluster.brokers()
+        );
+        return Some(ReadyState::refused(TopicReason::TooFewBrokers, &message));
+    }
+
+    None
+}
+
+/// The part of [`rejection`] that needs neither the cluster nor other topics.
+pub(crate) fn own_rejection(topic: &KafkaTopic) -> Option<ReadyState> {
+    internal_name(&name_of(topic)).or_else(|| long_setting(topic))
+}
+
+fn internal_name(name: &str) -> Option<ReadyState> {
+    if is_internal(name) {
+        let message = format!("spec.topicName: {name} is a topic of Kafka itself: choose another name");
+        return Some(ReadyState::refused(TopicReason::InternalTopic, &message));
+    }
+    None
+}
+
+fn long_setting(topic: &KafkaTopic) -> Option<ReadyState> {
     let is_too_long =
         |(key, value): &(&String, &String)| key.len() > LONGEST_KEY || value.chars().count() > LONGEST_VALUE;
     if let Some((key, _)) = topic.spec.config.iter().find(is_too_long) {
@@ -114,15 +142,6 @@ pub fn rejection(topic: &KafkaTopic, cluster: &Cluster, owners: &Owners) -> Opti
         );
         return Some(ReadyState::refused(TopicReason::Invalid, &message));
     }
-
-    if wanted > cluster.brokers() {
-        let message = format!(
-            "spec.replicationFactor: {wanted} replicas need as many brokers, there are {}",
-            cluster.brokers()
-        );
-        return Some(ReadyState::refused(TopicReason::TooFewBrokers, &message));
-    }
-
     None
 }
 

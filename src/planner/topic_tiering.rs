@@ -27,10 +27,15 @@ pub fn missing_storage(
     }
 
     let name = &cluster.names.cluster;
-    Some(if cluster.tiered_storage.is_some() {
+    unconfigured_storage(wanted, cluster).or_else(|| {
         let message = format!("wait: not all nodes of ProductionKafka {name} have started with tiered storage yet");
-        ReadyState::waiting(TopicReason::TieredStorageMissing, &message)
-    } else {
+        Some(ReadyState::waiting(TopicReason::TieredStorageMissing, &message))
+    })
+}
+
+pub(crate) fn unconfigured_storage(wanted: &Config, cluster: &Cluster) -> Option<ReadyState> {
+    (has(wanted, ENABLE) && cluster.tiered_storage.is_none()).then(|| {
+        let name = &cluster.names.cluster;
         let message = format!("spec.config[{ENABLE}]: ProductionKafka {name} has no spec.tieredStorage: add it there");
         ReadyState::refused(TopicReason::TieredStorageMissing, &message)
     })

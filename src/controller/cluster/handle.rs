@@ -64,14 +64,6 @@ impl ClusterHandle {
         })
     }
 
-    /// Whether the resource has a listener with this authentication, and with the name if one is given.
-    pub fn has_listener(&self, wanted: &ClientAuth, named: Option<&str>) -> bool {
-        self.cluster
-            .listeners
-            .iter()
-            .any(|listener| listener.authentication == *wanted && named.is_none_or(|name| name == listener.name))
-    }
-
     /// The listener for users with this authentication, and its address. `None` until every broker has one.
     pub fn address(&self, wanted: &ClientAuth, named: Option<&str>) -> Option<(&ClientListener, String)> {
         render::client_address(

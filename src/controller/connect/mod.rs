@@ -8,7 +8,7 @@ mod reconcile;
 mod requests;
 mod standstills;
 mod suspension;
-mod user;
+pub(crate) mod user;
 mod worker_status;
 
 pub use cache::ConnectCache;

@@ -107,7 +107,7 @@ fn check_owner(user: &KafkaUser, group: &Group) -> Result<(), ReadyState> {
 
 /// That of a listener inside of Kubernetes, if there is one. A password comes first, because it needs no restart for a
 /// renewal.
-fn authentication(cluster: &Cluster) -> Result<UserAuthenticationType, ReadyState> {
+pub(crate) fn authentication(cluster: &Cluster) -> Result<UserAuthenticationType, ReadyState> {
     let usable = cluster
         .listeners
         .iter()

@@ -8,7 +8,7 @@ mod certificate;
 mod conditions;
 mod gauges;
 mod mirror_maker;
-mod ownership;
+pub(crate) mod ownership;
 mod permissions;
 mod pod_settings;
 pub(crate) mod read_only_topics;

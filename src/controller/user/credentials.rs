@@ -17,7 +17,7 @@ use crate::controller::context::Context;
 use crate::error::ReconcileError;
 use crate::k8s::secrets;
 use crate::kafka::{ScramCredential, ScramMechanism};
-use crate::model::{ClientAuth, ClusterNames, quantities};
+use crate::model::{ClientAuth, Cluster, ClusterNames, quantities};
 use crate::planner::credential_rotation::{Facts, Phase, Rotation, principal_name};
 use crate::planner::ready_state::ReadyState;
 use crate::planner::reasons::UserReason;
@@ -133,10 +133,10 @@ pub async fn decide(
         return Ok(Ok(None));
     };
 
-    let named = user.spec.listener.as_deref();
-    if !handle.has_listener(&wanted, named) {
-        return Ok(Err(without_listener(user)));
+    if let Some(state) = missing_listener(user, &handle.cluster) {
+        return Ok(Err(state));
     }
+    let named = user.spec.listener.as_deref();
     let Some((listener, bootstrap)) = handle.address(&wanted, named) else {
         let message = format!(
             "not every broker of cluster {} has the listener for this user yet; see its status",
@@ -184,6 +184,11 @@ pub async fn decide(
     let texts = texts(handle, user, &own, bootstrap, &authority);
     cached.own = Some(own);
     Ok(Ok(Some(texts)))
+}
+
+pub(crate) fn missing_listener(user: &KafkaUser, cluster: &Cluster) -> Option<ReadyState> {
+    let has_listener = cluster.has_listener(&method(user)?, user.spec.listener.as_deref());
+    (!has_listener).then(|| without_listener(user))
 }
 
 fn without_listener(user: &KafkaUser) -> ReadyState {

@@ -28,7 +28,7 @@ pub(crate) mod snapshot;
 pub(crate) mod status;
 pub(crate) mod succession;
 mod teams;
-mod validation;
+pub(crate) mod validation;
 
 pub(crate) use foreign_access::was_applied;
 pub(crate) use principals::has_finalizer;

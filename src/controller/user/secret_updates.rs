@@ -244,7 +244,7 @@ pub(super) fn secrets_report(reconciliation: &Reconciliation<'_>, handle: &Clust
     let kept = records.kept();
     let is_outdated = |user: &&Arc<KafkaUser>| {
         let named = user.spec.listener.as_deref();
-        let has_listener = credentials::method(user).is_some_and(|method| handle.has_listener(&method, named));
+        let has_listener = credentials::method(user).is_some_and(|method| handle.cluster.has_listener(&method, named));
         let is_left_behind = kept.iter().any(|former| named == Some(&former.name));
         let cached = reconciliation.cache.users.get(&user.full_name());
         has_listener

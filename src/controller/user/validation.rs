@@ -151,12 +151,23 @@ fn judge(
     finding.map(|problem| invalid(&problem)).or(newer)
 }
 
+/// Why a new user would be rejected by any version of Kafka. `all`: the users of its cluster.
+pub(crate) fn own_rejection(user: &KafkaUser, all: &[Arc<KafkaUser>]) -> Option<ReadyState> {
+    if let Some(Finding::Refused(state)) = check_newer_rules(user, all, &HashMap::new()) {
+        return Some(state);
+    }
+
+    let problem = crate::planner::acl::bindings::finding(&user.spec, Some(i32::MAX));
+    let problem = problem.or_else(|| invalid_overlap(user))?;
+    Some(ReadyState::refused(UserReason::Invalid, &problem))
+}
+
 fn invalid(problem: &str) -> Finding {
     Finding::Refused(ReadyState::refused(UserReason::Invalid, problem))
 }
 
 /// Rejects a user because an older resource manages the same user in Kafka.
-fn taken(user: &KafkaUser, other: &KafkaUser) -> ReadyState {
+pub(crate) fn taken(user: &KafkaUser, other: &KafkaUser) -> ReadyState {
     let message = format!(
         "KafkaUser {0} manages {1}; this resource manages it once KafkaUser {0} is deleted",
         other.full_name(),

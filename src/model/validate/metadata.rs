@@ -48,6 +48,11 @@ pub fn check(labels: &Map, annotations: &Map, path: &str, findings: &mut Finding
         }
     }
 
+    syntax(labels, annotations, path, findings);
+}
+
+/// Only what the API server checks.
+pub(crate) fn syntax(labels: &Map, annotations: &Map, path: &str, findings: &mut Findings) {
     values(labels, &format!("{path}.labels"), findings);
     keys(labels.keys().map(String::as_str), &format!("{path}.labels"), findings);
 

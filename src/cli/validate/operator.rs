@@ -1,0 +1,301 @@
+//! Applies the operator's own rules to the resources, as if all were new.
+
+use super::problem::{Problems, ResourceId, Severity};
+use super::resources::{OfKind, Reference, Resources};
+use crate::api::json::typed;
+use crate::api::{KafkaConnectSpec, KafkaConnectorSpec, KafkaUser, ProductionKafka, TeamResource as _};
+use crate::cli::offline;
+use crate::controller::user::{credentials, principals, validation};
+use crate::controller::{connect, mirror};
+use crate::model::connect::SecretReference;
+use crate::model::validate::{backup, workers};
+use crate::model::version::CATALOGUE;
+use crate::model::{Cluster, ValidationFacts, broker_keys};
+use crate::planner::acl::bindings;
+use crate::planner::connector::settings::{self, KafkaFacts};
+use crate::planner::{teams, topic, topic_tiering};
+use serde_json::json;
+use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
+
+pub fn check(resources: &Resources, problems: &mut Problems) {
+    let valid = resources
+        .clusters
+        .iter()
+        .filter_map(|(id, resource)| Some((*id, cluster(*id, resource, problems)?)));
+    let clusters = valid.collect();
+
+    let mut check = Check {
+        resources,
+        clusters: &clusters,
+        problems,
+    };
+    check.topics();
+    check.users();
+    check.mirrors();
+    check.connects();
+    check.connectors();
+    check.backups();
+}
+
+fn cluster(id: ResourceId, resource: &ProductionKafka, problems: &mut Problems) -> Option<Cluster> {
+    let zones = match &resource.spec.high_availability.rack {
+        Some(rack) if !rack.zones.is_empty() => rack.zones.clone(),
+        _ => ["a", "b", "c"].map(str::to_owned).into(),
+    };
+    let facts = offline::facts("cluster.local", zones);
+    let cluster = offline::validated(resource, &facts)
+        .map_err(|findings| problems.add_findings(id, findings))
+        .ok()?;
+
+    let chart_defaults = ValidationFacts {
+        may_delete_volumes: false,
+        allows_exceptions: false,
+        ..facts
+    };
+    for finding in offline::validated(resource, &chart_defaults)
+        .err()
+        .unwrap_or_default()
+        .0
+    {
+        let message = format!(
+            "an operator with the chart's default values rejects this: {}",
+            finding.message
+        );
+        problems.add(id, Severity::NotChecked, finding.path, message);
+    }
+    Some(cluster)
+}
+
+const fn to_cluster<'a>(name: &'a str, namespace: Option<&'a str>) -> Reference<'a> {
+    Reference {
+        field: "spec.cluster",
+        kind: "ProductionKafka",
+        namespace,
+        name,
+    }
+}
+
+/// The resources of one kind that belong to one cluster.
+struct Group<'a, K> {
+    /// `None` if it is invalid, or not in the input. A group then has only one resource.
+    cluster: Option<&'a Cluster>,
+    ids: Vec<ResourceId>,
+    members: Vec<Arc<K>>,
+}
+
+impl<K> Group<'_, K> {
+    fn iter(&self) -> impl Iterator<Item = (ResourceId, &Arc<K>)> {
+        self.ids.iter().copied().zip(&self.members)
+    }
+}
+
+struct Check<'a> {
+    resources: &'a Resources,
+    /// The valid ones.
+    clusters: &'a BTreeMap<ResourceId, Cluster>,
+    problems: &'a mut Problems,
+}
+
+impl<'a> Check<'a> {
+    fn cluster_id(&mut self, from: ResourceId, reference: &Reference<'_>) -> Option<ResourceId> {
+        let id = self.resources.resolve(from, reference, self.problems)?;
+        if !self.clusters.contains_key(&id) {
+            let message = format!("ProductionKafka {} is invalid: correct it first", reference.name);
+            self.problems.add(from, Severity::NotChecked, reference.field, message);
+            return None;
+        }
+        Some(id)
+    }
+
+    fn groups<K>(&mut self, all: &OfKind<K>, reference: fn(&K) -> Reference<'_>) -> Vec<Group<'a, K>> {
+        let mut groups = BTreeMap::new();
+        for (id, resource) in all {
+            let key = self.cluster_id(*id, &reference(resource)).unwrap_or(*id);
+            let cluster = self.clusters.get(&key);
+            let group = groups.entry(key).or_insert_with(|| Group {
+                cluster,
+                ids: Vec::new(),
+                members: Vec::new(),
+            });
+            group.ids.push(*id);
+            group.members.push(Arc::clone(resource));
+        }
+        groups.into_values().collect()
+    }
+
+    fn topics(&mut self) {
+        for group in self.groups(&self.resources.topics, |topic| {
+            to_cluster(topic.cluster_name(), topic.cluster_namespace())
+        }) {
+            let mut allowed = group.members.clone();
+            allowed.retain(|topic| {
+                group
+                    .cluster
+                    .is_some_and(|cluster| teams::topic_rejection(topic, &cluster.teams).is_none())
+            });
+            let owners = topic::owners(&allowed);
+            let version = group
+                .cluster
+                .map(|cluster| cluster.version)
+                .or(CATALOGUE.last().copied());
+
+            for (id, topic) in group.iter() {
+                let rejection = match group.cluster {
+                    Some(cluster) => teams::topic_rejection(topic, &cluster.teams)
+                        .or_else(|| topic::rejection(topic, cluster, &owners))
+                        .or_else(|| topic_tiering::unconfigured_storage(&topic.spec.config, cluster)),
+                    None => topic::own_rejection(topic),
+                };
+                self.problems.add_rejection(id, "spec.topicName", rejection);
+
+                // The operator leaves these to Kafka, and another image may know more settings.
+                for (name, value) in &topic.spec.config {
+                    if let Some(why) = version.and_then(|version| broker_keys::topic_problem(name, value, version)) {
+                        self.problems
+                            .add(id, Severity::Warning, format!("spec.config[{name}]"), why);
+                    }
+                }
+            }
+        }
+    }
+
+    fn users(&mut self) {
+        for group in self.groups(&self.resources.users, |user| {
+            to_cluster(user.cluster_name(), user.cluster_namespace())
+        }) {
+            let mut owners = HashMap::new();
+            for (id, user) in group.iter() {
+                self.problems
+                    .add_rejection(id, "spec", validation::own_rejection(user, &group.members));
+                if let Some(warning) = bindings::warning(&user.spec) {
+                    self.problems.add_message(id, Severity::Warning, "spec.acls", &warning);
+                }
+
+                let Some(cluster) = group.cluster else { continue };
+                let of_name = teams::user_rejection(user, &cluster.teams).or_else(|| {
+                    let owner = owners.entry(principals::name_of(user)).or_insert(user);
+                    (owner.full_name() != user.full_name()).then(|| validation::taken(user, owner))
+                });
+                self.problems.add_rejection(id, "metadata.name", of_name);
+                self.problems.add_rejection(
+                    id,
+                    "spec.authentication.type",
+                    credentials::missing_listener(user, cluster),
+                );
+
+                let team = teams::team_of(user.as_ref(), &cluster.teams);
+                let of_grants =
+                    team.and_then(|team| teams::grant_rejection(user, team, cluster.default_user_quotas.as_ref()));
+                self.problems.add_rejection(id, "spec.acls", of_grants);
+            }
+        }
+    }
+
+    fn mirrors(&mut self) {
+        for group in self.groups(&self.resources.mirrors, |mirror| to_cluster(&mirror.spec.cluster, None)) {
+            let owners = mirror::ownership::of(&group.members);
+            for (id, mirror) in group.iter() {
+                if let Some(spec) = &mirror.spec.mirror_maker {
+                    let findings = workers::pods(
+                        &spec.version,
+                        &spec.pods,
+                        "spec.mirrorMaker",
+                        &ValidationFacts::default(),
+                    );
+                    self.problems.add_findings(id, findings);
+                }
+
+                // No error, because the two mirrors of a pair look like this, and go to different Kubernetes clusters.
+                let owner = owners.iter().find(|owner| Arc::ptr_eq(&owner.mirror, mirror));
+                if let Some(overlap) = owner.and_then(|owner| owner.rejection.as_ref()) {
+                    self.problems.add_message(id, Severity::Warning, "spec.topics", overlap);
+                }
+            }
+        }
+    }
+
+    fn connects(&mut self) {
+        for group in self.groups(&self.resources.connects, |connect| {
+            to_cluster(&connect.spec.cluster, None)
+        }) {
+            for (id, connect) in group.iter() {
+                let spec = &connect.spec;
+                self.problems
+                    .add_findings(id, workers::connect(spec, &ValidationFacts::default()));
+
+                let of_acls = user_of(spec).and_then(|user| validation::own_rejection(&user, &[]));
+                self.problems.add_rejection(id, "spec.acls", of_acls);
+
+                let of_listeners = group
+                    .cluster
+                    .and_then(|cluster| connect::user::authentication(cluster).err());
+                self.problems.add_rejection(id, "spec.cluster", of_listeners);
+            }
+        }
+    }
+
+    fn connectors(&mut self) {
+        for (id, connector) in &self.resources.connectors {
+            let spec = &connector.spec;
+            let reference = Reference {
+                field: "spec.connect",
+                kind: "KafkaConnect",
+                namespace: None,
+                name: &spec.connect,
+            };
+            let connect = self.resources.resolve(*id, &reference, self.problems);
+            let connect = connect.and_then(|id| Some(self.resources.connects.get(&id)?.spec.clone()));
+
+            if let Some(connect) = connect.or_else(|| with_all_secrets(spec)) {
+                self.problems
+                    .add_findings(*id, workers::connector(spec, &connect, &ValidationFacts::default()));
+            }
+            for mistake in settings::mistakes(&spec.config, &KafkaFacts::default()) {
+                self.problems.add_rejection(*id, "spec.config", Some(mistake.state));
+            }
+
+            let message = format!("only the workers know the plugin {} and its settings", spec.class);
+            self.problems.add(*id, Severity::NotChecked, "spec.class", message);
+        }
+    }
+
+    fn backups(&mut self) {
+        for (id, resource) in &self.resources.backups {
+            let spec = &resource.spec;
+            self.cluster_id(*id, &to_cluster(&spec.cluster, None));
+
+            let mut findings = backup::pods(&spec.storage, &spec.pods, &ValidationFacts::default());
+            let interval = backup::interval(spec, &mut findings);
+            backup::retention(spec, interval, &mut findings);
+            self.problems.add_findings(*id, findings);
+        }
+
+        for (id, resource) in &self.resources.restores {
+            let spec = &resource.spec;
+            self.cluster_id(*id, &to_cluster(&spec.cluster, None));
+
+            let mut findings = backup::pods(&spec.storage, &spec.pods, &ValidationFacts::default());
+            backup::until(spec, &mut findings);
+            self.problems.add_findings(*id, findings);
+        }
+    }
+}
+
+/// The workers' ACLs are checked as those of their user.
+fn user_of(spec: &KafkaConnectSpec) -> Option<KafkaUser> {
+    let user =
+        json!({"cluster": spec.cluster, "authentication": {"type": "Mtls"}, "acls": spec.acls, "roles": spec.roles});
+    Some(KafkaUser::new("workers", typed(&user).ok()?))
+}
+
+/// Stands in for workers that aren't in the input, so that the connector's other rules are still checked.
+fn with_all_secrets(connector: &KafkaConnectorSpec) -> Option<KafkaConnectSpec> {
+    let references = connector
+        .config
+        .values()
+        .flat_map(|value| SecretReference::all(value))
+        .flatten();
+    let secrets: Vec<&str> = references.map(|reference| reference.secret).collect();
+    typed(&json!({"cluster": "", "secrets": secrets})).ok()
+}

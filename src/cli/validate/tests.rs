@@ -1,0 +1,228 @@
+use super::*;
+use serde_json::{Value, json};
+use std::fs;
+
+const PRODUCTION: &str = include_str!("../../../examples/production.yaml");
+
+fn of_path(path: &Path) -> Result<Report, ValidateError> {
+    validate(
+        &Files {
+            file: vec![path.to_owned()],
+            ..Files::default()
+        },
+        "kafka",
+    )
+}
+
+/// The report of a folder with these names and texts.
+fn of_files(files: &[(&str, &str)]) -> Report {
+    let folder = tempfile::tempdir().unwrap();
+    for (name, text) in files {
+        let path = folder.path().join(name);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, text).unwrap();
+    }
+
+    let mut report = of_path(folder.path()).unwrap();
+    for entry in &mut report.problems {
+        entry.file = entry.file.replace(&format!("{}/", folder.path().display()), "");
+    }
+    report
+}
+
+fn resource(kind: &str, name: &str, spec: &str) -> String {
+    format!(
+        "---\napiVersion: productionkafka.dev/v1alpha1\nkind: {kind}\nmetadata: {{name: {name}}}\nspec: {{{spec}}}\n"
+    )
+}
+
+#[test]
+fn every_example_is_valid() {
+    let report = of_path(Path::new("examples")).unwrap();
+
+    assert!(report.resources > 30);
+    assert_eq!(report.count(Severity::Error), 0, "{}", report.text());
+}
+
+#[test]
+fn a_mistake_is_reported_at_its_line() {
+    for (right, wrong, expected) in [
+        (
+            "version: 4.4.0",
+            "maintenance: {deletionProtektion: true}",
+            "is deletionProtection meant?",
+        ),
+        ("partitions: 6", "partitions: 0", "spec.partitions: needs at least 1"),
+        (
+            "[Read, Write,",
+            "[Raed, Write,",
+            "spec.acls[0].operations[0]: \"Raed\" isn't valid",
+        ),
+        (
+            "replicationFactor: 3\n  config",
+            "replicationFactor: 5\n  config",
+            "5 replicas need as many brokers",
+        ),
+        ("min.insync.replicas", "retention.mss", "is retention.ms meant?"),
+        ("cluster: orders\n", "cluster: order\n", "the input has only orders"),
+        ("acls:", "listener: none\n  acls:", "has no listener none"),
+        (
+            "limits: {memory: 1Gi}",
+            "limits: {memory: 1Mi}",
+            "spec.nodePools[brokers].resources",
+        ),
+        ("kind: KafkaTopic", "kind: KafkaTopik", "there is no such kind"),
+        (
+            "productionkafka.dev/v1alpha1",
+            "productionkafka.io/v1alpha1",
+            "apiVersion",
+        ),
+        (
+            "{type: Group, name: payments-,",
+            "{type: Group,",
+            "spec.acls[1].resource",
+        ),
+        ("partitions: 6", "partitions: a: b", "not valid YAML"),
+    ] {
+        let text = PRODUCTION.replacen(right, wrong, 1);
+        let line = PRODUCTION[..PRODUCTION.find(right).unwrap()].matches('\n').count() + 1;
+
+        let printed = of_files(&[("a.yaml", &text)]).text();
+
+        let is_it = |entry: &str| entry.starts_with(&format!("a.yaml:{line}: ")) && entry.contains(expected);
+        assert!(printed.lines().any(is_it), "{wrong} in line {line}: {printed}");
+    }
+}
+
+#[test]
+fn the_operators_rules_apply_to_each_kind_also_without_its_cluster() {
+    let storage = "cluster: dev, topics: [{name: a}], storage: {url: 's3://bucket/b', secretName: bucket}";
+    let source = "cluster: dev, topics: [{name: a}], source: {bootstrapServers: ['a:1'], tls: PublicCa, authentication: {type: None}}";
+    for (kind, spec, field) in [
+        (
+            "KafkaTopic",
+            "cluster: dev, topicName: __consumer_offsets",
+            "spec.topicName",
+        ),
+        (
+            "KafkaUser",
+            "cluster: dev, authentication: {type: External, principalName: ANONYMOUS}",
+            "spec.authentication.principalName",
+        ),
+        (
+            "KafkaConnect",
+            "cluster: dev, config: {group.id: a}",
+            "spec.config[group.id]",
+        ),
+        (
+            "KafkaConnector",
+            "connect: a, class: B, config: {name: a, b: '${secret:c:d}'}",
+            "spec.config[name]",
+        ),
+        ("KafkaBackup", &format!("{storage}, retention: 6m"), "spec.retention"),
+        (
+            "KafkaRestore",
+            &format!("{storage}, until: '2026-13-45T00:00:00Z'"),
+            "spec.until",
+        ),
+        (
+            "KafkaMirror",
+            &format!("{source}, mirrorMaker: {{version: 4.99.0}}"),
+            "spec.mirrorMaker.version",
+        ),
+    ] {
+        let report = of_files(&[("a.yaml", &resource(kind, "a", spec))]);
+
+        let errors = report.problems.iter().filter(|entry| entry.severity == Severity::Error);
+        assert_eq!(
+            errors.map(|entry| entry.field.as_deref()).collect::<Vec<_>>(),
+            [Some(field)],
+            "{}",
+            report.text()
+        );
+    }
+}
+
+#[test]
+fn files_are_read_as_people_save_them() {
+    let text = PRODUCTION.replace("partitions: 6", "partitions: 0");
+    let items: Vec<Value> = yaml::documents(&text).unwrap();
+    let list = json!({"apiVersion": "v1", "kind": "List", "items": items});
+
+    for variant in [
+        text.replace('\n', "\r\n"),
+        format!("\u{feff}{text}"),
+        text.replace("---\n", "---\n# nothing\n--- # empty\n---\n") + "---",
+        yaml::to_string(&list).unwrap(),
+        format!("{list:#}"),
+        items.iter().map(|item| format!("{item:#}\n")).collect(),
+    ] {
+        let report = of_files(&[("a.yaml", &variant)]);
+
+        assert_eq!((report.resources, report.problems.len()), (4, 1), "{}", report.text());
+        assert!(
+            variant
+                .lines()
+                .nth(report.problems[0].line - 1)
+                .unwrap()
+                .contains("partitions")
+        );
+    }
+}
+
+#[test]
+fn each_environment_of_a_repository_has_its_own_cluster() {
+    let small = include_str!("../../../examples/dev.yaml").replace(": dev", ": orders");
+    let topic = resource("KafkaTopic", "a", "cluster: orders, replicationFactor: 3");
+
+    let report = of_files(&[
+        ("chart/Chart.yaml", ""),
+        ("chart/templates/topic.yaml", "kind: KafkaTopic\n{{ end }}"),
+        ("other/broken.json", "{"),
+        (
+            "other/strimzi.yaml",
+            "{apiVersion: kafka.strimzi.io/v1, kind: KafkaTopic}",
+        ),
+        ("other/topic.yaml", &topic),
+        ("production/cluster.yaml", PRODUCTION),
+        ("production/kustomization.yaml", "patches: [{path: patch.yaml}]"),
+        ("production/patch.yaml", &resource("KafkaTopic", "a", "partitions: 9")),
+        ("production/topic.yaml", &topic),
+        ("staging/cluster.yaml", &small),
+        ("staging/topic.yaml", &topic),
+    ]);
+
+    assert_eq!(
+        report
+            .problems
+            .iter()
+            .map(|entry| (entry.file.as_str(), entry.severity))
+            .collect::<Vec<_>>(),
+        [
+            ("chart/templates/topic.yaml", Severity::NotChecked),
+            ("other/topic.yaml", Severity::NotChecked),
+            ("production/patch.yaml", Severity::NotChecked),
+            ("staging/topic.yaml", Severity::Error),
+        ]
+    );
+}
+
+#[test]
+fn a_text_of_the_input_starts_no_command_of_github() {
+    let report = of_files(&[("a,b.yaml", &resource("KafkaTopic", "a", "cluster: a, \"\\n::stop\": 1"))]);
+
+    assert!(
+        report
+            .annotations()
+            .starts_with("::error file=a%2Cb.yaml,line=5,title=error::KafkaTopic kafka/a: spec.%0A")
+    );
+    assert!(!report.text().contains("\n::"));
+}
+
+#[test]
+fn an_input_without_resources_is_an_error() {
+    assert!(matches!(
+        of_path(tempfile::tempdir().unwrap().path()),
+        Err(ValidateError::Empty)
+    ));
+}
