@@ -33,6 +33,7 @@ const EXAMPLES: &[&str] = &[
     "shell orders -n kafka",
     "report orders -n kafka --file report.tar.gz",
     "crd --dir crds",
+    "crd --schema-dir schemas",
     "validate -f kafka --strict",
     "plan orders.yaml",
     "render orders.yaml",

@@ -1,5 +1,6 @@
 //! `crd`: prints the custom resource definitions, which are generated from the Rust types.
 
+mod json_schema;
 mod reasons;
 mod reference;
 
@@ -8,8 +9,9 @@ use super::yaml;
 use crate::api::{
     KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore, KafkaTopic, KafkaUser, ProductionKafka,
 };
+use crate::model::crd_schema;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
-use kube::CustomResourceExt;
+use kube::{CustomResourceExt, Resource as _};
 use std::path::{Path, PathBuf};
 
 /// Arguments of `crd`.
@@ -27,6 +29,9 @@ pub struct Args {
     /// Write the reasons of conditions as a page in Markdown instead.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["dir", "reference"])]
     reasons: Option<PathBuf>,
+    /// Write a JSON schema for each kind into this folder instead, for editors and kubeconform.
+    #[arg(long, value_name = "DIR", conflicts_with_all = ["dir", "reference", "reference_dir", "reasons"])]
+    schema_dir: Option<PathBuf>,
     #[command(flatten)]
     output: ManifestFlag,
 }
@@ -85,6 +90,9 @@ pub fn run(args: &Args) -> Result<(), CrdError> {
         }
         return Ok(());
     }
+    if let Some(dir) = &args.schema_dir {
+        return all().iter().try_for_each(|definition| write_schema(dir, definition));
+    }
     if let Some(path) = &args.reasons {
         return write_file(path, &reasons::markdown());
     }
@@ -99,9 +107,23 @@ pub fn run(args: &Args) -> Result<(), CrdError> {
     Ok(())
 }
 
+/// The name of the file is the one that kubeconform's documentation uses for CRDs.
+fn write_schema(dir: &Path, definition: &CustomResourceDefinition) -> Result<(), CrdError> {
+    let name = format!(
+        "{}_{}.json",
+        definition.spec.names.kind.to_lowercase(),
+        ProductionKafka::version(&())
+    );
+    let schema = json_schema::resource(&crd_schema::of(definition));
+    write_file(&dir.join(name), &format!("{schema:#}\n"))
+}
+
 fn write_file(path: &Path, text: &str) -> Result<(), CrdError> {
-    std::fs::write(path, text).map_err(|source| CrdError::Write {
-        path: path.to_owned(),
-        source,
-    })
+    let folder = path.parent().map_or(Ok(()), std::fs::create_dir_all);
+    folder
+        .and_then(|()| std::fs::write(path, text))
+        .map_err(|source| CrdError::Write {
+            path: path.to_owned(),
+            source,
+        })
 }
