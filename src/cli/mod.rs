@@ -94,7 +94,7 @@ enum Command {
     Crd(crd::Args),
     /// Check files and folders with the operator's resources, without a Kubernetes cluster.
     Validate(validate::Args),
-    /// Show what applying a ProductionKafka would change, restart and wait for, without changing anything.
+    /// Show what applying clusters, topics and users would change, restart and wait for, without changing anything.
     Plan(plan::Args),
     /// Print the objects that the operator would create for a ProductionKafka, without a Kubernetes cluster.
     Render(render::Args),

@@ -170,7 +170,7 @@ fn loads(plan: &Preview) -> Vec<String> {
         .collect()
 }
 
-fn section(text: &mut String, title: &str, lines: impl IntoIterator<Item = String>) {
+pub(super) fn section(text: &mut String, title: &str, lines: impl IntoIterator<Item = String>) {
     let mut lines = lines.into_iter().peekable();
     if lines.peek().is_none() {
         return;

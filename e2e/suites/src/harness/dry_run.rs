@@ -40,7 +40,7 @@ pub fn whole(context: &Context, mut wanted: Value) -> Result<Planned> {
 
     let binary = build::operator::binary();
     let line = format!(
-        "printf %s '{wanted}' | {} plan - --deletion-protection --output json; code=$?; [ $code -ne 1 ]",
+        "printf %s '{wanted}' | {} plan - --output json; code=$?; [ $code -ne 1 ]",
         binary.display()
     );
     let document: Value = serde_json::from_str(&context.sh(&line)?).context("the plan is JSON")?;

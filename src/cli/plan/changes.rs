@@ -1,0 +1,303 @@
+//! What the edit of a topic or a user changes, and what it takes away. Pure.
+
+use crate::api::{DeletionPolicy, KafkaTopic, KafkaUser};
+use crate::controller::user::credentials;
+use crate::controller::user::foreign_access::was_applied;
+use crate::kafka::{AclBinding, AclPermission};
+use crate::model::config_values::is_same;
+use crate::planner::acl::bindings::{bindings, lines};
+use crate::planner::topic;
+use serde::Serialize;
+use serde_json::{Value, json};
+use std::collections::{BTreeMap, BTreeSet};
+
+type Config = BTreeMap<String, String>;
+
+const NOT_SET: &str = "(not set)";
+const MINUTE_MS: i64 = 60_000;
+const KAFKAS_RETENTION_MS: i64 = 7 * 24 * 60 * MINUTE_MS;
+const IMMUTABLE: [&str; 5] = [
+    "cluster",
+    "clusterNamespace",
+    "topicName",
+    "authentication.type",
+    "authentication.principalName",
+];
+
+#[derive(Debug, Default, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct ResourceChange {
+    /// Kind, namespace and name.
+    pub resource: String,
+    pub is_new: bool,
+    /// Changes that can't be undone, or that take something away.
+    pub destructive: Vec<String>,
+    /// All others.
+    pub changes: Vec<String>,
+    /// Why the edit would be rejected.
+    pub findings: Vec<String>,
+}
+
+/// One value that differs.
+struct Difference {
+    field: String,
+    old: Option<String>,
+    new: Option<String>,
+}
+
+impl ResourceChange {
+    pub fn is_empty(&self) -> bool {
+        !self.is_new && self.destructive.is_empty() && self.changes.is_empty() && self.findings.is_empty()
+    }
+
+    fn add(&mut self, difference: &Difference, harm: Option<&str>) {
+        let old = difference.old.as_deref().unwrap_or(NOT_SET);
+        let new = difference.new.as_deref().unwrap_or(NOT_SET);
+        let text = format!("{} {old} → {new}", difference.field);
+
+        match harm {
+            Some(harm) => self.destructive.push(format!("{text}: {harm}")),
+            None => self.changes.push(text),
+        }
+    }
+
+    fn reject_immutable(&mut self, differences: &[Difference]) {
+        for Difference { field, .. } in differences
+            .iter()
+            .filter(|difference| IMMUTABLE.contains(&difference.field.as_str()))
+        {
+            self.findings.push(format!(
+                "spec.{field}: can't be changed any more: create another resource"
+            ));
+        }
+    }
+}
+
+impl Difference {
+    fn between(old: &impl Serialize, new: &impl Serialize) -> Vec<Self> {
+        let mut old = flattened(&json!(old), "");
+        let mut new = flattened(&json!(new), "");
+        let fields: BTreeSet<String> = old.keys().chain(new.keys()).cloned().collect();
+
+        let all = fields.into_iter().map(|field| Self {
+            old: old.remove(&field),
+            new: new.remove(&field),
+            field,
+        });
+        all.filter(|difference| difference.old != difference.new).collect()
+    }
+
+    fn lowers_limit(&self, default: Option<i64>) -> bool {
+        // Kafka has no limit for a negative value.
+        let limit = |value: &Option<String>| {
+            number(value.as_ref())
+                .or(default)
+                .filter(|limit| *limit >= 0)
+                .unwrap_or(i64::MAX)
+        };
+        limit(&self.new) < limit(&self.old)
+    }
+}
+
+fn number(text: Option<&String>) -> Option<i64> {
+    text?.trim().parse().ok()
+}
+
+fn flattened(value: &Value, path: &str) -> Config {
+    let text = match value {
+        Value::Object(fields) => {
+            return fields
+                .iter()
+                .flat_map(|(name, field)| flattened(field, &format!("{path}.{name}")))
+                .collect();
+        }
+        Value::String(text) => text.clone(),
+        other => other.to_string(),
+    };
+    [(path.trim_start_matches('.').to_owned(), text)].into()
+}
+
+/// `brokers`: the settings of the cluster, from which topics get their defaults.
+pub fn of_topic(live: &KafkaTopic, wanted: &KafkaTopic, brokers: &Config) -> ResourceChange {
+    let status = live.status.clone().unwrap_or_default();
+    let new = &wanted.spec;
+
+    // Where the edit sets a value, what counts is the one that Kafka has.
+    let mut old = live.spec.clone();
+    old.partitions = new.partitions.and(status.partitions).or(old.partitions);
+    old.replication_factor = new
+        .replication_factor
+        .and(status.replication_factor)
+        .or(old.replication_factor);
+    old.config.extend(
+        status
+            .other_config
+            .into_iter()
+            .filter(|(name, _)| new.config.contains_key(name)),
+    );
+
+    let differences = Difference::between(&old, new);
+    let mut change = ResourceChange::default();
+    if topic::was_applied(live) {
+        change.reject_immutable(&differences);
+    }
+    if let Some((has, asked)) = status.partitions.zip(new.partitions)
+        && asked < has
+    {
+        change.findings.push(format!(
+            "spec.partitions: Kafka can't remove partitions: keep at least {has}"
+        ));
+    }
+
+    for difference in differences {
+        let harm = match difference.field.as_str() {
+            "partitions" if new.partitions > old.partitions => {
+                Some("Kafka can't remove partitions, and keys go to other partitions than before")
+            }
+            "replicationFactor" if difference.lowers_limit(None) => Some("replicas are deleted"),
+            "deletionPolicy" if new.deletion_policy == DeletionPolicy::Delete => {
+                Some("deleting or replacing the resource deletes its records")
+            }
+            _ => harm_of_setting(&difference, brokers),
+        };
+        change.add(&difference, harm);
+    }
+    change
+}
+
+fn harm_of_setting(difference: &Difference, brokers: &Config) -> Option<&'static str> {
+    let default = |name: &str, unit: i64| number(brokers.get(name)).map(|value| value.saturating_mul(unit));
+    let retention = default("log.retention.ms", 1)
+        .or(default("log.retention.minutes", MINUTE_MS))
+        .or(default("log.retention.hours", 60 * MINUTE_MS))
+        .unwrap_or(KAFKAS_RETENTION_MS);
+
+    let gains_policy = |word: &str| {
+        let has = |value: &Option<String>| {
+            value
+                .as_ref()
+                .or(brokers.get("log.cleanup.policy"))
+                .map_or("delete", String::as_str)
+                .contains(word)
+        };
+        has(&difference.new) && !has(&difference.old)
+    };
+    let is_true = |value: &Option<String>| value.as_ref().is_some_and(|value| is_same("true", value));
+
+    Some(match difference.field.strip_prefix("config.")? {
+        "retention.ms" if difference.lowers_limit(Some(retention)) => "older records are deleted",
+        "retention.bytes" if difference.lowers_limit(default("log.retention.bytes", 1)) => "older records are deleted",
+        "cleanup.policy" if gains_policy("delete") => "records beyond the retention are deleted",
+        "cleanup.policy" if gains_policy("compact") => "only the newest record of each key stays",
+        "remote.storage.enable" if is_true(&difference.old) && !is_true(&difference.new) => {
+            "records in the bucket are deleted"
+        }
+        "unclean.leader.election.enable" if is_true(&difference.new) => "an election can lose acknowledged records",
+        _ => return None,
+    })
+}
+
+/// `live`: `None` for a new user.
+pub fn of_user(live: Option<&KafkaUser>, wanted: &KafkaUser) -> ResourceChange {
+    let mut change = ResourceChange {
+        is_new: live.is_none(),
+        ..ResourceChange::default()
+    };
+
+    let old = live.map(|live| bindings(&live.spec, "")).unwrap_or_default();
+    let new = bindings(&wanted.spec, "");
+    let describe = |acl: &AclBinding| lines(&[acl.clone()].into(), 1).concat();
+    for acl in old.symmetric_difference(&new) {
+        let is_added = new.contains(acl);
+        let text = format!("{} the ACL {}", if is_added { "gets" } else { "loses" }, describe(acl));
+
+        let takes_access_away = is_added == (acl.permission == AclPermission::Deny);
+        if takes_access_away && live.is_some() {
+            change.destructive.push(text);
+        } else {
+            change.changes.push(text);
+        }
+    }
+
+    let Some(live) = live else { return change };
+    let differences = Difference::between(&live.spec, &wanted.spec);
+    if was_applied(live) {
+        change.reject_immutable(&differences);
+    }
+
+    for difference in differences {
+        let harm = match difference.field.as_str() {
+            "acls" | "roles" => continue,
+            "authentication.rotation.request" if credentials::request(wanted).is_some() => {
+                Some("the present credentials stop working after the overlap")
+            }
+            field if field.starts_with("quotas.") && difference.old.is_some() && difference.lowers_limit(None) => {
+                Some("the quota is lower")
+            }
+            _ => None,
+        };
+        change.add(&difference, harm);
+    }
+    change
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cli::yaml::typed;
+
+    fn topic(spec: &str) -> KafkaTopic {
+        let status = "{topicId: a, partitions: 6, replicationFactor: 3, otherConfig: {retention.bytes: '50'}}";
+        typed(&format!(
+            "{{metadata: {{}}, spec: {{cluster: a, {spec}}}, status: {status}}}"
+        ))
+        .unwrap()
+    }
+
+    #[test]
+    fn an_edit_of_a_topic_is_destructive_by_the_values_that_kafka_has() {
+        let brokers = Config::from([("log.retention.hours".into(), "1".into())]);
+
+        for (old, new, is_destructive) in [
+            ("partitions: 6", "partitions: 60", true),
+            ("partitions: 20", "partitions: 6", false),
+            ("", "partitions: 6", false),
+            ("", "replicationFactor: 2", true),
+            ("replicationFactor: 3", "", false),
+            ("config: {retention.ms: -1}", "", true),
+            ("config: {retention.ms: 1000}", "", false),
+            ("", "config: {retention.ms: 3599999}", true),
+            ("", "config: {retention.ms: 3600001}", false),
+            ("", "config: {retention.bytes: 49}", true),
+            ("", "config: {retention.bytes: 51}", false),
+            ("config: {cleanup.policy: compact}", "", true),
+            ("", "deletionPolicy: Delete", true),
+        ] {
+            let change = of_topic(&topic(old), &topic(new), &brokers);
+
+            assert_eq!(!change.destructive.is_empty(), is_destructive, "{old} → {new}");
+            assert!(change.findings.is_empty());
+        }
+
+        for rejected in ["partitions: 5", "topicName: b"] {
+            assert_eq!(of_topic(&topic(""), &topic(rejected), &brokers).findings.len(), 1);
+        }
+    }
+
+    #[test]
+    fn a_removed_acl_is_destructive_and_a_new_one_is_not() {
+        let user = |operation: &str| -> KafkaUser {
+            let acl = format!("{{resource: {{type: Topic, name: a}}, operations: [{operation}]}}");
+            typed(&format!(
+                "{{metadata: {{}}, spec: {{cluster: a, authentication: {{type: Mtls}}, acls: [{acl}]}}}}"
+            ))
+            .unwrap()
+        };
+
+        let change = of_user(Some(&user("Write")), &user("Read"));
+
+        assert_eq!(change.destructive, ["loses the ACL Allow Write Topic a from *"]);
+        assert_eq!(change.changes, ["gets the ACL Allow Read Topic a from *"]);
+        assert!(of_user(Some(&user("Read")), &user("Read")).is_empty());
+    }
+}

@@ -1,0 +1,194 @@
+//! Compares the topics and users of the input with those in Kubernetes.
+
+use super::changes::{self, ResourceChange};
+use crate::api::{KafkaTopic, KafkaUser, ProductionKafka};
+use crate::cli::validate::api_server::ApiServer;
+use crate::cli::validate::operator;
+use crate::cli::validate::problem::{Problems, ResourceId, Severity};
+use crate::cli::validate::resources::{OfKind, Resources};
+use crate::error::ReconcileError;
+use crate::k8s::request::bounded;
+use crate::k8s::resource_status::Written;
+use crate::model::names::ClusterKey;
+use crate::model::text::short_list;
+use crate::planner::dependents::{Readiness, Stage};
+use jiff::Timestamp;
+use kube::ResourceExt as _;
+use kube::api::{Api, ListParams};
+use serde_json::{Value, json};
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::sync::Arc;
+
+const MAX_LISTED_NAMES: usize = 6;
+
+#[derive(Default, serde::Serialize)]
+pub struct Comparison {
+    pub changes: Vec<ResourceChange>,
+    pub warnings: Vec<String>,
+    /// What isn't known.
+    pub notes: Vec<String>,
+}
+
+/// `clusters`: those of the input.
+pub async fn compare(
+    client: &kube::Client,
+    api_server: &mut ApiServer,
+    documents: Vec<Value>,
+    mut clusters: Vec<ProductionKafka>,
+) -> Result<Comparison, ReconcileError> {
+    let file = Arc::from(Path::new("-"));
+    let mut comparison = Comparison::default();
+    let mut problems = Problems::default();
+    let mut resources = Resources::default();
+
+    let count = documents.len();
+    for document in documents {
+        resources.add(api_server, &file, document, &mut problems);
+    }
+    comparison.add_live_clusters(client, &resources, &mut clusters).await;
+    for cluster in &clusters {
+        resources.add(api_server, &file, json!(cluster), &mut problems);
+    }
+    operator::check(&resources, &mut problems);
+
+    let mut changes = comparison.differences(client, &resources, &clusters).await?;
+    // The clusters have plans of their own.
+    for problem in problems.0.iter().filter(|problem| problem.resource < count) {
+        let line = format!("{}: {}", problem.field, problem.message);
+        match problem.severity {
+            Severity::Error => changes.entry(problem.resource).or_default().findings.push(line),
+            Severity::Warning => comparison
+                .warnings
+                .push(format!("{}: {line}", name(&resources, problem.resource))),
+            Severity::NotChecked => {}
+        }
+    }
+
+    let edited = changes.into_iter().filter(|(_, change)| !change.is_empty());
+    comparison.changes = edited
+        .map(|(id, change)| ResourceChange {
+            resource: name(&resources, id),
+            ..change
+        })
+        .collect();
+    Ok(comparison)
+}
+
+fn name(resources: &Resources, id: ResourceId) -> String {
+    resources
+        .identities
+        .get(id)
+        .map(ToString::to_string)
+        .unwrap_or_default()
+}
+
+/// The existing resources with the same names, by one request for each namespace.
+async fn live<K: Written>(
+    client: &kube::Client,
+    wanted: &OfKind<K>,
+) -> Result<BTreeMap<ResourceId, K>, ReconcileError> {
+    let namespaces: BTreeSet<String> = wanted.values().filter_map(|resource| resource.namespace()).collect();
+    let key = |resource: &K| (resource.namespace(), resource.name_any());
+
+    let mut all = BTreeMap::new();
+    for namespace in namespaces {
+        let api: Api<K> = Api::namespaced(client.clone(), &namespace);
+        let listed = bounded(
+            "list",
+            K::named_kind(),
+            &namespace,
+            "",
+            api.list(&ListParams::default()),
+        )
+        .await?;
+        all.extend(listed.into_iter().map(|resource| (key(&resource), resource)));
+    }
+    Ok(wanted
+        .iter()
+        .filter_map(|(id, resource)| Some((*id, all.get(&key(resource))?.clone())))
+        .collect())
+}
+
+impl Comparison {
+    async fn add_live_clusters(
+        &mut self,
+        client: &kube::Client,
+        resources: &Resources,
+        clusters: &mut Vec<ProductionKafka>,
+    ) {
+        let of_topics = resources
+            .topics
+            .values()
+            .map(|topic| ClusterKey::named_by(topic.as_ref()));
+        let of_users = resources.users.values().map(|user| ClusterKey::named_by(user.as_ref()));
+        let mut missing: BTreeSet<ClusterKey> = of_topics.chain(of_users).collect();
+        missing.retain(|key| clusters.iter().all(|cluster| ClusterKey::of(cluster) != *key));
+
+        for ClusterKey { namespace, name } in missing {
+            let api = Api::namespaced(client.clone(), &namespace);
+            match bounded("get", "ProductionKafka", &namespace, &name, api.get_opt(&name)).await {
+                Ok(Some(cluster)) => clusters.push(cluster),
+                Ok(None) => self.warnings.push(format!(
+                    "there is no ProductionKafka {namespace}/{name}, so its topics and users would wait for it"
+                )),
+                // A team may not be allowed to read its cluster.
+                Err(error) => self.notes.push(format!(
+                    "the limits and defaults of a cluster, so Kafka's own are assumed: {}",
+                    error.chain()
+                )),
+            }
+        }
+    }
+
+    async fn differences(
+        &mut self,
+        client: &kube::Client,
+        resources: &Resources,
+        clusters: &[ProductionKafka],
+    ) -> Result<BTreeMap<ResourceId, ResourceChange>, ReconcileError> {
+        let topics: BTreeMap<_, KafkaTopic> = live(client, &resources.topics).await?;
+        let users: BTreeMap<_, KafkaUser> = live(client, &resources.users).await?;
+        let no_settings = BTreeMap::new();
+
+        let mut all = BTreeMap::new();
+        for (id, topic) in &resources.topics {
+            let key = ClusterKey::named_by(topic.as_ref());
+            let cluster = clusters.iter().find(|cluster| ClusterKey::of(*cluster) == key);
+            let settings = cluster.map_or(&no_settings, |cluster| &cluster.spec.tuning.config);
+
+            let change = match topics.get(id) {
+                Some(live) => changes::of_topic(live, topic, settings),
+                None => ResourceChange {
+                    is_new: true,
+                    ..ResourceChange::default()
+                },
+            };
+            all.insert(*id, change);
+        }
+        for (id, user) in &resources.users {
+            all.insert(*id, changes::of_user(users.get(id), user));
+        }
+
+        if topics.len() < resources.topics.len() {
+            self.notes.push(
+                "whether Kafka has a new topic already; it would then get the partitions and settings of its resource"
+                    .to_owned(),
+            );
+        }
+
+        let of_topics = topics.iter().map(|(id, topic)| (*id, Readiness::of_topic(topic)));
+        let of_users = users.iter().map(|(id, user)| (*id, Readiness::of_user(user)));
+        let unready = of_topics
+            .chain(of_users)
+            .filter(|(_, readiness)| readiness.stage(Timestamp::now()) != Stage::Ready);
+        let names: Vec<String> = unready.map(|(id, _)| name(resources, id)).collect();
+        if !names.is_empty() {
+            let names = short_list(names.into_iter(), MAX_LISTED_NAMES).join(", ");
+            self.notes.push(format!(
+                "whether Kafka has the present spec of these, because they aren't ready: {names}"
+            ));
+        }
+        Ok(all)
+    }
+}
