@@ -37,3 +37,30 @@ fn the_admission_policy_has_the_operators_tables_of_broker_settings() {
     let written: Value = serde_json::from_slice(&std::fs::read(file).unwrap()).unwrap();
     assert_eq!(written, tables, "run `INSTA_UPDATE=always cargo test`");
 }
+
+#[test]
+fn the_example_for_kustomize_has_every_merge_key() {
+    fn compare(schema: &Value, example: &Value) {
+        assert_eq!(
+            schema["x-kubernetes-list-map-keys"][0], example["x-kubernetes-patch-merge-key"],
+            "{}",
+            schema["description"]
+        );
+        if let Some(items) = schema.get("items") {
+            compare(items, &example["items"]);
+        }
+        for (name, field) in schema["properties"].as_object().into_iter().flatten() {
+            compare(field, &example["properties"][name]);
+        }
+    }
+
+    let text = std::fs::read_to_string("examples/gitops/repository/base/merge-keys.json").unwrap();
+    let example: Value = text.parse().unwrap();
+    for crd in crate::cli::crd::all() {
+        let of_kind = &example["definitions"][&crd.spec.names.kind];
+        compare(
+            &crate::model::crd_schema::of(&crd)["properties"]["spec"],
+            &of_kind["properties"]["spec"],
+        );
+    }
+}

@@ -14,6 +14,8 @@ use std::process::Command;
 use tempfile::TempDir;
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
+/// Its files are only complete after `kubectl kustomize`.
+pub const REPOSITORY: &str = "examples/gitops/repository";
 
 /// The repository as Flux fetches it: without symbolic links.
 pub struct Checkout {
@@ -158,6 +160,22 @@ impl Checkout {
         }
         Ok(())
     }
+}
+
+/// Checks that references follow a `namePrefix`, and that a patch keeps the other items of a list.
+pub fn overlays(kubeconform: &Kubeconform) -> Result<()> {
+    for (overlay, lines) in [
+        ("staging", ["cluster: staging-orders", "topicName: payments"]),
+        ("production", ["name: scram", "name: mtls"]),
+    ] {
+        let rendered = kustomize(&paths::repository().join(REPOSITORY).join("overlays").join(overlay))?;
+        kubeconform.accepts(&rendered)?;
+        ensure!(
+            lines.iter().all(|line| rendered.contains(line)),
+            "{overlay} lacks one of {lines:?}"
+        );
+    }
+    Ok(())
 }
 
 /// Flux writes a `kustomization.yaml` for a folder that has none.

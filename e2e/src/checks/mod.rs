@@ -132,6 +132,9 @@ fn quick(steps: &mut Steps) -> Result<()> {
             checkout.example(example, &kubeconform)
         });
     }
+    steps.step("the overlays of the example repository", || {
+        gitops::overlays(&kubeconform)
+    });
     steps.step("the charts as dependencies of another chart", || {
         checkout.as_dependencies(&kubeconform)
     });
@@ -338,7 +341,7 @@ fn examples() -> Result<Vec<(String, String)>> {
     let files = digest::files(&root.join("examples"))?;
     let yaml = files
         .into_iter()
-        .filter(|path| path.extension() == Some("yaml".as_ref()));
+        .filter(|path| path.extension() == Some("yaml".as_ref()) && !path.starts_with(root.join(gitops::REPOSITORY)));
     yaml.map(|path| {
         let text = fs::read_to_string(&path).with_context(|| format!("read {}", path.display()))?;
         let name = path.strip_prefix(&root).unwrap_or(&path).display().to_string();

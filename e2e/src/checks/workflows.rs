@@ -41,7 +41,10 @@ pub fn check(actionlint: &Path) -> Result<()> {
         ensure!(limited, "{} has all permissions: limit them", file.display());
     }
 
-    exec::quietly(lint(actionlint).args(files))?;
+    let example = paths::repository()
+        .join(super::gitops::REPOSITORY)
+        .join(".github/workflows/kafka.yml");
+    exec::quietly(lint(actionlint).args(files).arg(example))?;
 
     for (workflow, fault) in BROKEN {
         let Err(error) = exec::output_with_input(lint(actionlint).arg("-"), workflow) else {

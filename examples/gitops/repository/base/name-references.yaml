@@ -1,0 +1,14 @@
+nameReference:
+- group: productionkafka.dev
+  kind: ProductionKafka
+  fieldSpecs:
+  - {group: productionkafka.dev, kind: KafkaBackup, path: spec/cluster}
+  - {group: productionkafka.dev, kind: KafkaConnect, path: spec/cluster}
+  - {group: productionkafka.dev, kind: KafkaMirror, path: spec/cluster}
+  - {group: productionkafka.dev, kind: KafkaRestore, path: spec/cluster}
+  - {group: productionkafka.dev, kind: KafkaTopic, path: spec/cluster}
+  - {group: productionkafka.dev, kind: KafkaUser, path: spec/cluster}
+- group: productionkafka.dev
+  kind: KafkaConnect
+  fieldSpecs:
+  - {group: productionkafka.dev, kind: KafkaConnector, path: spec/connect}

@@ -1,0 +1,7 @@
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+namespace: kafka-staging
+namePrefix: staging-
+resources: [../../base]
+patches:
+- path: cluster.yaml
