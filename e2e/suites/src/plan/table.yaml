@@ -157,6 +157,12 @@ suites:
     sources: [images/kafka, e2e/Cargo.toml, e2e/go/kubernetes, e2e/go/programs, e2e/local-cluster, e2e/src/cli.rs,
       e2e/src/commands.rs, e2e/src/main.rs, e2e/src/runner]
 
+  manifests:
+    minutes: 2
+    code: [manifests]
+    sources: [src/cli/field_managers.rs, src/cli/files.rs, src/cli/plan, src/cli/validate, src/model/crd_schema.rs,
+      src/controller/user/pending_deletions.rs, charts/productionkafka/templates/policies.yaml, crds, examples]
+
   mirror:
     minutes: 15
     code: [mirror, rolling_updates/operator_faults.rs]

@@ -16,6 +16,7 @@ mod incidents;
 mod install;
 mod ledger;
 mod local_cluster;
+mod manifests;
 mod mirror;
 mod mirror_faults;
 mod networks;
@@ -111,6 +112,7 @@ pub const ALL: &[Suite] = &[
     balance::SUITE,
     chaos::SUITE,
     plugin::SUITE,
+    manifests::SUITE,
     mirror::SUITE,
     mirror_faults::SUITE,
     networks::SUITE,

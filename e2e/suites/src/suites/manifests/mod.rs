@@ -1,0 +1,237 @@
+//! What a repository of manifests needs: checks before a merge, reverts, and a second installation.
+
+mod bench;
+mod fixture;
+mod random_edits;
+
+use crate::harness::kafka_tools::Admin;
+use crate::harness::plugin::Plugin;
+use crate::harness::suite::Suite;
+use crate::harness::{Context, Report, install, resources};
+use anyhow::{Result, bail, ensure};
+use fixture::{NAMESPACE, TIMEOUT, dev, example, kubectl, renamed, stream, text, write_input};
+use local_cluster::versions::DEFAULT_KAFKA;
+use serde_json::{Value, json};
+
+pub const SUITE: Suite = Suite {
+    name: "manifests",
+    about: "validate and plan, reverted mistakes, and the same manifests after an uninstall",
+    nodes: 1,
+    kafka: &[DEFAULT_KAFKA],
+    operator: true,
+    namespaces: &[NAMESPACE],
+    run,
+    bench: Some(bench::run),
+};
+
+fn run(context: &Context) -> Result<Report> {
+    let mut report = Report::of(context);
+    let plugin = Plugin::install(context, NAMESPACE)?;
+    install::operator(context, "admissionPolicies: {protectNamespaces: true}\n")?;
+    resources::clean(context, NAMESPACE)?;
+    context.restricted_namespace(NAMESPACE)?;
+    apply_dev(context)?;
+
+    report.test("plan says first what an edit takes away", || plan(&plugin));
+    report.test("a mistake can be reverted until it is applied", || reverts(&plugin));
+    report.test("each kind can be moved away from a cluster that doesn't exist", || {
+        wrong_references(&plugin)
+    });
+    report.test("a command says when Git has its field", || field_managers(&plugin));
+    report.test("the namespace of a protected cluster can't be deleted", || {
+        protected_namespace(&plugin)
+    });
+    report.test(
+        "the same manifests work again, and a removed user has no access",
+        || installed_again(&plugin),
+    );
+    report.test(
+        "validate agrees with the API server and the operator on 1,000 edits",
+        || random_edits::compare(&plugin),
+    );
+    resources::end(context, NAMESPACE, report)
+}
+
+fn wait_ready(context: &Context, object: &str) -> Result<()> {
+    resources::wait_ready(context, NAMESPACE, object, TIMEOUT).map(drop)
+}
+
+fn apply_dev(context: &Context) -> Result<()> {
+    context.apply(&stream(&[dev("dev")?, dev("hello")?, dev("app")?]))?;
+    ["pk/dev", "pkt/hello", "pku/app"]
+        .into_iter()
+        .try_for_each(|object| wait_ready(context, object))
+}
+
+fn edit(plugin: &Plugin<'_>, object: &str, spec: &Value) -> Result<String> {
+    kubectl(
+        plugin,
+        &format!("patch {object} --type=merge -p '{}'", json!({"spec": spec})),
+    )
+}
+
+fn ensure_rejected(answer: Result<String>, words: &str) -> Result<()> {
+    let Err(error) = answer else {
+        bail!("the API server should say: {words}")
+    };
+    ensure!(format!("{error:#}").contains(words), "{error:#}");
+    Ok(())
+}
+
+fn plan(plugin: &Plugin<'_>) -> Result<()> {
+    write_input(plugin, &[dev("hello")?, dev("app")?, dev("kafka")?])?;
+    plugin.expect(
+        "plan -f input.yaml",
+        0,
+        &["nothing would change", "leaves out:\n  Namespace"],
+    )?;
+
+    let cluster = example("dev.yaml", "dev", &json!({"maintenance": {"deletionProtection": true}}))?;
+    let topic = example(
+        "dev.yaml",
+        "hello",
+        &json!({"partitions": 60, "config": {"retention.ms": 60_000}}),
+    )?;
+    let user = dev("app")?.to_string().replace("\"Write\",", "").parse()?;
+    write_input(plugin, &[cluster, topic, user])?;
+
+    let printed = plugin.expect(
+        "plan -f input.yaml",
+        2,
+        &["partitions 1 → 60", "older records", "loses the ACL Allow Write"],
+    )?;
+    println!("{printed}");
+    ensure!(printed.starts_with("can't be undone") && !printed.contains("the operator's settings"));
+
+    write_input(
+        plugin,
+        &[example("dev.yaml", "hello", &json!({"replicationFactor": 5}))?],
+    )?;
+    plugin
+        .expect("plan -f input.yaml", 3, &["5 replicas need as many brokers"])
+        .map(drop)
+}
+
+fn reverts(plugin: &Plugin<'_>) -> Result<()> {
+    let context = plugin.context;
+    edit(plugin, "pkt/hello", &json!({"partitions": 20, "replicationFactor": 5}))?;
+    resources::wait_message(context, NAMESPACE, "pkt/hello", &["TooFewBrokers"])?;
+    ensure_rejected(
+        edit(plugin, "pkt/hello", &json!({"cluster": "other"})),
+        "can't be changed",
+    )?;
+    edit(plugin, "pkt/hello", &json!({"partitions": 1, "replicationFactor": 1}))?;
+    wait_ready(context, "pkt/hello")?;
+
+    let topic = example("dev.yaml", "hello", &json!({"cluster": "deb", "partitions": 2}))?;
+    let user = example("dev.yaml", "app", &json!({"authentication": {"type": "Mtls"}}))?;
+    context.apply(&stream(&[renamed(topic, "typo"), renamed(user, "typo")]))?;
+    for (object, correction) in [
+        ("pkt/typo", json!({"cluster": "dev"})),
+        (
+            "pku/typo",
+            json!({"authentication": {"type": "ScramSha512", "principalName": "right"}}),
+        ),
+    ] {
+        resources::wait_message(context, NAMESPACE, object, &["False"])?;
+        edit(plugin, object, &correction)?;
+        wait_ready(context, object)?;
+    }
+    ensure!(kubectl(plugin, "get pku/typo -o jsonpath={.status.principal}")? == "User:right");
+
+    for (object, spec, words) in [
+        ("pkt/typo", json!({"partitions": 1}), "partitions can't be lowered"),
+        ("pkt/typo", json!({"topicName": "other"}), "topicName can't be changed"),
+        ("pku/typo", json!({"cluster": "other"}), "cluster can't be changed"),
+        (
+            "pku/typo",
+            json!({"clusterNamespace": "other"}),
+            "clusterNamespace can't be changed",
+        ),
+        (
+            "pku/app",
+            json!({"authentication": {"type": "Mtls"}}),
+            "with another name",
+        ),
+    ] {
+        ensure_rejected(edit(plugin, object, &spec), words)?;
+    }
+    Ok(())
+}
+
+fn wrong_references(plugin: &Plugin<'_>) -> Result<()> {
+    let mut examples = random_edits::examples()?;
+    examples.retain(|resource| text(resource, "/kind") != "ProductionKafka");
+    examples.dedup_by_key(|resource| resource.get("kind").cloned());
+    ensure!(examples.len() == 7);
+
+    for mut resource in examples {
+        let object = format!("{}/lost", text(&resource, "/kind"));
+        let field = if object.starts_with("KafkaConnector") {
+            "connect"
+        } else {
+            "cluster"
+        };
+        resources::merge(&mut resource, &json!({"spec": {field: "wrong"}}));
+        plugin.context.apply(&renamed(resource, "lost").to_string())?;
+        resources::wait_message(plugin.context, NAMESPACE, &object, &["wrong"])?;
+
+        edit(plugin, &object, &json!({field: "other"}))?;
+        resources::wait_message(plugin.context, NAMESPACE, &object, &[" other"])?;
+        kubectl(plugin, &format!("delete {object}"))?;
+    }
+    Ok(())
+}
+
+fn field_managers(plugin: &Plugin<'_>) -> Result<()> {
+    let cluster = example("dev.yaml", "dev", &json!({"maintenance": {"paused": false}}))?;
+    plugin.context.apply_as("kustomize-controller", &cluster.to_string())?;
+
+    plugin.expect("pause dev", 0, &["Flux manages spec.maintenance.paused"])?;
+
+    let managers = kubectl(plugin, "get pk/dev -o 'jsonpath={.metadata.managedFields[*].manager}'")?;
+    ensure!(managers.contains("productionkafka-cli"), "{managers}");
+    plugin.expect("resume dev", 0, &[]).map(drop)
+}
+
+fn protected_namespace(plugin: &Plugin<'_>) -> Result<()> {
+    let delete = || kubectl(plugin, &format!("delete namespace {NAMESPACE} --dry-run=server"));
+    let protect = |value| edit(plugin, "pk/dev", &json!({"maintenance": {"deletionProtection": value}}));
+
+    protect(true)?;
+    let rejected = plugin.context.wait_until("the deletion is rejected", TIMEOUT, || {
+        ensure_rejected(delete(), "is protected").map(Some)
+    });
+
+    protect(false)?;
+    plugin
+        .context
+        .wait_until("the deletion is allowed", TIMEOUT, || delete().map(Some))?;
+    rejected
+}
+
+fn installed_again(plugin: &Plugin<'_>) -> Result<()> {
+    let context = plugin.context;
+    let produce = || {
+        plugin.sh(&format!(
+            "seq 50 | productionkafka topic produce dev hello -n {NAMESPACE} --user app"
+        ))
+    };
+    context.apply(&renamed(dev("app")?, "removed").to_string())?;
+    wait_ready(context, "pku/removed")?;
+    produce()?;
+
+    kubectl(plugin, "delete pk/dev")?;
+    kubectl(plugin, "delete pku,pkt --all")?;
+    kubectl(plugin, "wait --for=delete pod/dev-node-0-0 --timeout=2m")?;
+    apply_dev(context)?;
+    produce()?;
+
+    let admin = Admin::start(context, NAMESPACE, "dev", "dev-node-0-0")?;
+    let access =
+        admin.tool("kafka-acls.sh", "--list")? + &admin.tool("kafka-configs.sh", "--describe --entity-type users")?;
+    ensure!(access.contains("User:app") && !access.contains("removed"), "{access}");
+    let offsets = admin.tool("kafka-get-offsets.sh", "--topic hello")?;
+    ensure!(offsets.trim() == "hello:0:100", "{offsets}");
+    Ok(())
+}

@@ -1,0 +1,182 @@
+//! Compares `validate` with the API server and the operator, on seeded edits of the examples.
+
+use super::fixture::{NAMESPACE, TIMEOUT, dev, kubectl, renamed, stream, text, write_input};
+use crate::harness::plugin::Plugin;
+use crate::harness::{diagnosis, resources};
+use anyhow::{Context as _, Result, ensure};
+use local_cluster::{digest, paths};
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+
+const EDITS: usize = 1000;
+
+/// The operator's resources in `examples`, by kind. They belong to the cluster `dev`, and claim no name twice.
+pub fn examples() -> Result<Vec<Value>> {
+    let folder = paths::repository().join("examples");
+    let mut all = Vec::new();
+    for file in digest::files(&folder)?
+        .iter()
+        .filter(|file| file.parent() == Some(&folder))
+    {
+        all.extend(serde_saphyr::from_multiple::<Value>(&std::fs::read_to_string(file)?)?);
+    }
+    all.retain(|resource| text(resource, "/apiVersion").starts_with("productionkafka.dev"));
+    all.sort_by_key(|resource| text(resource, "/kind").to_owned());
+
+    for resource in &mut all {
+        let spec = match text(resource, "/kind") {
+            "ProductionKafka" => json!({"maintenance": {"deletionProtection": null}}),
+            "KafkaConnector" => json!({}),
+            "KafkaTopic" => {
+                json!({"cluster": "dev", "clusterNamespace": null, "topicName": null, "replicationFactor": 1})
+            }
+            "KafkaUser" => {
+                json!({"cluster": "dev", "clusterNamespace": null, "authentication": {"principalName": null}})
+            }
+            _ => json!({"cluster": "dev"}),
+        };
+        resources::merge(resource, &json!({"spec": spec}));
+    }
+    Ok(all)
+}
+
+fn choose<'a, T>(seed: &str, all: &'a [T]) -> Option<&'a T> {
+    let number = usize::from_str_radix(digest::hex(seed.as_bytes()).get(..7)?, 16).ok()?;
+    all.get(number.checked_rem(all.len())?)
+}
+
+fn pointers(value: &Value, pointer: String, all: &mut Vec<String>) {
+    for (name, field) in value.as_object().into_iter().flatten() {
+        pointers(field, format!("{pointer}/{}", name.replace('/', "~1")), all);
+    }
+    for (index, item) in value.as_array().into_iter().flatten().enumerate() {
+        pointers(item, format!("{pointer}/{index}"), all);
+    }
+    all.push(pointer);
+}
+
+fn replacements(value: &Value) -> Vec<Value> {
+    let mut all = vec![Value::Null, json!([value])];
+    match value {
+        Value::String(text) => all.extend([
+            json!(""),
+            json!(7),
+            json!(text.to_uppercase()),
+            json!(format!("{text}x")),
+            json!(format!("1{text}")),
+            json!(text.repeat(40)),
+        ]),
+        Value::Number(number) => all.extend([
+            json!(0),
+            json!(-1),
+            json!(2),
+            json!(5),
+            json!(1.5),
+            json!(1_u64 << 40),
+            json!(number.to_string()),
+        ]),
+        Value::Bool(value) => all.extend([json!(!value), json!("true")]),
+        Value::Array(items) => all.extend([
+            json!([]),
+            json!(items.get(1..)),
+            items.iter().chain(items).cloned().collect(),
+        ]),
+        Value::Object(fields) => {
+            for name in fields.keys() {
+                let mut changed = fields.clone();
+                let field = changed.remove(name).unwrap_or_default();
+                all.push(json!(changed));
+                changed.insert(format!("{name}x"), field);
+                all.push(json!(changed));
+            }
+        }
+        Value::Null => {}
+    }
+    all
+}
+
+fn edited(examples: &[Value], seed: usize) -> Option<Value> {
+    let mut resource = choose(&format!("resource {seed}"), examples)?.clone();
+    let mut fields = Vec::new();
+    pointers(resource.get("spec")?, "/spec".to_owned(), &mut fields);
+
+    let value = resource.pointer_mut(choose(&format!("field {seed}"), &fields)?)?;
+    *value = choose(&format!("value {seed}"), &replacements(value))?.clone();
+    Some(renamed(resource, &format!("edit-{seed}")))
+}
+
+fn name(resource: &Value) -> &str {
+    text(resource, "/metadata/name")
+}
+
+pub fn compare(plugin: &Plugin<'_>) -> Result<()> {
+    let examples = examples()?;
+    let edits: Vec<Value> = (0..EDITS)
+        .map(|seed| edited(&examples, seed).context("an edit"))
+        .collect::<Result<_>>()?;
+    write_input(plugin, &[edits.as_slice(), &[dev("dev")?]].concat())?;
+
+    let report: Value = plugin.expect("validate -f input.yaml -o json", 3, &[])?.parse()?;
+    let problems = report
+        .get("problems")
+        .and_then(Value::as_array)
+        .context("the problems")?;
+    let names_with = |severity| -> BTreeSet<&str> {
+        let chosen = problems.iter().filter(|problem| text(problem, "/severity") == severity);
+        chosen
+            .filter_map(|problem| text(problem, "/resource").rsplit('/').next())
+            .collect()
+    };
+    let invalid = names_with("Error");
+
+    let created = kubectl(
+        plugin,
+        "create --dry-run=server -f input.yaml -o name 2>/dev/null || true",
+    )?;
+    let created: BTreeSet<&str> = created.lines().filter_map(|line| line.rsplit('/').next()).collect();
+    let (mut accepted, mut rejected): (Vec<Value>, Vec<Value>) =
+        edits.into_iter().partition(|edit| created.contains(name(edit)));
+    println!(
+        "          the API server rejects {}, and validate {}",
+        rejected.len(),
+        invalid.len()
+    );
+
+    rejected.retain(|edit| !invalid.contains(name(edit)));
+    ensure!(rejected.is_empty(), "only the API server rejects {}", stream(&rejected));
+
+    // Valid resources of most kinds would start pods, and a connector is only checked while its workers run.
+    let doubtful = names_with("Warning");
+    accepted.retain(|edit| match text(edit, "/kind") {
+        "KafkaTopic" | "KafkaUser" => !doubtful.contains(name(edit)),
+        "KafkaConnector" => false,
+        _ => invalid.contains(name(edit)),
+    });
+    compare_with_operator(plugin, &accepted, &invalid)
+}
+
+fn compare_with_operator(plugin: &Plugin<'_>, edits: &[Value], invalid: &BTreeSet<&str>) -> Result<()> {
+    write_input(plugin, edits)?;
+    kubectl(plugin, "create -f input.yaml")?;
+
+    plugin.context.wait_until("the operator agrees", TIMEOUT / 2, || {
+        let all = plugin.context.kubectl_json(&["-n", NAMESPACE, "get", "pkafka"])?;
+        let differs = |resource: &&Value| {
+            let expected = if invalid.contains(name(resource)) {
+                "Stalled"
+            } else {
+                "Ready"
+            };
+            !diagnosis::holds(resource, expected)
+        };
+
+        let differing = diagnosis::items(&all).iter().filter(differs);
+        let lines: String = differing
+            .map(|resource| format!("\n{}: {}", name(resource), diagnosis::summary(resource)))
+            .collect();
+        ensure!(lines.is_empty(), "{lines}");
+        Ok(Some(()))
+    })?;
+    println!("          the operator agrees on {} others", edits.len());
+    Ok(())
+}
