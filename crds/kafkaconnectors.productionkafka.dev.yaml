@@ -85,9 +85,6 @@ spec:
             - class
             - connect
             type: object
-            x-kubernetes-validations:
-            - message: "connect can't be changed: the connector's offsets belong to its KafkaConnect"
-              rule: self.connect == oldSelf.connect
           status:
             default:
               observedGeneration: -1
@@ -139,6 +136,13 @@ spec:
                 format: int64
                 nullable: true
                 type: integer
+              onDeniedWrite:
+                description: What a connector does with a record that Kafka denies.
+                enum:
+                - Fail
+                - Drop
+                nullable: true
+                type: string
               restarts:
                 description: How often the operator has restarted failed tasks.
                 format: int64
@@ -157,6 +161,9 @@ spec:
                 - null
                 nullable: true
                 type: string
+              suspended:
+                description: "`capacity.protectDisks` of the cluster has stopped the connector, and it hasn't been resumed yet."
+                type: boolean
               tasks:
                 description: At most 20 tasks, the failed ones first.
                 items:
@@ -197,6 +204,14 @@ spec:
         x-kubernetes-validations:
         - message: "metadata.name can have at most 120 characters: it's part of names in Kafka"
           rule: size(self.metadata.name) <= 120
+        - fieldPath: .spec.connect
+          message: "connect can't be changed: the connector's offsets belong to its KafkaConnect"
+          rule: >-
+            (has(self.spec.connect) == has(oldSelf.spec.connect) &&
+            (!has(self.spec.connect) || self.spec.connect == oldSelf.spec.connect)) || (has(oldSelf.status) &&
+            has(oldSelf.status.conditions) && size(oldSelf.status.conditions) > 0 &&
+            oldSelf.status.conditions[0].type == 'Ready' && oldSelf.status.conditions[0].status == 'False'
+            && !has(oldSelf.status.restarts))
     served: true
     storage: true
     subresources:

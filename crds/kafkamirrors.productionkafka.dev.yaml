@@ -1700,8 +1700,6 @@ spec:
             - topics
             type: object
             x-kubernetes-validations:
-            - message: "cluster can't be changed: create a KafkaMirror for the other cluster"
-              rule: self.cluster == oldSelf.cluster
             - message: "topicPrefix can't be changed: create another KafkaMirror"
               rule: "(has(self.topicPrefix) ? self.topicPrefix : '') == (has(oldSelf.topicPrefix) ? oldSelf.topicPrefix : '')"
           status:
@@ -1897,6 +1895,15 @@ spec:
           rule: size(self.metadata.name) <= 20
         - message: "with mirrorMaker, metadata.name can have no dots: it's part of the workers' host names"
           rule: "!has(self.spec.mirrorMaker) || !self.metadata.name.contains('.')"
+        - fieldPath: .spec.cluster
+          message: "cluster can't be changed: create a KafkaMirror for the other cluster"
+          rule: >-
+            (has(self.spec.cluster) == has(oldSelf.spec.cluster) &&
+            (!has(self.spec.cluster) || self.spec.cluster == oldSelf.spec.cluster)) || (has(oldSelf.status) &&
+            has(oldSelf.status.conditions) && size(oldSelf.status.conditions) > 0 &&
+            oldSelf.status.conditions[0].type == 'Ready' && oldSelf.status.conditions[0].status == 'False'
+            && has(oldSelf.status.nextAction) && oldSelf.status.nextAction.startsWith('there
+            is no ProductionKafka'))
     served: true
     storage: true
     subresources:

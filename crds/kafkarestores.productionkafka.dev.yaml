@@ -1705,8 +1705,6 @@ spec:
             - topics
             type: object
             x-kubernetes-validations:
-            - message: "cluster can't be changed: create another KafkaRestore"
-              rule: self.cluster == oldSelf.cluster
             - message: "what is restored can only be changed in a dry run: create another KafkaRestore"
               rule: "oldSelf.dryRun || (!self.dryRun && self.storage.url == oldSelf.storage.url && self.topics == oldSelf.topics && self.groups == oldSelf.groups && (has(self.until) ? has(oldSelf.until) && self.until == oldSelf.until : !has(oldSelf.until)) && (has(self.prefix) ? self.prefix : '') == (has(oldSelf.prefix) ? oldSelf.prefix : ''))"
             - message: "endAtCheckpoint can only be changed in a dry run: create another KafkaRestore"
@@ -1873,6 +1871,15 @@ spec:
         x-kubernetes-validations:
         - message: "metadata.name can have at most 40 characters and no dots: it's part of the names of pods"
           rule: size(self.metadata.name) <= 40 && !self.metadata.name.contains('.')
+        - fieldPath: .spec.cluster
+          message: "cluster can't be changed: create another KafkaRestore"
+          rule: >-
+            (has(self.spec.cluster) == has(oldSelf.spec.cluster) &&
+            (!has(self.spec.cluster) || self.spec.cluster == oldSelf.spec.cluster)) || (has(oldSelf.status) &&
+            has(oldSelf.status.conditions) && size(oldSelf.status.conditions) > 0 &&
+            oldSelf.status.conditions[0].type == 'Ready' && oldSelf.status.conditions[0].status == 'False'
+            && has(oldSelf.status.nextAction) && oldSelf.status.nextAction.startsWith('there
+            is no ProductionKafka') && !has(oldSelf.status.phase))
     served: true
     storage: true
     subresources:

@@ -99,19 +99,6 @@ spec:
             required:
             - cluster
             type: object
-            x-kubernetes-validations:
-            - message: "cluster can't be changed: create a KafkaTopic for the other cluster"
-              rule: self.cluster == oldSelf.cluster
-            - message: "clusterNamespace can't be changed: delete the resource and create it again"
-              rule: >-
-                has(self.clusterNamespace) == has(oldSelf.clusterNamespace) &&
-                (!has(self.clusterNamespace) || self.clusterNamespace == oldSelf.clusterNamespace)
-            - message: "topicName can't be changed: create another KafkaTopic"
-              rule: >-
-                has(self.topicName) == has(oldSelf.topicName) && (!has(self.topicName) ||
-                self.topicName == oldSelf.topicName)
-            - message: "partitions can't be lowered: Kafka can't take partitions away without losing their records"
-              rule: "!has(self.partitions) || !has(oldSelf.partitions) || self.partitions >= oldSelf.partitions"
           status:
             default:
               observedGeneration: -1
@@ -201,6 +188,42 @@ spec:
         - spec
         title: KafkaTopic
         type: object
+        x-kubernetes-validations:
+        - fieldPath: .spec.cluster
+          message: "cluster can't be changed: create a KafkaTopic for the other cluster"
+          rule: >-
+            (has(self.spec.cluster) == has(oldSelf.spec.cluster) &&
+            (!has(self.spec.cluster) || self.spec.cluster == oldSelf.spec.cluster)) || (has(oldSelf.status) &&
+            has(oldSelf.status.conditions) && size(oldSelf.status.conditions) > 0 &&
+            oldSelf.status.conditions[0].type == 'Ready' && oldSelf.status.conditions[0].status == 'False'
+            && !has(oldSelf.status.topicId) && !has(oldSelf.status.appliedConfig))
+        - fieldPath: .spec.clusterNamespace
+          message: "clusterNamespace can't be changed: delete the resource and create it again"
+          rule: >-
+            (has(self.spec.clusterNamespace) == has(oldSelf.spec.clusterNamespace) &&
+            (!has(self.spec.clusterNamespace) || self.spec.clusterNamespace ==
+            oldSelf.spec.clusterNamespace)) || (has(oldSelf.status) && has(oldSelf.status.conditions) &&
+            size(oldSelf.status.conditions) > 0 && oldSelf.status.conditions[0].type == 'Ready' &&
+            oldSelf.status.conditions[0].status == 'False' && !has(oldSelf.status.topicId) &&
+            !has(oldSelf.status.appliedConfig))
+        - fieldPath: .spec.topicName
+          message: "topicName can't be changed: create another KafkaTopic"
+          rule: >-
+            (has(self.spec.topicName) == has(oldSelf.spec.topicName) &&
+            (!has(self.spec.topicName) || self.spec.topicName == oldSelf.spec.topicName)) ||
+            (has(oldSelf.status) && has(oldSelf.status.conditions) && size(oldSelf.status.conditions) > 0 &&
+            oldSelf.status.conditions[0].type == 'Ready' && oldSelf.status.conditions[0].status
+            == 'False' && !has(oldSelf.status.topicId) && !has(oldSelf.status.appliedConfig))
+        - fieldPath: .spec.partitions
+          message: "partitions can't be lowered: Kafka can't take partitions away without losing their records"
+          rule: >-
+            (!has(self.spec.partitions) || !has(oldSelf.spec.partitions) ||
+            self.spec.partitions >= oldSelf.spec.partitions || (has(oldSelf.status) &&
+            has(oldSelf.status.partitions) && self.spec.partitions >= oldSelf.status.partitions)) ||
+            (has(oldSelf.status) && has(oldSelf.status.conditions) && size(oldSelf.status.conditions) > 0
+            && oldSelf.status.conditions[0].type == 'Ready' &&
+            oldSelf.status.conditions[0].status == 'False' && !has(oldSelf.status.topicId) &&
+            !has(oldSelf.status.appliedConfig))
     served: true
     storage: true
     subresources:

@@ -1689,9 +1689,6 @@ spec:
             - cluster
             - storage
             type: object
-            x-kubernetes-validations:
-            - message: "cluster can't be changed: create a KafkaBackup for the other cluster"
-              rule: self.cluster == oldSelf.cluster
           status:
             default:
               observedGeneration: -1
@@ -1809,6 +1806,15 @@ spec:
         x-kubernetes-validations:
         - message: "metadata.name can have at most 40 characters and no dots: it's part of the names of pods"
           rule: size(self.metadata.name) <= 40 && !self.metadata.name.contains('.')
+        - fieldPath: .spec.cluster
+          message: "cluster can't be changed: create a KafkaBackup for the other cluster"
+          rule: >-
+            (has(self.spec.cluster) == has(oldSelf.spec.cluster) &&
+            (!has(self.spec.cluster) || self.spec.cluster == oldSelf.spec.cluster)) || (has(oldSelf.status) &&
+            has(oldSelf.status.conditions) && size(oldSelf.status.conditions) > 0 &&
+            oldSelf.status.conditions[0].type == 'Ready' && oldSelf.status.conditions[0].status == 'False'
+            && has(oldSelf.status.nextAction) && oldSelf.status.nextAction.startsWith('there
+            is no ProductionKafka') && !has(oldSelf.status.completeUntil))
     served: true
     storage: true
     subresources:

@@ -1841,9 +1841,6 @@ spec:
             required:
             - cluster
             type: object
-            x-kubernetes-validations:
-            - message: "cluster can't be changed: create a KafkaConnect for the other cluster"
-              rule: self.cluster == oldSelf.cluster
           status:
             default:
               observedGeneration: -1
@@ -1939,6 +1936,16 @@ spec:
         x-kubernetes-validations:
         - message: "metadata.name can have at most 40 characters and no dots: it's part of the workers' host names"
           rule: size(self.metadata.name) <= 40 && !self.metadata.name.contains('.')
+        - fieldPath: .spec.cluster
+          message: "cluster can't be changed: create a KafkaConnect for the other cluster"
+          rule: >-
+            (has(self.spec.cluster) == has(oldSelf.spec.cluster) &&
+            (!has(self.spec.cluster) || self.spec.cluster == oldSelf.spec.cluster)) || (has(oldSelf.status) &&
+            has(oldSelf.status.conditions) && size(oldSelf.status.conditions) > 0 &&
+            oldSelf.status.conditions[0].type == 'Ready' && oldSelf.status.conditions[0].status == 'False'
+            && has(oldSelf.status.nextAction) && oldSelf.status.nextAction.startsWith('there
+            is no ProductionKafka') && !has(oldSelf.status.plugins) &&
+            oldSelf.status.replicas == 0)
     served: true
     storage: true
     subresources:

@@ -382,12 +382,6 @@ spec:
             - cluster
             type: object
             x-kubernetes-validations:
-            - message: "cluster can't be changed: create a KafkaUser for the other cluster"
-              rule: self.cluster == oldSelf.cluster
-            - message: "clusterNamespace can't be changed: delete the resource and create it again"
-              rule: >-
-                has(self.clusterNamespace) == has(oldSelf.clusterNamespace) &&
-                (!has(self.clusterNamespace) || self.clusterNamespace == oldSelf.clusterNamespace)
             - message: "listener isn't possible with type: External: such a user has no Secret"
               rule: "!has(self.listener) || self.authentication.type != 'External'"
             - message: "pkcs12 isn't possible with type: External: such a user has no Secret"
@@ -396,10 +390,6 @@ spec:
               rule: "!has(self.secretAlias) || self.authentication.type != 'External'"
             - message: "secretAlias can't end with -kafka-credentials: such names belong to the Secrets of users"
               rule: "!has(self.secretAlias) || !self.secretAlias.endsWith('-kafka-credentials')"
-            - message: "authentication.type can't be changed: create a KafkaUser with another name, move the application to its Secret, then delete this one"
-              rule: self.authentication.type == oldSelf.authentication.type
-            - message: "authentication.principalName can't be changed: delete the KafkaUser and create it again"
-              rule: "!has(self.authentication.principalName) && !has(oldSelf.authentication.principalName) || has(self.authentication.principalName) && has(oldSelf.authentication.principalName) && self.authentication.principalName == oldSelf.authentication.principalName"
           status:
             default:
               observedGeneration: -1
@@ -550,6 +540,42 @@ spec:
         x-kubernetes-validations:
         - message: "metadata.name can have at most 60 characters: it's the user's name in Kafka and part of its certificate"
           rule: size(self.metadata.name) <= 60
+        - fieldPath: .spec.cluster
+          message: "cluster can't be changed: create a KafkaUser for the other cluster"
+          rule: >-
+            (has(self.spec.cluster) == has(oldSelf.spec.cluster) &&
+            (!has(self.spec.cluster) || self.spec.cluster == oldSelf.spec.cluster)) || (has(oldSelf.status) &&
+            has(oldSelf.status.conditions) && size(oldSelf.status.conditions) > 0 &&
+            oldSelf.status.conditions[0].type == 'Ready' && oldSelf.status.conditions[0].status == 'False'
+            && !has(oldSelf.status.applied) && !has(oldSelf.status.secret))
+        - fieldPath: .spec.clusterNamespace
+          message: "clusterNamespace can't be changed: delete the resource and create it again"
+          rule: >-
+            (has(self.spec.clusterNamespace) == has(oldSelf.spec.clusterNamespace) &&
+            (!has(self.spec.clusterNamespace) || self.spec.clusterNamespace ==
+            oldSelf.spec.clusterNamespace)) || (has(oldSelf.status) && has(oldSelf.status.conditions) &&
+            size(oldSelf.status.conditions) > 0 && oldSelf.status.conditions[0].type == 'Ready' &&
+            oldSelf.status.conditions[0].status == 'False' && !has(oldSelf.status.applied) &&
+            !has(oldSelf.status.secret))
+        - fieldPath: .spec.authentication.type
+          message: "authentication.type can't be changed: create a KafkaUser with another name, move the application to its Secret, then delete this one"
+          rule: >-
+            (has(self.spec.authentication.type) == has(oldSelf.spec.authentication.type) &&
+            (!has(self.spec.authentication.type) || self.spec.authentication.type ==
+            oldSelf.spec.authentication.type)) || (has(oldSelf.status) &&
+            has(oldSelf.status.conditions) && size(oldSelf.status.conditions) > 0 && oldSelf.status.conditions[0].type
+            == 'Ready' && oldSelf.status.conditions[0].status == 'False' &&
+            !has(oldSelf.status.applied) && !has(oldSelf.status.secret))
+        - fieldPath: .spec.authentication.principalName
+          message: "authentication.principalName can't be changed: delete the KafkaUser and create it again"
+          rule: >-
+            (has(self.spec.authentication.principalName) ==
+            has(oldSelf.spec.authentication.principalName) && (!has(self.spec.authentication.principalName) ||
+            self.spec.authentication.principalName == oldSelf.spec.authentication.principalName)) ||
+            (has(oldSelf.status) && has(oldSelf.status.conditions) &&
+            size(oldSelf.status.conditions) > 0 && oldSelf.status.conditions[0].type == 'Ready' &&
+            oldSelf.status.conditions[0].status == 'False' && !has(oldSelf.status.applied) &&
+            !has(oldSelf.status.secret))
     served: true
     storage: true
     subresources:
