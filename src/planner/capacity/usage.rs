@@ -20,6 +20,8 @@ pub struct Volume {
     pub read_at: Timestamp,
     /// How fast it has filled between the last readings.
     pub fill_rate: Rate,
+    /// The same between the last two readings only.
+    pub last_fill_rate: Rate,
     /// What it gains in six hours and in a day, at the write rates of the last hour and within retention.
     pub growth_in_six_hours: Bytes,
     pub growth_in_a_day: Bytes,
@@ -48,6 +50,7 @@ impl Volume {
             .saturating_sub(before.used.0)
             .checked_div(seconds.max(0).unsigned_abs());
         self.fill_rate = rate.map_or(before.fill_rate, |rate| Rate(rate.midpoint(before.fill_rate.0)));
+        self.last_fill_rate = rate.map_or(before.last_fill_rate, Rate);
     }
 
     pub const fn free(&self) -> Bytes {

@@ -365,3 +365,14 @@ fn restarts_and_drains_wait_while_another_broker_is_about_to_be_full() {
         assert!(!has_event(&simulation, "WritesThrottled"));
     });
 }
+
+#[test]
+fn a_burst_from_before_the_quota_causes_no_denial() {
+    on_one_thread(async {
+        let mut simulation = protected().await;
+        fill(&simulation, &BROKERS, 97);
+        readings(&mut simulation, 4).await;
+
+        assert_eq!(status(&simulation)["cause"], "WritesThrottled");
+    });
+}

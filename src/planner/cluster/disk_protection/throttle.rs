@@ -35,13 +35,14 @@ pub fn tighten(loss: &Loss<'_>, plan: &mut Plan) -> ThrottledWrites {
     throttled.volumes.extend(loss.volumes);
 
     let stepped_at = throttled.stepped_at;
-    let is_still_full_within = |time| {
+    let is_still_full_within = |time: Seconds| {
+        // A large burst from before the quota stays in the average for longer than the settling time.
         let shows_effect = |volume: &&Volume| volume.read_at.duration_since(stepped_at) >= SETTLING_TIME;
         before.is_some()
             && loss
                 .usages()
                 .filter(shows_effect)
-                .any(|volume| volume.is_full_within(time))
+                .any(|volume| volume.is_full_within(time) && volume.last_fill_rate * time >= volume.free())
     };
 
     // The quota counts for each client, and their number is unknown.
