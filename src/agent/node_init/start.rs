@@ -71,6 +71,7 @@ async fn wait(args: &ConfigureArgs, config: &NodeConfig, starting: &Path) -> Res
     let was_behind = matches!(reported, Some(BlockReason::FewerRecords | BlockReason::OtherBrokers));
     let mut check = ReplicaCheck::new(config, was_behind);
     let began = Instant::now();
+    let mut has_waited = reported.is_some();
 
     loop {
         let checked = Instant::now();
@@ -82,6 +83,7 @@ async fn wait(args: &ConfigureArgs, config: &NodeConfig, starting: &Path) -> Res
             block => block,
         };
         let Some(block) = block else { break };
+        has_waited = true;
 
         let message = format!("the broker doesn't start, because {}", block.message);
         println!("{message}\n{}", block.details);
@@ -105,7 +107,7 @@ async fn wait(args: &ConfigureArgs, config: &NodeConfig, starting: &Path) -> Res
         }
     }
 
-    if reported.is_some() {
+    if has_waited {
         println!("{WAIT_ENDED}");
     }
     write(&marker_path, "")

@@ -50,11 +50,9 @@ pub async fn run(args: Args) -> CommandResult {
     let abandoned: BTreeSet<i32> = args.without.iter().copied().collect();
 
     let mut notes = Vec::new();
-    let rows = match partitions(&cluster).await {
-        Ok((kafka, partitions)) => Some(elect_all(&args, &kafka, partitions, &waiting, &mut notes).await?),
-        // After a power cut, all brokers may wait for one that stays away.
-        Err(_) if waiting.iter().any(WaitingBroker::waits_for_others) && waiting::runs_no_broker(&cluster) => None,
-        Err(error) => return Err(error),
+    let rows = match partitions_if_any_runs(&cluster, &waiting).await? {
+        Some((kafka, partitions)) => Some(elect_all(&args, &kafka, partitions, &waiting, &mut notes).await?),
+        None => None,
     };
 
     let repaired = rows.iter().flatten().filter(|row| row.gets_leader());
@@ -79,6 +77,25 @@ pub async fn run(args: Args) -> CommandResult {
     Ok(exit_code(
         stays_offline || rows.is_none() && !waits.iter().any(|wait| wait.can_start),
     ))
+}
+
+/// After a power cut, all brokers may wait for one that stays away.
+async fn partitions_if_any_runs(
+    cluster: &SelectedCluster,
+    waiting: &[WaitingBroker],
+) -> Result<Option<(KafkaClient, Vec<PartitionState>)>, CommandError> {
+    if waiting::all_wait_or_are_absent(cluster, waiting) {
+        return Ok(None);
+    }
+
+    match partitions(cluster).await {
+        Ok(answer) => Ok(Some(answer)),
+        Err(_) if waiting.iter().any(WaitingBroker::waits_for_others) && waiting::runs_no_broker(cluster) => Ok(None),
+        Err(error) => {
+            output::note("if the brokers have only just started, they haven't compared their logs yet: try again");
+            Err(error)
+        }
+    }
 }
 
 async fn partitions(cluster: &SelectedCluster) -> Result<(KafkaClient, Vec<PartitionState>), CommandError> {

@@ -50,10 +50,16 @@ pub async fn brokers(cluster: &SelectedCluster) -> Result<Vec<WaitingBroker>, Co
     };
 
     let mut waiting = Vec::new();
-    let pods = cluster.pods.iter().map(KafkaPod::of);
-    for pod in pods.filter(|pod| pod.start_blocked.is_some()) {
+    for pod in broker_pods(cluster).filter(|pod| pod.start_blocked.is_some() || !pod.ready) {
         let read = api.logs(&pod.name, &last_lines);
-        let log = bounded("read the log of", "Pod", &pod.namespace, &pod.name, read).await?;
+        let read = bounded("read the log of", "Pod", &pod.namespace, &pod.name, read).await;
+
+        // A pod logs its wait long before its status has it. The others may have no log yet, or be unreachable.
+        let log = match read {
+            Ok(log) if last_report::<WaitReasons>(&log, REASONS_PREFIX).is_some() => log,
+            _ if pod.start_blocked.is_none() => continue,
+            read => read?,
+        };
 
         if let Some((id, replicas)) = pod.node_id.zip(last_report(&log, REPORT_PREFIX)) {
             waiting.push(WaitingBroker {
@@ -68,9 +74,27 @@ pub async fn brokers(cluster: &SelectedCluster) -> Result<Vec<WaitingBroker>, Co
     Ok(waiting)
 }
 
+fn broker_pods(cluster: &SelectedCluster) -> impl Iterator<Item = KafkaPod> {
+    cluster
+        .pods
+        .iter()
+        .filter(|pod| pod.labels().contains_key(BROKER))
+        .map(KafkaPod::of)
+}
+
 pub fn runs_no_broker(cluster: &SelectedCluster) -> bool {
-    let mut brokers = cluster.pods.iter().filter(|pod| pod.labels().contains_key(BROKER));
-    !brokers.any(|pod| KafkaPod::of(pod).ready)
+    !broker_pods(cluster).any(|pod| pod.ready)
+}
+
+/// Whether each broker waits, or doesn't answer those that do. The pod of a dead machine stays ready for a while.
+pub fn all_wait_or_are_absent(cluster: &SelectedCluster, waiting: &[WaitingBroker]) -> bool {
+    let is_down = |id| {
+        waiting
+            .iter()
+            .any(|broker| broker.id == id || broker.reasons.absent_brokers.contains(&id))
+    };
+    waiting.iter().any(WaitingBroker::waits_for_others)
+        && broker_pods(cluster).all(|pod| pod.node_id.is_some_and(is_down))
 }
 
 fn last_report<T: DeserializeOwned>(log: &str, prefix: &str) -> Option<T> {

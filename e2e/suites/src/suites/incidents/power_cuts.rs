@@ -142,9 +142,10 @@ pub fn dead_machine(cluster: &mut TestCluster<'_>) -> Result<()> {
     cut_in_half(cluster, 102, "dead-1")?;
     reboot(cluster, &others)?;
 
-    cluster.wait_status("nodes[*].message", "broker 100 may have records that it has lost")?;
     let waits = ["broker 101 waits for 100", "broker 102 waits for 100"];
     println!("{}", cluster.plugin.eventually("elect orders", 3, &waits)?);
+    cluster.wait_status("nextAction", "broker 100 may have records that it has lost")?;
+
     let starts = ["broker 101 starts without 100", "broker 102 starts without 100"];
     println!(
         "{}",
