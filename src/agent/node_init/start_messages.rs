@@ -44,7 +44,7 @@ pub fn explain(obstacle: &StartObstacle, cluster: &StartCheck) -> String {
         }
         StartObstacle::BrokerAbsent { broker } => format!(
             "it has crashed, and broker {broker} may have records that it has lost; it waits for up to {minutes} \
-             minutes; start that broker, or run {elect} to go on without it"
+             minutes; start that broker, or run {elect} to go on without it (docs/runbooks/power-cut.md)"
         ),
         StartObstacle::BrokerCopying { broker } => {
             format!(

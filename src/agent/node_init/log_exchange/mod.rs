@@ -89,7 +89,7 @@ impl LogExchange {
                 Ok(logs) => self.remember(*broker, logs),
                 Err(error) => match self.known().peers.get_mut(broker) {
                     Some(peer) => peer.is_waiting = false,
-                    None => eprintln!("broker {broker} isn't waiting for its start: {error}"),
+                    None => eprintln!("broker {broker} doesn't answer the comparison of logs: {error}"),
                 },
             }
         }

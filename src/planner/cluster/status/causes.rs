@@ -214,6 +214,7 @@ fn of_nodes(input: &ClusterInput, status: &ProductionKafkaStatus) -> Option<Noti
     let down = status.nodes.iter().filter(is_down);
     let all = status.nodes.len();
     let running = all - down.clone().count();
+    let blocked = down.clone().find(|node| cause(node) == Cause::StartBlocked);
     let node = down.min_by_key(|node| cause(node))?;
 
     let id = node.id;
@@ -229,7 +230,15 @@ fn of_nodes(input: &ClusterInput, status: &ProductionKafkaStatus) -> Option<Noti
         }
         _ => node.message.clone().unwrap_or_default(),
     };
-    Some(cause(node).with(format!("node {id} is {phase}: {why} ({running} of {all} nodes run)")))
+
+    // If the failing node stays down, ending the other one's wait is the remedy.
+    let other = blocked
+        .filter(|other| other.id != id)
+        .and_then(|other| Some(format!("; node {}: {}", other.id, other.message.as_ref()?)));
+    let other = other.unwrap_or_default();
+    Some(cause(node).with(format!(
+        "node {id} is {phase}: {why}{other} ({running} of {all} nodes run)"
+    )))
 }
 
 /// Nodes that are being restarted, or have just been: the watch cache may not have their new pods yet. They don't make
