@@ -21,6 +21,8 @@ pub struct ThrottledWrites {
     pub largest_topics: Vec<String>,
     /// The quota isn't enough. Connectors stop, and then writes are denied.
     pub denial_due_since: Option<Timestamp>,
+    /// When the connectors that ignore errors were found stopped after that.
+    pub connectors_stopped_at: Option<Timestamp>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

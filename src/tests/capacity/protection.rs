@@ -376,3 +376,25 @@ fn a_burst_from_before_the_quota_causes_no_denial() {
         assert_eq!(status(&simulation)["cause"], "WritesThrottled");
     });
 }
+
+#[test]
+fn the_tasks_of_a_stopped_connector_get_time_to_end_before_a_denial() {
+    on_one_thread(async {
+        let mut simulation = with_connectors().await;
+        fill(&simulation, &BROKERS, 99);
+        assert!(
+            simulation
+                .until(|simulation| connector_states(simulation) == ["RUNNING", "STOPPED"])
+                .await
+        );
+        let stopped_at = super::clock::now();
+
+        assert!(
+            simulation
+                .until(|simulation| !denied_topics(simulation).is_empty())
+                .await
+        );
+
+        assert!(super::clock::now().duration_since(stopped_at).as_secs() >= 30);
+    });
+}

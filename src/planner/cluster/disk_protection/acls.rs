@@ -17,6 +17,8 @@ use std::collections::BTreeSet;
 
 /// Connectors are reconciled every five seconds. By this time they have got the request, and their status is newer than it.
 const CONNECTOR_STOP_TIME: SignedDuration = SignedDuration::from_secs(15);
+/// A connector is reported as stopped while its tasks still send, for the 20 s of `task.shutdown.graceful.timeout.ms`.
+const TASK_STOP_TIME: SignedDuration = SignedDuration::from_secs(30);
 
 pub fn denial(topic: &str) -> AclBinding {
     AclBinding {
@@ -33,9 +35,15 @@ pub fn denial(topic: &str) -> AclBinding {
 /// A connector that would drop records is awaited without a time limit: an outage loses none.
 pub fn may_begin(input: &ClusterInput, throttled: &ThrottledWrites) -> bool {
     let writers = &input.snapshot.writing_connectors;
-    throttled.denial_due_since.is_some_and(|since| {
-        !writers.exist || writers.would_drop_records.is_empty() && !is_recent(since, CONNECTOR_STOP_TIME, input.now)
-    })
+    let has_passed = |since: Option<_>, time| since.is_some_and(|since| !is_recent(since, time, input.now));
+
+    if writers.any_ignores_errors {
+        has_passed(throttled.connectors_stopped_at, TASK_STOP_TIME)
+    } else if writers.exist {
+        has_passed(throttled.denial_due_since, CONNECTOR_STOP_TIME)
+    } else {
+        throttled.denial_due_since.is_some()
+    }
 }
 
 pub fn deny(loss: &Loss<'_>, throttled: &ThrottledWrites, plan: &mut Plan) {

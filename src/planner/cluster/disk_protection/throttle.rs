@@ -54,6 +54,10 @@ pub fn tighten(loss: &Loss<'_>, plan: &mut Plan) -> ThrottledWrites {
         throttled.denial_due_since.get_or_insert(input.now);
     }
 
+    let have_stopped =
+        throttled.denial_due_since.is_some() && input.snapshot.writing_connectors.would_drop_records.is_empty();
+    throttled.connectors_stopped_at = have_stopped.then(|| throttled.connectors_stopped_at.unwrap_or(input.now));
+
     // If the quotas can't be read, the denial must still follow.
     let existing = plan.read(Read::Quotas, input.live.quotas.as_ref());
     let changes = existing
