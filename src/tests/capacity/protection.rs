@@ -370,6 +370,7 @@ fn restarts_and_drains_wait_while_another_broker_is_about_to_be_full() {
 fn a_burst_from_before_the_quota_causes_no_denial() {
     on_one_thread(async {
         let mut simulation = protected().await;
+        readings(&mut simulation, 1).await;
         fill(&simulation, &BROKERS, 97);
         readings(&mut simulation, 4).await;
 
