@@ -116,9 +116,19 @@ pub fn two_losses(cluster: &mut TestCluster<'_>) -> Result<()> {
     for (topic, broker) in [("first", 101), ("second", 102)] {
         cluster.create_topic(topic, &broker.to_string(), 1)?;
         cluster.write(topic, 100)?;
+        let uid = cluster.pod_uid(broker)?;
         cluster.lose_volumes(broker, &[0, 1])?;
-        cluster.wait_status("dataLoss.message", &format!("{topic}-0"))?;
-        cluster.wait_status("brokers", "3/3")?;
+        cluster.wait_replaced(broker, &uid)?;
+
+        // Kafka doesn't always elect the empty replica by itself.
+        cluster.context.wait_until("the loss is reported", TIMEOUT, || {
+            if cluster.status("nextAction")?.contains("productionkafka elect") {
+                cluster.plugin.expect("elect orders --yes", 0, &[])?;
+            }
+            let message = cluster.status("dataLoss.message")?;
+            ensure!(message.contains(&format!("{topic}-0")), "{message}");
+            Ok(Some(()))
+        })?;
     }
 
     let message = cluster.status("dataLoss.message")?;
