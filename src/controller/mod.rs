@@ -18,6 +18,7 @@ pub(crate) mod mirror;
 pub mod not_allowed;
 pub mod queue;
 pub(crate) mod reconcilers;
+mod records;
 pub(crate) mod resource;
 pub(crate) mod topic;
 pub(crate) mod user;

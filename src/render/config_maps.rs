@@ -102,13 +102,18 @@ pub fn identity_config_map(names: &ClusterNames, state: &ClusterState) -> Desire
 /// Certificates of deleted users by name of the `KafkaUser`, in a ConfigMap that survives the deletion of the
 /// resource.
 pub fn former_users_config_map(names: &ClusterNames, texts: BTreeMap<String, String>) -> DesiredObject {
-    users_config_map(names, &names.former_users(), texts)
+    records_config_map(names, &names.former_users(), Component::Credentials, texts)
 }
 
-/// A record of users that outlives the cluster's resource.
-pub(crate) fn users_config_map(names: &ClusterNames, name: &str, texts: BTreeMap<String, String>) -> DesiredObject {
+/// A ConfigMap about deleted resources, which outlives the cluster's resource.
+pub(crate) fn records_config_map(
+    names: &ClusterNames,
+    name: &str,
+    component: Component,
+    texts: BTreeMap<String, String>,
+) -> DesiredObject {
     let object = ConfigMap {
-        metadata: labels::surviving(&names.namespace, name, labels::labels(names, Component::Credentials)),
+        metadata: labels::surviving(&names.namespace, name, labels::labels(names, component)),
         data: Some(texts),
         ..ConfigMap::default()
     };

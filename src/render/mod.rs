@@ -45,7 +45,7 @@ pub(crate) mod tests;
 
 pub use acl_job::{DOCUMENT as ACL_DOCUMENT, acl_job};
 pub use client_properties::{ClientCredentials, MOUNT, client_files};
-pub(crate) use config_maps::users_config_map;
+pub(crate) use config_maps::records_config_map;
 pub use config_maps::{ACCEPTED, accepted_config_map, former_users_config_map, identity_config_map};
 pub use containers::{CONFIG_HASH, DEFAULT_OPERATOR_IMAGE, PREPARE};
 pub use deletion_marker::{deletion_marker, deletion_marker_name};

@@ -3,16 +3,17 @@
 
 use super::change::Change;
 use super::deletion::{first_problem, kept, names_with_certificates};
-use super::foreign_access::{Others, was_applied};
+use super::foreign_access::Others;
 use super::principals::{FINALIZER, has_finalizer, name_of};
 use super::reconciliation::Reconciliation;
 use super::snapshot::UsersSnapshot;
-use super::{quotas, refresh, revoked_certificates, scram};
-use crate::api::{KafkaUser, TeamResource as _, UserAuthenticationType};
+use super::{quotas, refresh, revoked_certificates, scram, succession};
+use crate::api::{KafkaUser, UserAuthenticationType};
 use crate::controller::cluster::deletion_protection;
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::controller::queue::requeue::RECHECK_INTERVAL;
+use crate::controller::records::Records;
 use crate::error::{ReconcileError, in_kafka};
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::finalizers::{self, Finalizer};
@@ -24,12 +25,11 @@ use crate::planner::acl::line;
 use crate::planner::quotas as quota;
 use crate::planner::ready_state::ReadyState;
 use crate::planner::reasons::UserReason;
-use crate::render::labels::{MANAGED_BY, OPERATOR};
-use crate::render::{self, ObjectKind};
+use crate::render::ObjectKind;
+use crate::render::labels::Component;
 use kube::ResourceExt as _;
-use kube::core::DynamicObject;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -72,17 +72,6 @@ fn key(names: &ClusterNames) -> ObjectKey {
     ObjectKey::new(ObjectKind::ConfigMap, &names.namespace, &names.deleted_users())
 }
 
-async fn read(context: &Context, names: &ClusterNames) -> Result<Option<DynamicObject>, ReconcileError> {
-    let live = request::get(context, &key(names)).await?;
-    Ok(live.filter(|live| live.labels().get(MANAGED_BY).is_some_and(|manager| manager == OPERATOR)))
-}
-
-fn entries(live: &DynamicObject) -> BTreeMap<String, String> {
-    let data = live.data.get("data").and_then(Value::as_object).into_iter().flatten();
-    data.filter_map(|(uid, text)| Some((uid.clone(), text.as_str()?.to_owned())))
-        .collect()
-}
-
 /// Removes the finalizers of all users if the cluster doesn't exist. If it exists but doesn't answer, the users wait.
 pub(super) async fn release_without_cluster(
     context: &Context,
@@ -117,13 +106,10 @@ async fn record(context: &Context, names: &ClusterNames, users: &[&KafkaUser]) -
         return Ok(());
     }
 
-    let live = read(context, names).await?;
-    texts.extend(live.iter().flat_map(entries));
-    let child = render::users_config_map(names, &names.deleted_users(), texts);
-    let version = live.and_then(|live| live.resource_version());
-    apply::create_or_replace(context, &names.namespace, &child, version.as_deref())
-        .await
-        .map(drop)
+    let mut records = Records::read(context, names, names.deleted_users()).await?;
+    texts.append(&mut records.entries);
+    records.entries = texts;
+    records.write(context, names, Component::Credentials).await
 }
 
 /// Returns the names that aren't free yet. New users with them must wait, so that they inherit nothing.
@@ -136,19 +122,14 @@ pub(super) async fn finish(
     if context.objects.child(&key(names)).is_none() {
         return Ok(BTreeSet::new());
     }
-    let Some(live) = read(context, names).await? else {
+    let records = Records::read(context, names, names.deleted_users()).await?;
+    let Some(map_uid) = records.uid.clone() else {
         return Ok(BTreeSet::new());
     };
 
-    let is_applied = |user: &KafkaUser| {
-        let cached = reconciliation.cache.users.get(&user.full_name());
-        was_applied(user) || cached.is_some_and(|cached| cached.others.is_some())
-    };
-    let applied = reconciliation.staying.iter().filter(|user| is_applied(user));
-    let in_use: BTreeSet<String> = applied.map(|user| name_of(user)).collect();
-
+    let in_use = succession::names_in_use(reconciliation);
     let mut deleted = Vec::new();
-    for (uid, text) in entries(&live) {
+    for (uid, text) in records.entries {
         match serde_json::from_str::<DeletedUser>(&text) {
             Ok(user) if in_use.contains(&user.name) => {}
             Ok(user) => deleted.push(user),
@@ -161,7 +142,7 @@ pub(super) async fn finish(
     // Only the next observation proves a deletion. An ACL Job of the former resource could still bring ACLs back.
     let remaining = revoke(reconciliation, handle, &deleted).await?;
     if remaining.is_empty() && reconciliation.cache.is_alone {
-        apply::delete(context, &key(names), &live.uid().unwrap_or_default()).await?;
+        apply::delete(context, &key(names), &map_uid).await?;
     } else {
         reconciliation.requeue.wait(RECHECK_INTERVAL);
     }

@@ -11,17 +11,15 @@ use super::reconciliation::Reconciliation;
 use crate::api::{KafkaUser, TeamResource, UserAuthenticationType};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
+use crate::controller::records::Records;
 use crate::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::{apply, request};
 use crate::model::ClusterNames;
 use crate::pki;
 use crate::planner::revoked_certificates::{Certificates, Former};
-use crate::render::labels::{MANAGED_BY, OPERATOR};
 use crate::render::{self, ObjectKind};
 use kube::ResourceExt;
-use kube::core::DynamicObject;
-use serde_json::Value;
 use std::time::Duration;
 
 /// Added to the lifetime of certificates: one may have been issued while its user was being deleted, and clocks differ.
@@ -162,18 +160,11 @@ async fn load(context: &Context, names: &ClusterNames, record: &mut Record) -> R
         return Ok(());
     }
 
-    let is_ours = |live: &DynamicObject| live.labels().get(MANAGED_BY).is_some_and(|manager| manager == OPERATOR);
-    let live = request::get(context, &key).await?.filter(is_ours);
-    record.stored = live.as_ref().map(read).unwrap_or_default();
-    record.version = live.and_then(|live| live.resource_version());
+    let live = Records::read(context, names, names.former_users()).await?;
+    record.stored = Former::read(live.entries.iter().map(|(user, text)| (user.as_str(), text.as_str())));
+    record.version = live.version;
     record.is_read = true;
     Ok(())
-}
-
-fn read(live: &DynamicObject) -> Former {
-    let data = live.data.get("data").and_then(Value::as_object);
-    let texts = data.into_iter().flatten();
-    Former::read(texts.filter_map(|(user, text)| Some((user.as_str(), text.as_str()?))))
 }
 
 /// Creates the ConfigMap, or replaces exactly the version that was read.
