@@ -119,32 +119,51 @@ pub(super) async fn finish(
 ) -> Result<BTreeSet<String>, ReconcileError> {
     let context = reconciliation.context;
     let names = &handle.cluster.names;
-    if context.objects.child(&key(names)).is_none() {
+    let is_watched = context.objects.child(&key(names)).is_some();
+    if !is_watched {
+        reconciliation.cache.report.revocation_problem = None;
         return Ok(BTreeSet::new());
     }
-    let records = Records::read(context, names, names.deleted_users()).await?;
+    let mut records = Records::read(context, names, names.deleted_users()).await?;
     let Some(map_uid) = records.uid.clone() else {
         return Ok(BTreeSet::new());
     };
 
-    let in_use = succession::names_in_use(reconciliation);
     let mut deleted = Vec::new();
-    for (uid, text) in records.entries {
-        match serde_json::from_str::<DeletedUser>(&text) {
-            Ok(user) if in_use.contains(&user.name) => {}
-            Ok(user) => deleted.push(user),
-            Err(error) => {
-                tracing::warn!(uid, text, %error, "can't read the record of a deleted user, which keeps its access");
-            }
+    let mut unreadable = None;
+    records.entries.retain(|entry, text| match serde_json::from_str::<DeletedUser>(text) {
+        Ok(user) => {
+            deleted.push(user);
+            false
         }
+        Err(error) => {
+            unreadable = Some(format!(
+                "a deleted user keeps its access, because the entry {entry} of ConfigMap {} can't be read; correct or remove it: {error}",
+                names.deleted_users()
+            ));
+            true
+        }
+    });
+    if deleted.is_empty() && unreadable.is_some() {
+        reconciliation.cache.report.revocation_problem = unreadable;
+        return Ok(BTreeSet::new());
     }
 
-    // Only the next observation proves a deletion. An ACL Job of the former resource could still bring ACLs back.
-    let remaining = revoke(reconciliation, handle, &deleted).await?;
-    if remaining.is_empty() && reconciliation.cache.is_alone {
+    let in_use = succession::names_in_use(reconciliation);
+    deleted.retain(|user| !in_use.contains(&user.name));
+    let replaced = succession::names_with_new_password(reconciliation);
+    let Revocation { remaining, rejection } = revoke(reconciliation, handle, &deleted, &replaced).await?;
+    reconciliation.cache.report.revocation_problem = rejection.or(unreadable);
+
+    // Only the next observation proves a deletion. An ACL Job of the former resource could still bring ACLs back, and a
+    // user that is about to replace a password could still be rejected.
+    let keeps_password = deleted.iter().any(|user| replaced.contains(&user.name));
+    if !remaining.is_empty() || keeps_password || !reconciliation.cache.is_alone {
+        reconciliation.requeue.wait(RECHECK_INTERVAL);
+    } else if records.entries.is_empty() {
         apply::delete(context, &key(names), &map_uid).await?;
     } else {
-        reconciliation.requeue.wait(RECHECK_INTERVAL);
+        records.write(context, names, Component::Credentials).await?;
     }
     Ok(remaining)
 }
@@ -156,12 +175,19 @@ pub(super) fn waiting(name: &str) -> ReadyState {
     ReadyState::waiting(UserReason::NameTaken, &message)
 }
 
-/// Returns the users that still had something in Kafka. It leaves no snapshot, so Kafka is observed again afterwards.
+struct Revocation {
+    /// The users that still had something in Kafka.
+    remaining: BTreeSet<String>,
+    rejection: Option<String>,
+}
+
+/// The users in `replaced` keep their password. It leaves no snapshot, so Kafka is observed again afterwards.
 async fn revoke(
     reconciliation: &mut Reconciliation<'_>,
     handle: &ClusterHandle,
     deleted: &[DeletedUser],
-) -> Result<BTreeSet<String>, ReconcileError> {
+    replaced: &BTreeSet<String>,
+) -> Result<Revocation, ReconcileError> {
     let context = reconciliation.context;
     let admin = handle.admin.as_ref();
 
@@ -169,15 +195,11 @@ async fn revoke(
     reconciliation.cache.snapshot = None;
     refresh::refresh(admin, reconciliation.cache, None, &principals, context.now()).await?;
     let Some(mut snapshot) = reconciliation.cache.snapshot.take() else {
-        return Ok(deleted.iter().map(|user| user.name.clone()).collect());
+        return Ok(Revocation {
+            remaining: deleted.iter().map(|user| user.name.clone()).collect(),
+            rejection: None,
+        });
     };
-
-    // Such a user replaces the password in one step, and may bring one that only an existing user can have.
-    let with_password = reconciliation
-        .staying
-        .iter()
-        .filter(|user| user.spec.authentication.password_from.is_some());
-    let with_password: BTreeSet<String> = with_password.map(|user| name_of(user)).collect();
 
     let mut change = Change::default();
     let mut acls: Vec<AclBinding> = Vec::new();
@@ -186,7 +208,7 @@ async fn revoke(
 
     for user in deleted {
         let before = count(&change, &acls);
-        if user.kind == UserAuthenticationType::ScramSha512 && !with_password.contains(&user.name) {
+        if user.kind == UserAuthenticationType::ScramSha512 && !replaced.contains(&user.name) {
             change.scram.deletions.extend(scram::removal(&user.name, &snapshot));
         }
 
@@ -232,8 +254,11 @@ async fn revoke(
             .into_values(),
     );
 
-    if let Some(error) = rejections.first() {
-        tracing::warn!(error, "Kafka rejects the deletion of a user; the operator tries again");
-    }
-    Ok(remaining)
+    let rejection = rejections.first().map(|error| {
+        format!(
+            "a deleted user in ConfigMap {} keeps its access, and the operator tries again: {error}",
+            handle.cluster.names.deleted_users()
+        )
+    });
+    Ok(Revocation { remaining, rejection })
 }

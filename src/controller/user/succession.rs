@@ -11,7 +11,7 @@ use crate::api::{KafkaUser, TeamResource, UserAuthenticationType};
 use crate::planner::ready_state::ReadyState;
 use crate::planner::reasons::{CommonReason, UserReason};
 use kube::ResourceExt;
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 /// Failures in a row after which a revocation doesn't wait for a successor any longer.
 const MAX_ATTEMPTS: u32 = 3;
@@ -43,9 +43,9 @@ pub(super) fn note_predecessors(reconciliation: &mut Reconciliation<'_>) {
             && let Some(cached) = reconciliation.cache.users.get(&user.full_name())
             && cached.barred.is_none()
         {
-            must_wait
-                .entry(name)
-                .or_insert_with(|| cached.waits_for.is_some() || !can_take_over(user, cached, former));
+            must_wait.entry(name).or_insert_with(|| {
+                cached.waits_for.is_some() || !can_take_over(user, cached, former.spec.authentication.kind)
+            });
         }
     }
 
@@ -82,6 +82,16 @@ pub(super) fn names_in_use(reconciliation: &Reconciliation<'_>) -> HashSet<Strin
     applied.map(|user| name_of(user)).collect()
 }
 
+/// Names whose password a user replaces in one step. It may bring one that only an existing user can have.
+pub(super) fn names_with_new_password(reconciliation: &Reconciliation<'_>) -> BTreeSet<String> {
+    let successors = reconciliation.staying.iter().filter(|user| {
+        let cached = reconciliation.cache.users.get(&user.full_name());
+        user.spec.authentication.password_from.is_some()
+            && cached.is_none_or(|cached| can_take_over(user, cached, UserAuthenticationType::ScramSha512))
+    });
+    successors.map(|user| name_of(user)).collect()
+}
+
 fn is_applied(cache: &UsersCache, user: &KafkaUser) -> bool {
     cache
         .users
@@ -89,7 +99,7 @@ fn is_applied(cache: &UsersCache, user: &KafkaUser) -> bool {
         .is_some_and(|cached| cached.others.is_some())
 }
 
-fn can_take_over(user: &KafkaUser, cached: &UserCache, former: &KafkaUser) -> bool {
+fn can_take_over(user: &KafkaUser, cached: &UserCache, former: UserAuthenticationType) -> bool {
     let authentication = &user.spec.authentication;
     let has_password = authentication.password_from.is_some() || cached.own.is_some();
     // One that has only waited for its name is checked once it gets that.
@@ -97,7 +107,7 @@ fn can_take_over(user: &KafkaUser, cached: &UserCache, former: &KafkaUser) -> bo
         .rejection
         .is_none_or(|reason| reason == UserReason::NameTaken.into_str());
 
-    authentication.kind == former.spec.authentication.kind
+    authentication.kind == former
         && (has_password || authentication.kind != UserAuthenticationType::ScramSha512)
         && is_valid
         && cached.failures < MAX_ATTEMPTS

@@ -2,7 +2,7 @@
 
 use super::{is_ready, put, rights_of, topic, until_ready};
 use crate::tests::incidents::created_again;
-use crate::tests::simulation::{Simulation, clock, on_one_thread};
+use crate::tests::simulation::{CLUSTER, Simulation, clock, on_one_thread};
 use serde_json::json;
 
 const USER_COUNT: usize = 50;
@@ -230,5 +230,86 @@ fn a_user_that_was_deleted_with_its_cluster_keeps_the_acls_of_others() {
         simulation.settle().await.unwrap();
 
         assert_eq!(rights_of(&simulation, "User:shop"), before);
+    });
+}
+
+/// The user `app-0` was deleted after its cluster, whose new resource the operator hasn't seen yet.
+async fn before_the_adoption() -> Simulation {
+    let mut simulation = Simulation::ready().await;
+    put(&simulation, "app-0", &json!({}));
+    until_ready(&mut simulation, "app-0").await;
+    let cluster = simulation.get(CLUSTER.0, CLUSTER.1).unwrap();
+
+    simulation.delete(CLUSTER.0, CLUSTER.1);
+    for _ in 0..10 {
+        simulation.tick().await;
+    }
+    simulation.delete("kafkausers", "app-0");
+    assert!(
+        simulation
+            .until(|simulation| simulation.get("kafkausers", "app-0").is_none())
+            .await
+    );
+
+    simulation.put_spec("ProductionKafka", CLUSTER.1, &cluster["spec"]);
+    simulation
+}
+
+#[test]
+fn a_successor_with_a_password_ends_the_record_of_a_deleted_user() {
+    on_one_thread(async {
+        let mut simulation = before_the_adoption().await;
+        let secret = json!({
+            "apiVersion": "v1", "kind": "Secret", "data": {"password": "b25seS1mb3ItdGhpcy10ZXN0LTRmOWMxZDdlMmIw"},
+            "metadata": {"annotations": {"productionkafka.dev/password-of": "app-0"}},
+        });
+        simulation.put("secrets", "vault", secret);
+        let authentication = json!({"type": "ScramSha512", "passwordFrom": {"secretName": "vault"}});
+        put(&simulation, "app-0", &json!({"authentication": authentication}));
+
+        until_ready(&mut simulation, "app-0").await;
+        assert!(
+            simulation
+                .until(|simulation| simulation.get("configmaps", "orders-deleted-users").is_none())
+                .await
+        );
+    });
+}
+
+#[test]
+fn a_rejected_successor_does_not_keep_the_password_of_a_user_that_was_deleted_with_its_cluster() {
+    on_one_thread(async {
+        let mut simulation = before_the_adoption().await;
+        assert_eq!(have_access(&simulation), 1);
+
+        let authentication = json!({"type": "ScramSha512", "passwordFrom": {"secretName": "missing"}});
+        put(&simulation, "app-0", &json!({"authentication": authentication}));
+
+        assert!(simulation.until(|simulation| have_access(simulation) == 0).await);
+    });
+}
+
+#[test]
+fn the_status_names_an_unreadable_record_of_a_deleted_user() {
+    on_one_thread(async {
+        let mut simulation = before_the_adoption().await;
+        simulation.edit("configmaps", "orders-deleted-users", |map| {
+            map["data"]["edited"] = json!("{");
+        });
+
+        let is_reported = |simulation: &Simulation| {
+            let cluster = simulation.get(CLUSTER.0, CLUSTER.1).unwrap();
+            cluster["status"]["nextAction"]
+                .to_string()
+                .contains("the entry edited of ConfigMap")
+        };
+        assert!(
+            simulation
+                .until(|simulation| is_reported(simulation) && have_access(simulation) == 0)
+                .await
+        );
+
+        simulation.delete("configmaps", "orders-deleted-users");
+        assert!(simulation.until(|simulation| !is_reported(simulation)).await);
     });
 }

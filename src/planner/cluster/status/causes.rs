@@ -84,7 +84,9 @@ pub(super) fn of_health(input: &ClusterInput, status: &ProductionKafkaStatus) ->
     let outdated = users.secrets.as_ref().and_then(|secrets| secrets.outdated.as_deref());
     let listener = listeners.waits_for(cluster.maintenance.listener_overlap, outdated);
     let acls = users.trouble.as_ref().or(users.anonymous_problem.as_ref());
-    let acls = acls.map(|why| format!("ACLs: {why}"));
+    let acls = acls
+        .map(|why| format!("ACLs: {why}"))
+        .or_else(|| users.revocation_problem.clone());
 
     let others = present([
         (Cause::AuthorityLost, cas),
