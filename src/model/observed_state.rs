@@ -56,6 +56,9 @@ pub struct ObservedState {
     /// Only with `capacity.rebalance`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub automatic_rebalance: Option<AutomaticRebalance>,
+    /// The last request for a rebalance that was carried out. Its annotation may stay in Git for a new resource.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) answered_rebalance: Option<Timestamp>,
     /// Present once every node has started with tiered storage.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tiered_storage: Option<TieredStorageState>,

@@ -338,3 +338,27 @@ fn brokers_missing_in_a_new_resource_are_decommissioned() {
 fn again(resource: &Value) -> Value {
     json!({"apiVersion": resource["apiVersion"], "kind": resource["kind"], "metadata": {}, "spec": resource["spec"]})
 }
+
+#[test]
+fn a_rebalance_request_runs_once_even_if_the_resource_is_created_again() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        let request = |simulation: &Simulation, time: &str| {
+            simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
+                cluster["metadata"]["annotations"][crate::api::REBALANCE] = json!(time);
+            });
+        };
+        let has_finished = |simulation: &Simulation| status(simulation)["rebalance"]["phase"] == "Finished";
+        request(&simulation, "2020-01-01T00:00:00Z");
+        assert!(simulation.until(has_finished).await);
+        simulation.settle().await.unwrap();
+
+        created_again(&mut simulation, |_, _| {}).await;
+        request(&simulation, "2020-01-01T00:00:00Z");
+        simulation.settle().await.unwrap();
+        assert_eq!(status(&simulation)["rebalance"], Value::Null);
+
+        request(&simulation, "2020-01-02T00:00:00Z");
+        assert!(simulation.until(has_finished).await);
+    });
+}

@@ -19,6 +19,7 @@ use super::automatic_rebalance;
 use super::input::ClusterInput;
 use super::reassignment_batch;
 use super::snapshot::live::{Read, ReplicaSnapshot};
+use super::state_change::StateChange;
 use crate::api::{RebalanceGoal, RebalancePhase};
 use crate::kafka::internal_topics::is_internal;
 use crate::kafka::views::{PartitionState, PartitionsView};
@@ -31,13 +32,28 @@ use crate::planner::reassignment::{config_changes, goal};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+/// The request for a rebalance, unless the cluster state says that it was carried out. It gets that from the status.
+fn open_request(input: &ClusterInput, plan: &mut Plan) -> Option<jiff::Timestamp> {
+    let saved = input.state.observed.answered_rebalance;
+    let reported = plan
+        .report
+        .rebalance
+        .as_ref()
+        .and_then(|last| last.answered.as_ref()?.parse().ok());
+    if let Some(answered) = reported.filter(|_| reported > saved) {
+        plan.save(StateChange::RebalanceAnswered(answered));
+    }
+
+    automatic_rebalance::last_request(input).filter(|request| Some(*request) > saved)
+}
+
 pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     let last = input.status().and_then(|status| status.rebalance.as_ref());
     plan.report.rebalance = last.cloned();
 
     let Some(view) = input.partitions() else { return };
     let factors = replication_factors(input, view);
-    let request = automatic_rebalance::last_request(input);
+    let request = open_request(input, plan);
     let Some(mut goal) = goal::requested_goal(request, !factors.is_empty(), &input.state, last, input.now) else {
         plan.report.spread = None;
         plan.report.throttle = AdaptiveThrottle::default();

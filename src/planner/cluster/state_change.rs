@@ -56,6 +56,7 @@ pub enum StateChange {
     /// The same for the quotas.
     WritesThrottled(Option<ThrottledWrites>),
     AutomaticRebalance(Option<AutomaticRebalance>),
+    RebalanceAnswered(jiff::Timestamp),
     TieredStorage(Option<TieredStorageState>),
     /// One step towards names that no client can log in under. Each step restarts every node.
     PrincipalsReserved(Principals),
@@ -110,6 +111,7 @@ impl StateChange {
             Self::WritesThrottled(throttled) => state.observed.throttled_writes = throttled,
             Self::WritesDenied(denied) => state.observed.denied_writes = denied,
             Self::AutomaticRebalance(rebalance) => state.observed.automatic_rebalance = rebalance,
+            Self::RebalanceAnswered(request) => state.observed.answered_rebalance = Some(request),
             Self::TieredStorage(tiered) => state.observed.tiered_storage = tiered,
             Self::PrincipalsReserved(principals) => state.principals = principals,
         }
