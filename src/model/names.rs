@@ -107,6 +107,11 @@ impl ClusterNames {
         format!("{}-former-users", self.cluster)
     }
 
+    /// ConfigMap with the restores from Git that have succeeded.
+    pub(crate) fn finished_restores(&self) -> String {
+        format!("{}-finished-restores", self.cluster)
+    }
+
     /// ConfigMap with the users that were deleted while the cluster had no resource.
     pub(crate) fn deleted_users(&self) -> String {
         format!("{}-deleted-users", self.cluster)

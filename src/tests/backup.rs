@@ -40,6 +40,27 @@ pub fn report(simulation: &Simulation, task: &str, pod: i32, mut report: Value) 
         .insert(topic, report.to_string().into());
 }
 
+/// Gives the restore the label of Flux.
+pub fn from_git(simulation: &Simulation) {
+    simulation.edit(RESTORES, "all", |restore| {
+        restore["metadata"]["labels"]["kustomize.toolkit.fluxcd.io/name"] = json!("kafka");
+    });
+}
+
+/// Reports that the topic `payments` is restored.
+pub fn succeed(simulation: &Simulation) {
+    let topic = crate::api::RestoredTopic {
+        name: "payments".into(),
+        ..Default::default()
+    };
+    report(
+        simulation,
+        "restore",
+        0,
+        json!({"phase": "Succeeded", "topics": [topic]}),
+    );
+}
+
 /// What the pods may do with the topic.
 pub fn operations(simulation: &Simulation, task: &str) -> String {
     let acls = simulation.kafka.state().acls.clone().into_iter();
@@ -249,5 +270,47 @@ fn a_backup_without_its_pod_is_not_ready_although_its_last_report_is_recent() {
         let ready = simulation.condition(BACKUPS, "all", "Ready");
         assert_eq!(ready["reason"], "PodFailed", "{ready}");
         says(simulation, BACKUPS, "all", "Ready").await;
+    });
+}
+
+#[test]
+fn a_restore_from_git_runs_once_while_its_topics_exist() {
+    on_one_thread(async {
+        let simulation = &mut Simulation::ready().await;
+        put(simulation, "KafkaRestore", json!({}));
+        from_git(simulation);
+        succeed(simulation);
+        says(simulation, RESTORES, "all", "Ready").await;
+
+        for (case, spec, reason) in [
+            ("the same", json!({}), "Ready"),
+            ("another request", json!({"prefix": "again."}), "Starting"),
+            ("by hand", json!({}), "Starting"),
+            ("another topic", json!({}), "Starting"),
+        ] {
+            simulation.delete(RESTORES, "all");
+            simulation.settle().await.unwrap();
+            simulation.kill();
+            if case == "another topic" {
+                simulation.edit("configmaps", "orders-finished-restores", |map| {
+                    let mut entry: Value = map["data"]["all"].as_str().unwrap().parse().unwrap();
+                    entry["topicIds"] = json!(["deleted"]);
+                    map["data"]["all"] = json!(entry.to_string());
+                });
+            }
+
+            put(simulation, "KafkaRestore", spec);
+            if case != "by hand" {
+                from_git(simulation);
+            }
+
+            says(simulation, RESTORES, "all", reason).await;
+            assert_eq!(
+                simulation.get("statefulsets", "restore-all").is_none(),
+                reason == "Ready",
+                "{case}"
+            );
+        }
+        simulation.assert_no_violations();
     });
 }

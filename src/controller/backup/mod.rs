@@ -2,6 +2,7 @@
 //! connects to a bucket.
 
 mod backup_status;
+mod finished_restores;
 mod permissions;
 mod reconcile;
 mod restore_status;

@@ -1,7 +1,7 @@
 //! Reconciles all backups and restores of a cluster. A failure of one doesn't affect the others.
 
 use super::workload::{Observation, Workload, WorkloadCache};
-use super::{backup_status, permissions, restore_status};
+use super::{backup_status, finished_restores, permissions, restore_status};
 use crate::api::{KafkaBackup, KafkaRestore, RestorePhase};
 use crate::backup::settings::{BACKUP_PREFIX, RESTORE_PREFIX};
 use crate::controller::cluster::handle::ClusterHandle;
@@ -189,15 +189,7 @@ impl Resources {
         }
 
         for restore in &self.restores {
-            let workload = Workload::of_restore(restore);
-            let state = if has_succeeded(restore) {
-                let deleted = workers::delete(context, &workload.group, &[workload.group.client_secret()]).await;
-                deleted.and(restore_status::keep(context, restore).await)
-            } else {
-                let observation = observe(context, cluster, &workload, cache).await;
-                restore_status::write(context, restore, &workload, observation).await
-            };
-            states.push(state);
+            states.push(reconcile_restore(context, cluster, restore, cache).await);
         }
 
         let mut requeue = Requeue::after(IDLE_INTERVAL);
@@ -208,6 +200,31 @@ impl Resources {
         }
         Ok(requeue)
     }
+}
+
+async fn reconcile_restore(
+    context: &Context,
+    cluster: &Result<&ClusterHandle, ReadyState>,
+    restore: &KafkaRestore,
+    cache: &mut BackupsCache,
+) -> Result<ReadyState, ReconcileError> {
+    let workload = Workload::of_restore(restore);
+    let handle = cluster.as_ref().ok().copied();
+    let finished = match handle {
+        _ if has_succeeded(restore) => Ok(restore.status.clone()),
+        Some(handle) => finished_restores::earlier_result(context, handle, restore).await,
+        None => Ok(None),
+    };
+
+    let observation = match finished {
+        Ok(Some(status)) => {
+            let deleted = workers::delete(context, &workload.group, &[workload.group.client_secret()]).await;
+            return deleted.and(restore_status::keep(context, restore, status).await);
+        }
+        Ok(None) => observe(context, cluster, &workload, cache).await,
+        Err(error) => ReadyState::from(error).into(),
+    };
+    restore_status::write(context, handle, restore, &workload, observation).await
 }
 
 async fn observe<R: DeserializeOwned>(

@@ -1,9 +1,11 @@
 //! The status of a `KafkaRestore`.
 
+use super::finished_restores;
 use super::workload::{Observation, Workload};
 use crate::api::conditions::{condition, merge};
 use crate::api::{ConditionStatus, ConditionType, KafkaRestore, KafkaRestoreStatus, RestorePhase};
 use crate::backup::report::{RestoreReport, listed};
+use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::error::ReconcileError;
 use crate::k8s::resource_status::write_status;
@@ -13,6 +15,7 @@ use crate::planner::reasons::RestoreReason;
 
 pub async fn write(
     context: &Context,
+    cluster: Option<&ClusterHandle>,
     restore: &KafkaRestore,
     workload: &Workload<'_>,
     mut observation: Observation<RestoreReport>,
@@ -21,12 +24,23 @@ pub async fn write(
         .reports
         .last()
         .and_then(|report| report.as_ref()?.waits_for.clone());
-    let status = match observation.reports.pop() {
+    let mut status = match observation.reports.pop() {
         Some(report) => of(report
             .filter(|report| report.generation == workload.settings.generation)
             .unwrap_or_default()),
         None => restore.status.clone().unwrap_or_default(),
     };
+
+    // The record only prevents a second run, so applications don't wait for it.
+    if let (Some(RestorePhase::Succeeded), Some(handle)) = (status.phase, cluster)
+        && let Err(error) = finished_restores::record(context, handle, restore, &status).await
+    {
+        let note = format!(
+            "remove this resource from Git before you delete it, or it runs again: {}",
+            error.chain()
+        );
+        status.notes.insert(0, note);
+    }
 
     let state = match (status.phase.unwrap_or_default(), observation.running) {
         (RestorePhase::Succeeded, _) => succeeded(&status),
@@ -56,8 +70,11 @@ pub async fn write(
 }
 
 /// For a restore that has succeeded.
-pub async fn keep(context: &Context, restore: &KafkaRestore) -> Result<ReadyState, ReconcileError> {
-    let status = restore.status.clone().unwrap_or_default();
+pub async fn keep(
+    context: &Context,
+    restore: &KafkaRestore,
+    status: KafkaRestoreStatus,
+) -> Result<ReadyState, ReconcileError> {
     let state = succeeded(&status);
     store(context, restore, status, state).await
 }

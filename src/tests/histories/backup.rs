@@ -1,6 +1,6 @@
 //! Backups and restores that come, change, end and go.
 
-use crate::tests::backup::{operations, put, report};
+use crate::tests::backup::{from_git, operations, put, succeed};
 use crate::tests::simulation::Simulation;
 use proptest::prelude::*;
 use proptest::sample::select;
@@ -44,12 +44,15 @@ pub fn events() -> impl Strategy<Value = BackupEvent> {
 pub fn happen(simulation: &Simulation, event: &BackupEvent) {
     match *event {
         BackupEvent::Backup { replicas } => put(simulation, "KafkaBackup", json!({"replicas": replicas})),
-        BackupEvent::Restore => put(simulation, "KafkaRestore", json!({})),
+        BackupEvent::Restore => {
+            put(simulation, "KafkaRestore", json!({}));
+            from_git(simulation);
+        }
         BackupEvent::RestoreGetsPast => {
             let spec = json!({"excludeTopics": ["*-repartition"], "acceptLoss": ["saved"]});
             put(simulation, "KafkaRestore", spec);
         }
-        BackupEvent::RestoreSucceeds => report(simulation, "restore", 0, json!({"phase": "Succeeded"})),
+        BackupEvent::RestoreSucceeds => succeed(simulation),
         BackupEvent::Evict(pod) => simulation.evict_by_kubelet(pod),
         BackupEvent::Delete(plural, name) => simulation.delete(plural, name),
     }
