@@ -120,7 +120,8 @@ pub(crate) fn text(plan: &Preview) -> String {
         None => hold.why.clone(),
     });
     section(&mut text, "what blocks now", holds);
-    section(&mut text, "not known", plan.notes.iter().cloned());
+    let unknown = plan.notes.iter().filter(|note| !plan.lost_access.contains(note));
+    section(&mut text, "not known", unknown.cloned());
     text
 }
 

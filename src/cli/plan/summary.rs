@@ -43,6 +43,9 @@ impl Summary {
         let mut all = Vec::new();
         for plan in &self.clusters {
             let mut add = |line: &str| all.push(format!("ProductionKafka {}/{}: {line}", plan.namespace, plan.name));
+            for note in &plan.lost_access {
+                add(note);
+            }
             if plan.dynamic_quorum {
                 add("the quorum becomes dynamic");
             }
@@ -120,5 +123,31 @@ impl Summary {
             document.insert(name.to_owned(), value);
         }
         document.into()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn users_that_are_locked_out_come_first_and_once() {
+        let notes = vec!["app is locked out".to_owned()];
+        let plan = Preview {
+            lost_access: notes.clone(),
+            notes,
+            ..Preview::default()
+        };
+        let summary = Summary {
+            clusters: vec![plan],
+            others: None,
+            skipped_kinds: BTreeSet::new(),
+        };
+
+        let text = summary.text();
+
+        assert!(text.starts_with("can't be undone"), "{text}");
+        assert_eq!(text.matches("app is locked out").count(), 1, "{text}");
+        assert_eq!(summary.json()["notes"], json!(["app is locked out"]));
     }
 }

@@ -129,7 +129,8 @@ pub async fn draft_with_request(
     preview.notes.extend(validate::empty_zones(&resource.spec, &facts));
     if let Some(before) = &before {
         let users = context.stores.users.naming(&key).objects;
-        preview.notes.extend(users::notes(&users, &before.spec, &resource.spec));
+        preview.lost_access = users::notes(&users, &before.spec, &resource.spec);
+        preview.notes.extend(preview.lost_access.clone());
         preview.notes.extend(exceptions::notes(before, &resource.spec));
     }
 

@@ -29,6 +29,9 @@ pub struct Preview {
     /// What that rebalance can't even out.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub rebalance_notes: Vec<String>,
+    /// The notes about users that lose access.
+    #[serde(skip)]
+    pub lost_access: Vec<String>,
     /// The static quorum becomes dynamic.
     pub dynamic_quorum: bool,
     /// In the order in which they happen.
