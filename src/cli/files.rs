@@ -12,7 +12,7 @@ pub struct Files {
     /// Files with YAML or JSON, or folders, which are searched with their subfolders; `-`: standard input.
     #[arg(required_unless_present = "filename")]
     pub file: Vec<PathBuf>,
-    /// The same, as for kubectl.
+    /// A file, a folder, or `-` for standard input. It can be repeated.
     #[arg(short, long, value_name = "FILE")]
     pub filename: Vec<PathBuf>,
 }
