@@ -40,6 +40,10 @@ pub const ACTIONLINT: &str = "1.7.12";
 pub const ACTIONLINT_PACKAGE: &str = "actionlint=1.7.12";
 /// Prometheus 3.16. Its Go module uses this version number.
 pub const PROMETHEUS: &str = "0.316.0";
+/// Argo CD, as pinned in `go/gitops/go.mod` beside Flux's kustomize-controller.
+pub const ARGO_CD: &str = "3.2.11";
+/// Argo CD's cache, and the program that it runs for overlays.
+pub const ARGO_CD_PACKAGES: [&str; 2] = ["valkey-server=9.1.0", "kustomize=5.8.1"];
 /// The S3 server of the suites.
 pub const VERSITYGW: &str = "1.8.0";
 

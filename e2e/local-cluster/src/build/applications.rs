@@ -70,7 +70,7 @@ pub(super) fn image(name: &str, parts: &[(PathBuf, &str)]) -> Result<PathBuf> {
 }
 
 /// Its programs find their libraries wherever the folder is.
-pub(super) fn environment(packages: &[&str]) -> Result<PathBuf> {
+pub fn environment(packages: &[&str]) -> Result<PathBuf> {
     let entry = format!("conda-{:.12}", digest::hex(packages.concat().as_bytes()));
     Ok(cached(&entry, |to| conda::unpack(packages, to).map(drop))?.join("programs"))
 }

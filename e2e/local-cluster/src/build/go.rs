@@ -140,6 +140,17 @@ const GCS: Family = Family {
     packages: &[],
 };
 
+/// Argo CD and Flux. They share most of their libraries.
+const GITOPS: Family = Family {
+    folder: "gitops",
+    version: versions::ARGO_CD,
+    programs: &[
+        ("./argocd", "argocd"),
+        ("github.com/fluxcd/kustomize-controller", "kustomize-controller"),
+    ],
+    packages: &[],
+};
+
 impl Programs {
     /// The folders, for `PATH`.
     pub fn folders(&self) -> &[PathBuf] {
@@ -170,6 +181,7 @@ pub fn one(program: &str) -> Result<PathBuf> {
         &ACTIONLINT,
         &S3,
         &GCS,
+        &GITOPS,
     ];
     let Some(family) = FAMILIES.iter().chain(others).find(has_program) else {
         bail!("{program} is not one of the programs that this command builds");

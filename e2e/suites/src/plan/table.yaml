@@ -107,6 +107,18 @@ suites:
     sources: [src/backup/save/round.rs, src/controller/cluster/snapshot/offline_volumes.rs, src/controller/connect,
       src/planner/cluster/disk_protection, src/planner/cluster/volume_growth, src/planner/connector/writers.rs]
 
+  gitops-argo-cd:
+    minutes: 13
+    code: [gitops, defaults/manifests.rs, disaster/backup.rs, readme.rs]
+    sources: [src/api/immutable.rs, src/cli/field_managers.rs, src/controller/backup/finished_restores.rs,
+      examples/gitops, e2e/gitops, e2e/go/gitops]
+
+  gitops-flux:
+    minutes: 14
+    code: [gitops, defaults/manifests.rs, disaster/backup.rs, readme.rs]
+    sources: [src/api/immutable.rs, src/cli/field_managers.rs, src/controller/backup/finished_restores.rs,
+      examples/gitops, e2e/gitops, e2e/go/gitops]
+
   hardening:
     minutes: 19
     code: [hardening, networks/mod.rs, strimzi]

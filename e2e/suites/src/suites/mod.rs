@@ -11,6 +11,7 @@ mod connect;
 mod connectors;
 mod defaults;
 mod disaster;
+mod gitops;
 mod hardening;
 mod incidents;
 mod install;
@@ -48,15 +49,18 @@ const FORMER_NAMES: [(&str, &str); 6] = [
 ];
 
 /// Names that select several suites.
-const GROUPS: [(&str, &[&str]); 1] = [(
-    "incidents",
-    &[
-        incidents::LOST_VOLUMES.name,
-        incidents::POWER_CUTS.name,
-        incidents::BROKERS.name,
-        incidents::ONE_BROKER.name,
-    ],
-)];
+const GROUPS: [(&str, &[&str]); 2] = [
+    ("gitops", &[gitops::ARGO_CD.name, gitops::FLUX.name]),
+    (
+        "incidents",
+        &[
+            incidents::LOST_VOLUMES.name,
+            incidents::POWER_CUTS.name,
+            incidents::BROKERS.name,
+            incidents::ONE_BROKER.name,
+        ],
+    ),
+];
 
 /// The suite with this current or former name, or the suites of this group. Empty if the name is unknown.
 pub fn find(name: &str) -> Vec<&'static Suite> {
@@ -113,6 +117,8 @@ pub const ALL: &[Suite] = &[
     chaos::SUITE,
     plugin::SUITE,
     manifests::SUITE,
+    gitops::ARGO_CD,
+    gitops::FLUX,
     mirror::SUITE,
     mirror_faults::SUITE,
     networks::SUITE,

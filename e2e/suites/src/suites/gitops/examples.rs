@@ -1,0 +1,74 @@
+//! The files of `examples/gitops`.
+
+use super::fixture::{GitOps, NAMESPACE, SHORT};
+use super::tool::Health;
+use crate::harness::resources;
+use crate::suites::readme;
+use anyhow::{Result, ensure};
+
+pub const STAGING: &str = "kafka-staging";
+const OVERLAY: &str = "examples/gitops/repository/overlays/staging";
+
+pub fn installation(gitops: &GitOps<'_>) -> Result<()> {
+    readme::remove(gitops.context)?;
+    let result = install_and_delete(gitops);
+
+    gitops.detach()?;
+    gitops.context.wait_until("the cluster is deleted", SHORT, || {
+        let unprotect = r#"patch --type=merge -p '{"spec":{"maintenance":null}}'"#;
+        gitops.kubectl(&format!("get pk -o name | xargs -r kubectl -n {NAMESPACE} {unprotect}"))?;
+        resources::clean(gitops.context, NAMESPACE).map(Some)
+    })?;
+    gitops.tool.remove_example()?;
+    result.and(readme::remove(gitops.context))
+}
+
+fn install_and_delete(gitops: &GitOps<'_>) -> Result<()> {
+    gitops.tool.install_example(&gitops.repository)?;
+    gitops.expect(Health::Done, &[])?;
+    gitops.produce("orders", "payments", "payments-app")?;
+
+    let protected = "\n  maintenance: {deletionProtection: true}\n  nodePools:";
+    gitops
+        .repository
+        .replace("examples/production.yaml", "\n  nodePools:", protected)?;
+    gitops.patch_tool(&gitops.tool.cascade())?;
+    gitops.deploy()?;
+
+    gitops.on_tool("delete --wait=false")?;
+    gitops.kubectl("wait --for=delete pku/payments-app pkt/payments --timeout=2m")?;
+    for object in [
+        "namespace/kafka",
+        "pk/orders",
+        "pvc/data-0-orders-brokers-100-0",
+        "secret/orders-cluster-ca",
+    ] {
+        ensure!(
+            gitops.field(object, ".metadata.deletionTimestamp")?.is_empty(),
+            "{object} is being deleted"
+        );
+    }
+    Ok(())
+}
+
+pub fn overlay(gitops: &GitOps<'_>) -> Result<()> {
+    let additions = "{name: brokers, replicas: 1, template: {labels: {app.kubernetes.io/part-of: shop}}}
+  listeners:
+  - {name: mtls, port: 9095, authentication: {type: Mtls}}";
+    gitops.repository.replace(
+        &format!("{OVERLAY}/cluster.yaml"),
+        "{name: brokers, replicas: 1}",
+        additions,
+    )?;
+
+    let produce = format!(
+        "echo 1 | productionkafka topic produce staging-orders payments -n {STAGING} --user staging-payments-app"
+    );
+    let result = gitops
+        .attach(OVERLAY)
+        .and_then(|()| gitops.expect(Health::Done, &[]))
+        .and_then(|()| gitops.plugin.sh(&produce));
+
+    gitops.detach()?;
+    result.and(resources::discard(gitops.context, STAGING))
+}
