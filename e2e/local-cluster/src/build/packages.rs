@@ -68,6 +68,11 @@ pub fn for_stalled_writes() -> Result<()> {
     ensure(&[package("strace", "strace")])
 }
 
+/// Installs GNU time, which measures the peak memory of a command.
+pub fn for_peak_memory() -> Result<()> {
+    ensure(&[package("time", "/usr/bin/time")])
+}
+
 pub fn for_npm() -> Result<()> {
     ensure(&[package("npm", "npm")])
 }

@@ -4,9 +4,10 @@ use super::fixture::{NAMESPACE, dev, renamed};
 use crate::harness::plugin::Plugin;
 use crate::harness::{Context, Figures, Measurement};
 use anyhow::{Context as _, Result};
-use local_cluster::build::go;
+use local_cluster::build::{go, packages};
 
 pub fn run(context: &Context) -> Result<Vec<Measurement>> {
+    packages::for_peak_memory()?;
     let plugin = Plugin::install(context, NAMESPACE)?;
     plugin.sh("productionkafka crd --schema-dir schemas")?;
     let location = "schemas/{{.ResourceKind}}_{{.ResourceAPIVersion}}.json";
