@@ -21,8 +21,9 @@ data:
     local ready = found.Ready or {}
     local message = status.nextAction or ready.message or ""
     local failures = {
-      AclMissing = true, AuthorityLost = true, BackupFailed = true, PartitionsOffline = true, PodFailed = true,
-      RestoreBlocked = true, TaskFailed = true, WorkerFailed = true, WritesDenied = true,
+      AccessRightsFailed = true, AclMissing = true, AuthorityLost = true, BackupFailed = true, CredentialsFailed = true,
+      PartitionsOffline = true, PodFailed = true, Replaced = true, RestoreBlocked = true, Retrying = true,
+      TaskFailed = true, WaitingForSource = true, WorkerFailed = true, WritesDenied = true,
     }
     -- A new cluster has no leader either. Its condition Ready is still as old as the others.
     for _, condition in pairs(found) do
