@@ -41,7 +41,7 @@ pub fn refused_size(cluster: &mut TestCluster<'_>) -> Result<()> {
     cluster.settle()
 }
 
-/// A volume of the default StorageClass is a folder on the computer's disk.
+/// A volume of the default StorageClass is a folder on a file system that all such volumes share.
 pub fn shared_file_system(cluster: &mut TestCluster<'_>) -> Result<()> {
     let mut brokers = resources::pool("brokers", "Broker", 1);
     resources::merge(
@@ -54,6 +54,11 @@ pub fn shared_file_system(cluster: &mut TestCluster<'_>) -> Result<()> {
     });
     *cluster = TestCluster::start_with(cluster.context, 1, &[], &spec)?;
 
+    cluster.in_volume(
+        100,
+        0,
+        "fallocate -l $(($(df -B1 --output=size . | tail -n 1) * 3 / 100)) others",
+    )?;
     cluster.wait_status("nextAction", "others may fill")?;
 
     let request = cluster.field(&cluster.claim(100, 0)?, REQUEST)?;
