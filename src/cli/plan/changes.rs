@@ -1,9 +1,10 @@
 //! What the edit of a topic or a user changes, and what it takes away. Pure.
 
 use crate::api::{DeletionPolicy, KafkaTopic, KafkaUser};
+use crate::controller::dry_run::SettingChange;
 use crate::controller::user::credentials;
 use crate::controller::user::foreign_access::was_applied;
-use crate::kafka::{AclBinding, AclPermission};
+use crate::kafka::{AclBinding, AclOperation, AclPermission};
 use crate::model::config_values::is_same;
 use crate::planner::acl::bindings::{bindings, lines};
 use crate::planner::topic;
@@ -165,6 +166,24 @@ pub fn of_topic(live: &KafkaTopic, wanted: &KafkaTopic, brokers: &Config) -> Res
     change
 }
 
+/// What a setting of the cluster takes away from the topics that inherit it.
+pub fn of_default(setting: &SettingChange) -> Option<String> {
+    let SettingChange { key, old, new, .. } = setting;
+    let of_topic = key.strip_prefix("log.").unwrap_or(key);
+    let difference = Difference {
+        field: format!("config.{of_topic}"),
+        old: old.clone(),
+        new: new.clone(),
+    };
+
+    let harm = harm_of_setting(&difference, &Config::new())?;
+    Some(format!(
+        "{key} {} → {}: in each topic without its own {of_topic}, {harm}",
+        old.as_deref().unwrap_or(NOT_SET),
+        new.as_deref().unwrap_or(NOT_SET)
+    ))
+}
+
 fn harm_of_setting(difference: &Difference, brokers: &Config) -> Option<&'static str> {
     let default = |name: &str, unit: i64| number(brokers.get(name)).map(|value| value.saturating_mul(unit));
     let retention = default("log.retention.ms", 1)
@@ -212,7 +231,12 @@ pub fn of_user(live: Option<&KafkaUser>, wanted: &KafkaUser) -> ResourceChange {
         let text = format!("{} the ACL {}", if is_added { "gets" } else { "loses" }, describe(acl));
 
         let takes_access_away = is_added == (acl.permission == AclPermission::Deny);
-        if takes_access_away && live.is_some() {
+        let is_covered = !is_added
+            && new.contains(&AclBinding {
+                operation: AclOperation::All,
+                ..acl.clone()
+            });
+        if takes_access_away && !is_covered && live.is_some() {
             change.destructive.push(text);
         } else {
             change.changes.push(text);
@@ -230,6 +254,9 @@ pub fn of_user(live: Option<&KafkaUser>, wanted: &KafkaUser) -> ResourceChange {
             "acls" | "roles" => continue,
             "authentication.rotation.request" if credentials::request(wanted).is_some() => {
                 Some("the present credentials stop working after the overlap")
+            }
+            field if field.starts_with("authentication.passwordFrom.") && difference.new.is_some() => {
+                Some("if that is another password, the present one stops working")
             }
             field if field.starts_with("quotas.") && difference.old.is_some() && difference.lowers_limit(None) => {
                 Some("the quota is lower")
@@ -299,5 +326,40 @@ mod tests {
         assert_eq!(change.destructive, ["loses the ACL Allow Write Topic a from *"]);
         assert_eq!(change.changes, ["gets the ACL Allow Read Topic a from *"]);
         assert!(of_user(Some(&user("Read")), &user("Read")).is_empty());
+        assert!(of_user(Some(&user("Read")), &user("All")).destructive.is_empty());
+    }
+
+    #[test]
+    fn another_source_of_the_password_is_destructive() {
+        let user = |source: &str| -> KafkaUser {
+            typed(&format!(
+                "{{metadata: {{}}, spec: {{cluster: a, authentication: {{type: ScramSha512, {source}}}}}}}"
+            ))
+            .unwrap()
+        };
+        let generated = user("");
+        let provided = user("passwordFrom: {secretName: a}");
+
+        assert!(!of_user(Some(&generated), &provided).destructive.is_empty());
+    }
+
+    #[test]
+    fn a_default_of_the_cluster_is_as_destructive_as_the_setting_of_a_topic() {
+        for (key, new, is_destructive) in [
+            ("log.retention.ms", "60000", true),
+            ("log.retention.ms", "-1", false),
+            ("log.retention.bytes", "1000", true),
+            ("log.cleanup.policy", "compact", true),
+            ("message.max.bytes", "2000000", false),
+        ] {
+            let setting = SettingChange {
+                key: key.into(),
+                old: None,
+                new: Some(new.into()),
+                why: None,
+            };
+
+            assert_eq!(of_default(&setting).is_some(), is_destructive, "{key}: {new}");
+        }
     }
 }

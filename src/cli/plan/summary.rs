@@ -1,6 +1,6 @@
 //! Joins the plans of all resources of the input.
 
-use super::changes::ResourceChange;
+use super::changes::{self, ResourceChange};
 use super::report::{self, Document, section};
 use super::topics_and_users::Comparison;
 use crate::controller::dry_run::{ObjectAction, Preview, Verdict};
@@ -45,6 +45,14 @@ impl Summary {
             let mut add = |line: &str| all.push(format!("ProductionKafka {}/{}: {line}", plan.namespace, plan.name));
             for note in &plan.lost_access {
                 add(note);
+            }
+            for loss in plan
+                .settings
+                .iter()
+                .filter(|_| plan.exists)
+                .filter_map(changes::of_default)
+            {
+                add(&loss);
             }
             if plan.dynamic_quorum {
                 add("the quorum becomes dynamic");

@@ -86,7 +86,11 @@ fn plan(plugin: &Plugin<'_>) -> Result<()> {
         &["nothing would change", "leaves out:\n  Namespace"],
     )?;
 
-    let cluster = example("dev.yaml", "dev", &json!({"maintenance": {"deletionProtection": true}}))?;
+    let cluster = example(
+        "dev.yaml",
+        "dev",
+        &json!({"maintenance": {"deletionProtection": true}, "tuning": {"config": {"log.retention.hours": 1}}}),
+    )?;
     let topic = example(
         "dev.yaml",
         "hello",
@@ -98,7 +102,12 @@ fn plan(plugin: &Plugin<'_>) -> Result<()> {
     let printed = plugin.expect(
         "plan -f input.yaml",
         2,
-        &["partitions 1 → 60", "older records", "loses the ACL Allow Write"],
+        &[
+            "partitions 1 → 60",
+            "60000: older records",
+            "without its own retention.ms",
+            "loses the ACL Allow Write",
+        ],
     )?;
     println!("{printed}");
     ensure!(printed.starts_with("can't be undone") && !printed.contains("the operator's settings"));
