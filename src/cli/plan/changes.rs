@@ -139,7 +139,13 @@ pub fn of_topic(live: &KafkaTopic, wanted: &KafkaTopic, brokers: &Config) -> Res
 
     let differences = Difference::between(&old, new);
     let mut change = ResourceChange::default();
-    if topic::was_applied(live) {
+    let is_renamed = live.metadata.name != wanted.metadata.name;
+    if is_renamed && old.deletion_policy == DeletionPolicy::Delete {
+        change
+            .destructive
+            .push("its present resource has deletionPolicy: Delete; set Retain there before you remove it".to_owned());
+    }
+    if topic::was_applied(live) && !is_renamed {
         change.reject_immutable(&differences);
     }
     if let Some((has, asked)) = status.partitions.zip(new.partitions)
@@ -245,7 +251,7 @@ pub fn of_user(live: Option<&KafkaUser>, wanted: &KafkaUser) -> ResourceChange {
 
     let Some(live) = live else { return change };
     let differences = Difference::between(&live.spec, &wanted.spec);
-    if was_applied(live) {
+    if was_applied(live) && live.metadata.name == wanted.metadata.name {
         change.reject_immutable(&differences);
     }
 

@@ -6,12 +6,14 @@ use crate::cli::validate::api_server::ApiServer;
 use crate::cli::validate::operator;
 use crate::cli::validate::problem::{Problems, ResourceId, Severity};
 use crate::cli::validate::resources::{OfKind, Resources};
+use crate::controller::user::principals;
 use crate::error::ReconcileError;
 use crate::k8s::request::bounded;
 use crate::k8s::resource_status::Written;
 use crate::model::names::ClusterKey;
 use crate::model::text::short_list;
 use crate::planner::dependents::{Readiness, Stage};
+use crate::planner::topic;
 use jiff::Timestamp;
 use kube::ResourceExt as _;
 use kube::api::{Api, ListParams};
@@ -83,10 +85,12 @@ fn name(resources: &Resources, id: ResourceId) -> String {
         .unwrap_or_default()
 }
 
-/// The existing resources with the same names, by one request for each namespace.
+/// The existing resources with the same names, or else with the same names in Kafka. It sends one request for each
+/// namespace.
 async fn live<K: Written>(
     client: &kube::Client,
     wanted: &OfKind<K>,
+    in_kafka: impl Fn(&K) -> (ClusterKey, String),
 ) -> Result<BTreeMap<ResourceId, K>, ReconcileError> {
     let namespaces: BTreeSet<String> = wanted.values().filter_map(|resource| resource.namespace()).collect();
     let key = |resource: &K| (resource.namespace(), resource.name_any());
@@ -104,9 +108,15 @@ async fn live<K: Written>(
         .await?;
         all.extend(listed.into_iter().map(|resource| (key(&resource), resource)));
     }
+
+    let by_kafka_name: BTreeMap<_, &K> = all.values().map(|resource| (in_kafka(resource), resource)).collect();
+    let find = |resource: &K| {
+        all.get(&key(resource))
+            .or_else(|| by_kafka_name.get(&in_kafka(resource)).copied())
+    };
     Ok(wanted
         .iter()
-        .filter_map(|(id, resource)| Some((*id, all.get(&key(resource))?.clone())))
+        .filter_map(|(id, resource)| Some((*id, find(resource)?.clone())))
         .collect())
 }
 
@@ -141,14 +151,34 @@ impl Comparison {
         }
     }
 
+    /// A renamed resource is new, but changes what the former one has made in Kafka.
+    fn with_takeover<K: Written>(&mut self, live: &K, wanted: &K, mut change: ResourceChange) -> ResourceChange {
+        if live.name_any() != wanted.name_any() {
+            change.is_new = true;
+            self.warnings.push(format!(
+                "{} {} has the same name in Kafka as {}, so it reports NameTaken until that resource is deleted",
+                K::named_kind(),
+                wanted.name_any(),
+                live.name_any()
+            ));
+        }
+        change
+    }
+
     async fn differences(
         &mut self,
         client: &kube::Client,
         resources: &Resources,
         clusters: &[ProductionKafka],
     ) -> Result<BTreeMap<ResourceId, ResourceChange>, ReconcileError> {
-        let topics: BTreeMap<_, KafkaTopic> = live(client, &resources.topics).await?;
-        let users: BTreeMap<_, KafkaUser> = live(client, &resources.users).await?;
+        let topics: BTreeMap<_, KafkaTopic> = live(client, &resources.topics, |topic| {
+            (ClusterKey::named_by(topic), topic::name_of(topic))
+        })
+        .await?;
+        let users: BTreeMap<_, KafkaUser> = live(client, &resources.users, |user| {
+            (ClusterKey::named_by(user), principals::name_of(user))
+        })
+        .await?;
         let no_settings = BTreeMap::new();
 
         let mut all = BTreeMap::new();
@@ -158,7 +188,7 @@ impl Comparison {
             let settings = cluster.map_or(&no_settings, |cluster| &cluster.spec.tuning.config);
 
             let change = match topics.get(id) {
-                Some(live) => changes::of_topic(live, topic, settings),
+                Some(live) => self.with_takeover(live, topic.as_ref(), changes::of_topic(live, topic, settings)),
                 None => ResourceChange {
                     is_new: true,
                     ..ResourceChange::default()
@@ -167,7 +197,11 @@ impl Comparison {
             all.insert(*id, change);
         }
         for (id, user) in &resources.users {
-            all.insert(*id, changes::of_user(users.get(id), user));
+            let change = match users.get(id) {
+                Some(live) => self.with_takeover(live, user.as_ref(), changes::of_user(Some(live), user)),
+                None => changes::of_user(None, user),
+            };
+            all.insert(*id, change);
         }
 
         if topics.len() < resources.topics.len() {

@@ -112,6 +112,10 @@ fn plan(plugin: &Plugin<'_>) -> Result<()> {
     println!("{printed}");
     ensure!(printed.starts_with("can't be undone") && !printed.contains("the operator's settings"));
 
+    let successor = example("dev.yaml", "hello", &json!({"topicName": "hello", "partitions": 9}))?;
+    write_input(plugin, &[renamed(successor, "greetings")])?;
+    plugin.expect("plan -f input.yaml", 2, &["partitions 1 → 9: Kafka can't", "NameTaken"])?;
+
     write_input(
         plugin,
         &[example("dev.yaml", "hello", &json!({"replicationFactor": 5}))?],
