@@ -1,10 +1,12 @@
 //! Keeps the edits of commands and those of GitOps tools apart.
 
 use super::output;
-use kube::api::PatchParams;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ManagedFieldsEntry;
+use kube::api::{DynamicObject, PatchParams};
 use kube::{Resource, ResourceExt as _};
 use serde::Serialize;
 use serde_json::{Value, json};
+use std::collections::BTreeMap;
 
 /// Flux removes the fields of every manager whose name begins with `kubectl`.
 const FIELD_MANAGER: &str = "productionkafka-cli";
@@ -103,6 +105,40 @@ impl<'a> Edit<'a> {
             Tool::of(entry.manager.as_ref()?)
         })
     }
+}
+
+/// The values of the spec, by path, that were patched beside a manifest, and that no tool removes when it applies that.
+pub fn lasting_edits(live: &DynamicObject) -> BTreeMap<Vec<&str>, &Value> {
+    let manifest: Option<Value> = live.annotations().get(LAST_APPLIED).and_then(|text| text.parse().ok());
+    let is_apply =
+        |entry: &ManagedFieldsEntry| entry.operation.as_deref() == Some("Apply") && entry.subresource.is_none();
+    // Otherwise any manager could be the tool that writes the whole resource.
+    let is_applied = manifest.is_some() || live.managed_fields().iter().any(is_apply);
+
+    let patches = live.managed_fields().iter().filter(|entry| {
+        let manager = entry.manager.as_deref().unwrap_or_default();
+        let is_tool = manager.starts_with("kubectl")
+            || ["helm", "before-first-apply"].contains(&manager)
+            || Tool::of(manager).is_some();
+        manager == FIELD_MANAGER || (is_applied && !is_tool && !is_apply(entry))
+    });
+    let field_sets: Vec<&Value> = patches.filter_map(|entry| Some(&entry.fields_v1.as_ref()?.0)).collect();
+
+    let is_lasting = |edit: &Edit<'_>| {
+        // A list with keys has a manager for each item, and isn't kept as a whole.
+        field_sets
+            .iter()
+            .any(|fields| edit.field_of(fields, "f:") == Some(&json!({})))
+            && manifest
+                .as_ref()
+                .is_none_or(|manifest| edit.field_of(manifest, "").is_none())
+    };
+    let fields = Edit::all(live.data.get("spec").unwrap_or_default(), vec!["spec"]);
+    fields
+        .into_iter()
+        .filter(is_lasting)
+        .map(|edit| (edit.path, edit.value))
+        .collect()
 }
 
 /// Prints a warning for each field of the merge patch that a GitOps tool will set back. The edit is still sent: a

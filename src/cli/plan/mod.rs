@@ -3,6 +3,7 @@
 //! requests.
 
 mod changes;
+mod kept_fields;
 mod operator_settings;
 pub(crate) mod report;
 mod summary;
@@ -109,10 +110,11 @@ pub async fn run(args: Args) -> ExitCode {
 }
 
 async fn summarize(args: &Args) -> Result<Summary, PlanError> {
-    let documents = args.files.documents()?;
+    let mut documents = args.files.documents()?;
     let client = args.kube.client().await?;
     let namespace = client.default_namespace();
     let mut api_server = ApiServer::new();
+    kept_fields::add(&client::read_only(client.clone()), &mut documents).await;
 
     let mut clusters = Vec::new();
     let mut others = Vec::new();

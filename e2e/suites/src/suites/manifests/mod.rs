@@ -33,6 +33,7 @@ fn run(context: &Context) -> Result<Report> {
     apply_dev(context)?;
 
     report.test("plan says first what an edit takes away", || plan(&plugin));
+    report.test("plan keeps the fields that an apply keeps", || kept_fields(&plugin));
     report.test("a mistake can be reverted until it is applied", || reverts(&plugin));
     report.test("each kind can be moved away from a cluster that doesn't exist", || {
         wrong_references(&plugin)
@@ -123,6 +124,38 @@ fn plan(plugin: &Plugin<'_>) -> Result<()> {
     plugin
         .expect("plan -f input.yaml", 3, &["5 replicas need as many brokers"])
         .map(drop)
+}
+
+fn kept_fields(plugin: &Plugin<'_>) -> Result<()> {
+    let patch = r#"{"spec":{"config":{"retention.ms":"-1"}}}"#;
+    kubectl(
+        plugin,
+        &format!("patch pkt/hello --type=merge --field-manager=on-call -p '{patch}'"),
+    )?;
+    plugin.expect("pause dev", 0, &[])?;
+    apply_dev(plugin.context)?;
+    ensure!(kubectl(plugin, "get pkt/hello -o jsonpath={.spec.config}")?.contains("retention.ms"));
+
+    let restart = json!({"tuning": {"config": {"group.initial.rebalance.delay.ms": 4000}}});
+    write_input(plugin, &[example("dev.yaml", "dev", &restart)?, dev("hello")?])?;
+    plugin.expect(
+        "plan -f input.yaml",
+        3,
+        &["paused by", "topics and users: nothing would change"],
+    )?;
+    plugin.expect("resume dev", 0, &[])?;
+
+    // What the manifest itself has set goes with its line.
+    let applied = example("dev.yaml", "hello", &json!({"config": {"retention.ms": "9000000000"}}))?;
+    plugin.context.apply(&applied.to_string())?;
+    write_input(plugin, &[dev("hello")?])?;
+    plugin.expect("plan -f input.yaml", 2, &["(not set): older records are deleted"])?;
+
+    // Server-side apply can't remove the last key of a map that another manager has created, unless the map stays.
+    plugin
+        .context
+        .apply(&example("dev.yaml", "hello", &json!({"config": {}}))?.to_string())?;
+    edit(plugin, "pkt/hello", &json!({"config": null})).map(drop)
 }
 
 fn reverts(plugin: &Plugin<'_>) -> Result<()> {
