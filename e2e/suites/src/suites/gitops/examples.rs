@@ -5,6 +5,7 @@ use super::tool::Health;
 use crate::harness::resources;
 use crate::suites::readme;
 use anyhow::{Result, ensure};
+use serde_json::json;
 
 pub const STAGING: &str = "kafka-staging";
 const OVERLAY: &str = "examples/gitops/repository/overlays/staging";
@@ -60,6 +61,18 @@ pub fn overlay(gitops: &GitOps<'_>) -> Result<()> {
         "{name: brokers, replicas: 1}",
         additions,
     )?;
+
+    let secret = json!({
+        "apiVersion": "v1", "kind": "Secret", "stringData": {"password": "only-for-this-test-4f9c1d7e2b"},
+        "metadata": {"name": "password", "annotations": {"productionkafka.dev/password-of": "payments-app"}},
+    });
+    let base = "examples/gitops/repository/base/payments.yaml";
+    gitops
+        .repository
+        .replace(base, "---", &format!("---\n{}\n---", serde_saphyr::to_string(&secret)?))?;
+    gitops
+        .repository
+        .replace(base, "ScramSha512", "ScramSha512, passwordFrom: {secretName: password}")?;
 
     let produce = format!(
         "echo 1 | productionkafka topic produce staging-orders payments -n {STAGING} --user staging-payments-app"
