@@ -49,7 +49,12 @@ fn install_and_delete(gitops: &GitOps<'_>) -> Result<()> {
             "{object} is being deleted"
         );
     }
-    Ok(())
+
+    // The manual's way back.
+    gitops.detach()?;
+    gitops.attach("examples")?;
+    gitops.expect(Health::Done, &[])?;
+    gitops.produce("orders", "payments", "payments-app")
 }
 
 pub fn overlay(gitops: &GitOps<'_>) -> Result<()> {
