@@ -205,6 +205,10 @@ pub(crate) fn limit_violation(value: &Value, schema: &Value, patterns: &mut Patt
     if let Some(most) = limit(most)
         && size > most
     {
+        // This is how the schema of a setting rules out lists and maps.
+        if most == 0 && !unit.is_empty() {
+            return Some("must be a single value: write a list as a text, such as compact,delete".to_owned());
+        }
         return Some(format!("can have at most {most}{unit}"));
     }
     None
