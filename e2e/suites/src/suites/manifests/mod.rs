@@ -151,11 +151,9 @@ fn kept_fields(plugin: &Plugin<'_>) -> Result<()> {
     write_input(plugin, &[dev("hello")?])?;
     plugin.expect("plan -f input.yaml", 2, &["(not set): older records are deleted"])?;
 
-    // Server-side apply can't remove the last key of a map that another manager has created, unless the map stays.
-    plugin
-        .context
-        .apply(&example("dev.yaml", "hello", &json!({"config": {}}))?.to_string())?;
-    edit(plugin, "pkt/hello", &json!({"config": null})).map(drop)
+    // Server-side apply can't remove the last key of a map that another manager has created.
+    edit(plugin, "pkt/hello", &json!({"config": null}))?;
+    apply_dev(plugin.context)
 }
 
 fn reverts(plugin: &Plugin<'_>) -> Result<()> {
