@@ -38,7 +38,7 @@ pub struct ObservedState {
     pub unchecked_brokers: BTreeSet<i32>,
     /// The unclean leader elections before this offset of the metadata log were reported.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) elections_checked_until: Option<i64>,
+    pub elections_checked_until: Option<i64>,
     /// Brokers that a user has allowed to start although other replicas may lose records.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub loss_accepted: BTreeSet<i32>,
@@ -50,7 +50,7 @@ pub struct ObservedState {
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub daily_samples: DailySamples,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) throttled_writes: Option<ThrottledWrites>,
+    pub throttled_writes: Option<ThrottledWrites>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub denied_writes: Option<DeniedWrites>,
     /// Only with `capacity.rebalance`.
@@ -58,7 +58,7 @@ pub struct ObservedState {
     pub automatic_rebalance: Option<AutomaticRebalance>,
     /// The last request for a rebalance that was carried out. Its annotation may stay in Git for a new resource.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) answered_rebalance: Option<Timestamp>,
+    pub answered_rebalance: Option<Timestamp>,
     /// Present once every node has started with tiered storage.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tiered_storage: Option<TieredStorageState>,

@@ -7,7 +7,7 @@ pub struct UsersReport {
     /// The same for the ACLs of clients without a login.
     pub anonymous_problem: Option<String>,
     /// Why a user that was deleted with the cluster still has access.
-    pub(crate) revocation_problem: Option<String>,
+    pub revocation_problem: Option<String>,
     /// Users with a password in Kafka whose name is reserved for the operator or for nodes. `None`: not checked since
     /// this process started.
     pub impostors: Option<Vec<String>>,
