@@ -46,13 +46,10 @@ impl Summary {
             for note in &plan.lost_access {
                 add(note);
             }
-            for loss in plan
-                .settings
-                .iter()
-                .filter(|_| plan.exists)
-                .filter_map(changes::of_default)
-            {
-                add(&loss);
+            if plan.exists {
+                for loss in plan.settings.iter().filter_map(changes::of_default) {
+                    add(&loss);
+                }
             }
             if plan.dynamic_quorum {
                 add("the quorum becomes dynamic");

@@ -40,7 +40,9 @@ fn open_request(input: &ClusterInput, plan: &mut Plan) -> Option<jiff::Timestamp
         .rebalance
         .as_ref()
         .and_then(|last| last.answered.as_ref()?.parse().ok());
-    if let Some(answered) = reported.filter(|_| reported > saved) {
+    if let Some(answered) = reported
+        && reported > saved
+    {
         plan.save(StateChange::RebalanceAnswered(answered));
     }
 
