@@ -46,6 +46,11 @@ const SYSTEM_PROPERTIES: [&str; 2] = [
     NO_CONFIG_PROVIDERS,
 ];
 
+/// The JMX exporter with a collector that needs much less CPU time. Its source is in `images/operator/metrics-agent`.
+const AGENT: &str = "-javaagent:/opt/productionkafka/metrics-agent.jar";
+/// Both agents export the same series, so a pod that runs the plain JMX exporter isn't outdated.
+const AGENT_IN_REVISION: &str = "-javaagent:/opt/productionkafka/jmx_prometheus_javaagent.jar";
+
 pub const SCRAM_MODULE: &str = "org.apache.kafka.common.security.scram.ScramLoginModule";
 
 /// Environment of the container `kafka`.
@@ -81,6 +86,14 @@ pub fn kafka(input: &Input<'_>, node: &Node<'_>) -> Vec<EnvVar> {
     variables.extend(pod_additions::environment(&node.pool.template));
 
     variables
+}
+
+/// Replaces the agent with which the revision is calculated.
+pub(super) fn use_metrics_agent(variables: &mut [EnvVar]) {
+    let options = variables.iter_mut().find(|variable| variable.name == "KAFKA_OPTS");
+    if let Some(value) = options.and_then(|options| options.value.as_mut()) {
+        *value = value.replace(AGENT_IN_REVISION, AGENT);
+    }
 }
 
 /// Renames the JVM's settings, and returns the shell command that sets them. Otherwise a tool that somebody starts with
@@ -212,7 +225,7 @@ fn options(input: &Input<'_>, node: &Node<'_>) -> String {
     options.extend(authentication_options(&listeners));
     if input.cluster.jmx_exporter {
         options.push(format!(
-            "-javaagent:/opt/productionkafka/jmx_prometheus_javaagent.jar={}:/etc/kafka/operator/jmx-exporter.yaml",
+            "{AGENT_IN_REVISION}={}:/etc/kafka/operator/jmx-exporter.yaml",
             ports::METRICS
         ));
     }

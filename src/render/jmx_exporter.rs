@@ -3,8 +3,8 @@
 //! have the same information. The agent adds metrics of the JVM by itself.
 
 /// Text of the file. The first matching rule determines the name of a metric; an MBean without a matching rule isn't
-/// exported. No rule depends on the value of a metric, so the exporter can cache which rule matches. Without that
-/// cache, a scrape of a busy JVM takes seconds.
+/// exported. `images/operator/metrics-agent` reads it, and supports only the features of the JMX exporter that are used
+/// here. The text is part of each pod's revision, so an edit restarts all nodes.
 pub const JMX_EXPORTER: &str = r#"lowercaseOutputName: true
 lowercaseOutputLabelNames: true
 startDelaySeconds: 0
@@ -104,3 +104,28 @@ rules:
   type: GAUGE
   labels: {listener: "$1", network_processor: "$2"}
 "#;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::Value;
+
+    #[test]
+    fn the_rules_use_only_what_the_metrics_agent_supports() {
+        let file: Value = serde_saphyr::from_str(JMX_EXPORTER).unwrap();
+
+        for rule in file["rules"].as_array().unwrap() {
+            for key in rule.as_object().unwrap().keys() {
+                assert!(
+                    ["pattern", "cache", "name", "type", "labels"].contains(&key.as_str()),
+                    "{rule}"
+                );
+            }
+            assert!(rule["type"] == "GAUGE" || rule["type"] == "COUNTER", "{rule}");
+
+            // The agent matches from the beginning, and first tries the part for the attribute.
+            let pattern = rule["pattern"].as_str().unwrap();
+            assert!(pattern.starts_with("kafka") && pattern.contains("><>"), "{rule}");
+        }
+    }
+}

@@ -2,7 +2,7 @@
 //! certificate.
 
 use super::containers::PREPARE;
-use super::environment::{FIRST_DAY, JVM, SOLE_VOTER, STORAGE_JVM};
+use super::environment::{FIRST_DAY, JVM, SOLE_VOTER, STORAGE_JVM, use_metrics_agent};
 use super::hashes::hash_of_json;
 use super::input::Input;
 use super::{
@@ -45,8 +45,9 @@ pub fn template(input: &Input<'_>, node: &Node<'_>, config_map: &str) -> PodTemp
         local_storage::cover_volumes(spec, Some(&node.pool.resources));
     }
 
-    // Added after the revision is calculated: the check takes effect when a node starts next, and causes no restart.
+    // Added after the revision is calculated: these take effect when a node starts next, and cause no restart.
     if let Some(kafka) = template.spec.as_mut().and_then(|spec| spec.containers.first_mut()) {
+        use_metrics_agent(kafka.env.get_or_insert_default());
         containers::check_files(kafka, input, node, config_maps::full_hash(input, node));
     }
 

@@ -1,4 +1,4 @@
-//! Copies this binary, and the JMX exporter if the image contains it, into the volume that the Kafka container mounts.
+//! Copies this binary, and the jars for metrics if the image contains them, into the volume that the Kafka container mounts.
 //!
 //! Each file gets its final name only when it is complete, so an interrupted init container never leaves a partial
 //! binary.
@@ -11,20 +11,23 @@ use std::path::Path;
 use std::{fs, io};
 
 const OWN_EXECUTABLE: &str = "/proc/self/exe";
-const JMX_EXPORTER: &str = "/jmx_prometheus_javaagent.jar";
+const JARS: [&str; 2] = ["jmx_prometheus_javaagent.jar", "metrics-agent.jar"];
 
 pub(crate) fn run(args: &PrepareArgs) -> Result<(), NodeInitError> {
     println!("productionkafka {}", env!("CARGO_PKG_VERSION"));
-    copy_all(Path::new(OWN_EXECUTABLE), Path::new(JMX_EXPORTER), &args.to)
+    copy_all(Path::new(OWN_EXECUTABLE), Path::new("/"), &args.to)
 }
 
-pub(crate) fn copy_all(executable: &Path, exporter: &Path, to: &Path) -> Result<(), NodeInitError> {
+pub(crate) fn copy_all(executable: &Path, jar_folder: &Path, to: &Path) -> Result<(), NodeInitError> {
     copy(executable, &to.join("productionkafka"), 0o555)?;
 
-    if exporter.exists() {
-        copy(exporter, &to.join("jmx_prometheus_javaagent.jar"), 0o444)?;
-    } else {
-        println!("no JMX exporter at {}", exporter.display());
+    for name in JARS {
+        let jar = jar_folder.join(name);
+        if jar.exists() {
+            copy(&jar, &to.join(name), 0o444)?;
+        } else {
+            println!("the image has no {}, which monitoring.jmxExporter needs", jar.display());
+        }
     }
     Ok(())
 }

@@ -296,19 +296,21 @@ fn prepare_copies_complete_files_with_their_modes() {
     fs::create_dir(at("to")).unwrap();
     fs::write(at("exe"), "binary").unwrap();
 
-    prepare::copy_all(&at("exe"), &at("absent.jar"), &at("to")).unwrap();
+    prepare::copy_all(&at("exe"), root.path(), &at("to")).unwrap();
     assert_eq!(fs::read_to_string(at("to/productionkafka")).unwrap(), "binary");
     assert_eq!(mode(&at("to/productionkafka")), 0o555);
     assert!(!at("to/jmx_prometheus_javaagent.jar").exists());
 
     fs::write(at("exe"), "newer").unwrap();
-    fs::write(at("exporter.jar"), "jar").unwrap();
-    prepare::copy_all(&at("exe"), &at("exporter.jar"), &at("to")).unwrap();
+    fs::write(at("jmx_prometheus_javaagent.jar"), "jar").unwrap();
+    fs::write(at("metrics-agent.jar"), "jar").unwrap();
+    prepare::copy_all(&at("exe"), root.path(), &at("to")).unwrap();
     assert_eq!(fs::read_to_string(at("to/productionkafka")).unwrap(), "newer");
     assert_eq!(mode(&at("to/jmx_prometheus_javaagent.jar")), 0o444);
-    assert_eq!(fs::read_dir(at("to")).unwrap().count(), 2, "no partial files");
+    assert_eq!(mode(&at("to/metrics-agent.jar")), 0o444);
+    assert_eq!(fs::read_dir(at("to")).unwrap().count(), 3, "no partial files");
 
-    let error = prepare::copy_all(&at("exe"), &at("absent.jar"), &at("absent")).unwrap_err();
+    let error = prepare::copy_all(&at("exe"), root.path(), &at("absent")).unwrap_err();
     assert!(matches!(error, NodeInitError::Copy { .. }), "{error}");
 }
 

@@ -1,8 +1,8 @@
-//! Runs `docker build` without Docker and without a registry: with buildah, on a local stand-in for the Dockerfile's
-//! base image.
+//! Runs `docker build` without Docker and without a registry: with buildah, on local stand-ins for the Dockerfile's
+//! base images.
 //!
-//! The stand-in has this computer's Rust toolchain and the distribution's C compiler. It has fewer programs than the
-//! real image, so a build that needs another one fails here first.
+//! The stand-ins have this computer's Rust toolchain or JDK, and the distribution's C compiler or C library. They have
+//! fewer programs than the real images, so a build that needs another one fails here first.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -15,7 +15,7 @@ use serde_json::json;
 
 use super::operator::DOCKERFILE;
 use super::pack::{Image, docker_archive};
-use super::{cached, conda, debian, packages, remove};
+use super::{cached, conda, debian, jdk, packages, remove};
 use crate::{digest, exec, paths, versions};
 
 /// The image store of one build. It is deleted with this value, together with the Dockerfile's cache mounts, so each
@@ -25,16 +25,19 @@ pub struct Buildah {
 }
 
 impl Buildah {
-    /// Installs buildah, and gives it the base image.
+    /// Installs buildah, and gives it the base images.
     pub fn start() -> Result<Self> {
-        let base = base_image()?;
+        let dockerfile = fs::read_to_string(paths::repository().join(DOCKERFILE))?;
+        let bases = [rust_image(&dockerfile)?, jdk_image(&dockerfile)?];
         let buildah = Self {
             folder: tempfile::tempdir_in(paths::cache()?)?,
         };
         buildah.write_scripts()?;
 
-        let mut pull = buildah.command("pull");
-        exec::quietly(pull.arg(format!("docker-archive:{}", base.display())))?;
+        for base in bases {
+            let mut pull = buildah.command("pull");
+            exec::quietly(pull.arg(format!("docker-archive:{}", base.display())))?;
+        }
         Ok(buildah)
     }
 
@@ -102,9 +105,12 @@ exec '{folder}/bin/buildah' build --format docker --isolation chroot --pull=neve
 
 const CERTIFICATES: &str = "/etc/ssl/certs/ca-certificates.crt";
 
-/// The image after the first `FROM`, such as `rust:1.95.0-bookworm`.
-fn base_of(dockerfile: &str) -> Option<&str> {
-    let instruction = dockerfile.lines().find_map(|line| line.strip_prefix("FROM "))?;
+/// The base image of a stage, such as `rust:1.95.0-bookworm`.
+fn base_of<'a>(dockerfile: &'a str, stage: &str) -> Option<&'a str> {
+    let end = format!(" AS {stage}");
+    let instruction = dockerfile
+        .lines()
+        .find_map(|line| line.strip_prefix("FROM ")?.strip_suffix(&end))?;
     instruction.split(' ').find(|word| !word.starts_with("--"))
 }
 
@@ -114,9 +120,31 @@ fn in_checkout(program: &str, arguments: &[&str]) -> Result<String> {
     Ok(printed.trim().to_owned())
 }
 
-fn base_image() -> Result<PathBuf> {
-    let dockerfile = fs::read_to_string(paths::repository().join(DOCKERFILE))?;
-    let base = base_of(&dockerfile).context("the Dockerfile has no FROM")?;
+fn jdk_image(dockerfile: &str) -> Result<PathBuf> {
+    const HOME: &str = "opt/java/openjdk";
+    let base = base_of(dockerfile, "jars").context("the Dockerfile has no stage jars")?;
+
+    let entry = format!("image-jdk-{:.12}.tar", digest::hex(base.as_bytes()));
+    cached(&entry, |archive| {
+        println!("assembling a stand-in for {base}");
+        let layer = archive.with_extension("layer");
+        remove(&layer)?;
+        add_packages(&layer, &["libstdc++6", "zlib1g", "busybox-static"])?;
+
+        let mut link = Command::new(jdk::of_image()?.join("bin/jlink"));
+        link.args([
+            "--add-modules",
+            "java.se,jdk.compiler,jdk.jartool,jdk.httpserver,jdk.zipfs",
+            "--output",
+        ]);
+        exec::quietly(link.arg(layer.join(HOME)))?;
+
+        pack_stand_in(base, &["PATH=/usr/bin", &format!("JAVA_HOME=/{HOME}")], &layer, archive)
+    })
+}
+
+fn rust_image(dockerfile: &str) -> Result<PathBuf> {
+    let base = base_of(dockerfile, "build").context("the Dockerfile has no stage build")?;
 
     let compiler = in_checkout("rustc", &["--version"])?;
     let version = compiler.split(' ').nth(1).context("the version of rustc")?;
@@ -138,21 +166,30 @@ fn base_image() -> Result<PathBuf> {
             "RUSTUP_HOME=/usr/local/rustup",
             "CARGO_HOME=/usr/local/cargo",
         ];
-        let image = Image {
-            name: format!("docker.io/library/{base}"),
-            config: json!({"Env": variables}),
-            modes: BTreeMap::from([("/tmp".to_owned(), 0o1777)]),
-            ..Image::default()
-        };
-        docker_archive(&image, std::slice::from_ref(&layer), archive)?;
-        remove(&layer)
+        pack_stand_in(base, &variables, &layer, archive)
     })
 }
 
-fn add_c_compiler(layer: &Path) -> Result<()> {
+fn pack_stand_in(base: &str, variables: &[&str], layer: &Path, archive: &Path) -> Result<()> {
+    let image = Image {
+        name: format!("docker.io/library/{base}"),
+        config: json!({"Env": variables}),
+        modes: BTreeMap::from([("/tmp".to_owned(), 0o1777)]),
+        ..Image::default()
+    };
+    docker_archive(&image, &[layer.to_owned()], archive)?;
+    remove(layer)
+}
+
+fn add_packages(layer: &Path, names: &[&str]) -> Result<()> {
     packages::for_images()?;
-    let all = debian::with_dependencies(&["gcc", "libc6-dev", "busybox-static"])?;
+    let all = debian::with_dependencies(names)?;
     debian::layer(layer, &all.iter().map(String::as_str).collect::<Vec<_>>())?;
+    Ok(())
+}
+
+fn add_c_compiler(layer: &Path) -> Result<()> {
+    add_packages(layer, &["gcc", "libc6-dev", "busybox-static"])?;
 
     // The package's installation script would create it.
     symlink("gcc", layer.join("usr/bin/cc"))?;
@@ -191,7 +228,7 @@ mod tests {
 
     #[test]
     fn the_dockerfile_compiles_with_the_toolchain_of_the_checkout() {
-        let base = base_of(include_str!("../../../../images/operator/Dockerfile")).unwrap();
+        let base = base_of(include_str!("../../../../images/operator/Dockerfile"), "build").unwrap();
         let (version, _) = base.strip_prefix("rust:").unwrap().split_once('-').unwrap();
 
         let toolchain = include_str!("../../../../rust-toolchain.toml");

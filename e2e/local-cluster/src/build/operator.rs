@@ -1,4 +1,4 @@
-//! Builds the operator image from this checkout. It contains only a static binary and the JMX exporter's jar.
+//! Builds the operator image from this checkout. It contains only a static binary and the jars for metrics.
 //! `images/operator/Dockerfile` builds an image with the same content.
 
 use std::fs::{self, File};
@@ -152,15 +152,28 @@ pub fn fill_shared(layer: &Path, source: &Path, purpose: Purpose) -> Result<()> 
     fill(layer, source, &purpose.target()?, purpose)
 }
 
-/// Writes the image's files into the folder `layer`: the binary, compiled from `source` in `target`, and the
-/// exporter.
+/// Writes the image's files into the folder `layer`: the binary, compiled from `source` in `target`, and the jars
+/// for metrics.
 pub fn fill(layer: &Path, source: &Path, target: &Path, purpose: Purpose) -> Result<()> {
     remove(layer)?;
     fs::create_dir_all(layer)?;
     compile(source, target, purpose, &layer.join("productionkafka"))?;
     let jar = exporter()?;
     fs::copy(&jar, layer.join("jmx_prometheus_javaagent.jar")).with_context(|| format!("copy {}", jar.display()))?;
-    Ok(())
+    compile_metrics_agent(source, layer)
+}
+
+fn compile_metrics_agent(source: &Path, layer: &Path) -> Result<()> {
+    // Versions up to 0.3.0 don't have it.
+    let script = source.join("images/operator/metrics-agent/build.sh");
+    if !script.exists() {
+        return Ok(());
+    }
+
+    packages::for_maven()?;
+    let mut shell = Command::new("sh");
+    shell.arg(script).arg(fs::canonicalize(layer)?);
+    exec::quietly(shell.env("JAVA_HOME", jdk::of_image()?)).context("compile the metrics agent")
 }
 
 /// Compiles the operator from `source` in the folder `target`, and copies its binary to `to`.
