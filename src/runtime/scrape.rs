@@ -38,6 +38,21 @@ pub async fn over(
     String::from_utf8(response.into_body().to_vec()).ok()
 }
 
+/// Lets the readings of several brokers take turns. If all replicas of a partition were busy with their metrics at the
+/// same moment, producers would notice.
+#[derive(Default)]
+pub(crate) struct ReadingQueue(tokio::sync::Mutex<()>);
+
+impl ReadingQueue {
+    /// After this time a reading starts anyway, so that the timeouts of exporters that hang don't add up.
+    const MAX_WAIT: Duration = Duration::from_secs(2);
+
+    pub(crate) async fn run<T>(&self, reading: impl Future<Output = T>) -> T {
+        let _turn = tokio::time::timeout(Self::MAX_WAIT, self.0.lock()).await;
+        reading.await
+    }
+}
+
 /// The sum of the series of a Prometheus metric whose labels (`{a="b"}`, or empty) match. `None` if there is none.
 pub fn sum(text: &str, name: &str, matches: impl Fn(&str) -> bool) -> Option<f64> {
     let values = text.lines().filter_map(|line| {
@@ -79,6 +94,23 @@ mod tests {
         let text = text(&address, "/metrics?x=y", Duration::from_secs(2)).await;
         assert!(server.await.unwrap().starts_with("GET /metrics?x=y HTTP/1.1\r\n"));
         text
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn readings_take_turns_unless_one_hangs() {
+        for (milliseconds, expected) in [(300, [0, 300, 600]), (5_000, [0, 2_000, 2_000])] {
+            let queue = ReadingQueue::default();
+            let begin = tokio::time::Instant::now();
+            let reading = async || {
+                let start = begin.elapsed().as_millis();
+                tokio::time::sleep(Duration::from_millis(milliseconds)).await;
+                start
+            };
+
+            let starts = futures::future::join_all((0..3).map(|_| queue.run(reading()))).await;
+
+            assert_eq!(starts, expected);
+        }
     }
 
     #[tokio::test]

@@ -8,6 +8,7 @@ use crate::planner::capacity::rates::{ConsumerRates, PartitionRates, whole};
 use crate::planner::cluster::forecast::Forecast;
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::reassignment::load::{Load, Measured};
+use crate::runtime::scrape::ReadingQueue;
 use futures::{StreamExt as _, stream};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -84,7 +85,8 @@ async fn read_consumers(
         return;
     }
 
-    let read = |id: i32| async move { (id, broker_load::read(context, input, id, true).await) };
+    let queue = &ReadingQueue::default();
+    let read = |id: i32| async move { (id, queue.run(broker_load::read(context, input, id, true)).await) };
     let mut answers = stream::iter(brokers.iter().copied().map(read)).buffer_unordered(MAX_CONCURRENT_READS);
     while let Some((id, text)) = answers.next().await {
         if let Some(text) = text {

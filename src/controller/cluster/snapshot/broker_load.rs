@@ -6,16 +6,15 @@ use crate::model::{Cluster, ports};
 use crate::planner::capacity::rates::ConsumerRates;
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::snapshot::{BrokerLoad, LoadSample};
-use crate::runtime::scrape::{by_topic, sum};
+use crate::runtime::scrape::{ReadingQueue, by_topic, sum};
 use jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// The exporter reads all MBeans for each request. The first reading waits as long, so that it doesn't slow down a
-/// start.
+/// Time between two readings of a broker. The first reading waits as long, so that it doesn't slow down a start.
 const INTERVAL: SignedDuration = SignedDuration::from_mins(2);
 /// Brokers that one reconciliation reads. Each answer may take 1 MiB.
-const MAX_CONCURRENT_READS: usize = 4;
+const MAX_READS: usize = 4;
 /// Time between such groups, so that exporters that don't answer delay few reconciliations.
 const PAUSE: SignedDuration = SignedDuration::from_secs(25);
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -81,15 +80,19 @@ impl LoadCache {
         self.read_at = now;
         due.sort_by_key(|((_, load), _)| load.tried_at);
 
+        let queue = &ReadingQueue::default();
         let mut reads = Vec::new();
-        for ((id, load), consumers) in due.into_iter().take(MAX_CONCURRENT_READS) {
+        for ((id, load), consumers) in due.into_iter().take(MAX_READS) {
             reads.push(async move {
                 // With very many topics, their lines make the answer too long. So the next attempt leaves them out.
                 let has_topics = load.failures == 0;
                 load.tried_at = now;
                 load.failures = load.failures.saturating_add(1);
 
-                let text = read(context, input, *id, has_topics).await.unwrap_or_default();
+                let text = queue
+                    .run(read(context, input, *id, has_topics))
+                    .await
+                    .unwrap_or_default();
                 let sample = parse(&text, context.now());
                 if sample.is_none() {
                     tracing::info!(broker = id, "the JMX exporter hasn't reported the load");

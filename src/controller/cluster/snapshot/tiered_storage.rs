@@ -16,7 +16,7 @@ use crate::planner::cluster::snapshot::live::RemoteReadCheck;
 use crate::planner::cluster::snapshot::tiered_storage::{
     BrokerTiering, MetadataTopic, TieredStorageSnapshot, UploadSample,
 };
-use crate::runtime::scrape::by_topic;
+use crate::runtime::scrape::{ReadingQueue, by_topic};
 use futures::future::{join, join_all};
 use jiff::{SignedDuration, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};
@@ -109,12 +109,13 @@ impl TieredStorageCache {
         due.retain(|(_, checks)| checks.checked_at.is_none_or(|at| !is_recent(at, INTERVAL, now)));
         due.sort_by_key(|(_, checks)| checks.checked_at);
 
+        let queue = &ReadingQueue::default();
         let mut running = Vec::new();
         for (id, checks) in due.into_iter().take(MAX_CONCURRENT_CHECKS) {
             let topics = &topics;
             running.push(async move {
                 let read = admin.remote_read(*id, in_sync_on(*id, view, topics));
-                let (read, samples) = join(read, upload_samples(context, input, *id)).await;
+                let (read, samples) = join(read, queue.run(upload_samples(context, input, *id))).await;
 
                 checks.checked_at = Some(now);
                 checks.unanswered = if read.is_ok() && samples.is_some() {
