@@ -13,6 +13,9 @@ COPY . .
 ARG PRODUCTIONKAFKA_COMMIT
 # The profile of Cargo.toml. Tagged releases use `image`, which takes longer to compile and needs less memory.
 ARG PROFILE=release
+# AWS-LC seeds its random numbers from the kernel and the CPU's generator. By default it measures CPU jitter instead,
+# which takes most of the time of each readiness probe.
+ENV AWS_LC_SYS_NO_JITTER_ENTROPY=1
 # Static, because the binary also runs inside the Kafka image, whatever libc that has. Packed relocations save 2.5 MB
 # of the binary and of its memory; they need glibc 2.36.
 RUN --mount=type=cache,target=/usr/local/cargo/registry,sharing=locked --mount=type=cache,target=/source/target,sharing=locked \
