@@ -6,7 +6,7 @@ use super::environment::{FIRST_DAY, JVM, SOLE_VOTER, STORAGE_JVM, use_metrics_ag
 use super::hashes::hash_of_json;
 use super::input::Input;
 use super::{
-    affinity, config_maps, containers, labels, local_storage, pod_additions, security_context, storage_plugin,
+    affinity, config_maps, containers, labels, local_storage, pod_additions, probes, security_context, storage_plugin,
     tiered_storage, volumes,
 };
 use crate::model::Node;
@@ -47,6 +47,7 @@ pub fn template(input: &Input<'_>, node: &Node<'_>, config_map: &str) -> PodTemp
 
     // Added after the revision is calculated: these take effect when a node starts next, and cause no restart.
     if let Some(kafka) = template.spec.as_mut().and_then(|spec| spec.containers.first_mut()) {
+        kafka.readiness_probe = Some(probes::readiness());
         use_metrics_agent(kafka.env.get_or_insert_default());
         containers::check_files(kafka, input, node, config_maps::full_hash(input, node));
     }

@@ -15,8 +15,18 @@ pub fn startup() -> Probe {
     }
 }
 
-/// Whether clients should connect to the node.
+/// Whether clients should connect to the node. Each run starts a process and costs Kafka a TLS handshake, so a shorter
+/// period would raise the CPU time of an idle cluster. Connect workers have the same timing.
 pub fn readiness() -> Probe {
+    Probe {
+        period_seconds: Some(10),
+        failure_threshold: Some(2),
+        ..readiness_in_revision()
+    }
+}
+
+/// The revision is calculated with the probe of version 0.3.0, so that an upgrade of the operator restarts nothing.
+pub(super) fn readiness_in_revision() -> Probe {
     Probe {
         period_seconds: Some(5),
         timeout_seconds: Some(5),
