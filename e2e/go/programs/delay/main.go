@@ -1,9 +1,12 @@
 // Command delay is a slow link for benchmarks: `delay DEVICE TIME`. Each IPv4 packet that is routed to the TUN device
 // returns after that time, with its two addresses swapped. So a connection to any address behind the device reaches this
 // computer. Unlike a TCP proxy, it leaves the windows and socket buffers of both ends in effect.
+//
+// With `delay -forward DEVICE TIME`, the addresses stay, so that the kernel can forward the packet to its destination.
 package main
 
 import (
+	"flag"
 	"log"
 	"os"
 	"slices"
@@ -24,20 +27,26 @@ type packet struct {
 }
 
 func main() {
-	if len(os.Args) != 3 {
-		log.Fatal("usage: delay DEVICE TIME")
+	forward := flag.Bool("forward", false, "keep the addresses of packets")
+	flag.Parse()
+	if flag.NArg() != 2 {
+		log.Fatal("usage: delay [-forward] DEVICE TIME")
 	}
-	delay, err := time.ParseDuration(os.Args[2])
+	delay, err := time.ParseDuration(flag.Arg(1))
 	if err != nil {
 		log.Fatal(err)
 	}
-	device, err := open(os.Args[1])
+	device, err := open(flag.Arg(0))
 	if err != nil {
-		log.Fatalf("open %s: %v", os.Args[1], err)
+		log.Fatalf("open %s: %v", flag.Arg(0), err)
+	}
+	copyOf := swapped
+	if *forward {
+		copyOf = slices.Clone[[]byte]
 	}
 	link := make(chan packet, capacity)
 	go deliver(device, link)
-	log.Fatal(receive(device, delay, link))
+	log.Fatal(receive(device, delay, copyOf, link))
 }
 
 func open(name string) (*os.File, error) {
@@ -53,7 +62,7 @@ func open(name string) (*os.File, error) {
 	return os.NewFile(uintptr(descriptor), name), unix.IoctlIfreq(descriptor, unix.TUNSETIFF, request)
 }
 
-func receive(device *os.File, delay time.Duration, link chan<- packet) error {
+func receive(device *os.File, delay time.Duration, copyOf func([]byte) []byte, link chan<- packet) error {
 	buffer := make([]byte, 1<<16)
 	for {
 		size, err := device.Read(buffer)
@@ -61,7 +70,7 @@ func receive(device *os.File, delay time.Duration, link chan<- packet) error {
 			return err
 		}
 		if size >= headerBytes && buffer[0]>>4 == 4 {
-			link <- packet{swapped(buffer[:size]), time.Now().Add(delay)}
+			link <- packet{copyOf(buffer[:size]), time.Now().Add(delay)}
 		}
 	}
 }

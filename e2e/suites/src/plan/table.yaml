@@ -299,6 +299,11 @@ suites:
       src/kafka, src/lib.rs, src/main.rs, src/model, src/pki, src/planner, src/render, src/unsafe_recovery,
       e2e/local-cluster, e2e/suites/Cargo.toml, e2e/suites/src/harness, e2e/suites/src/ledger]
 
+  traffic:
+    minutes: 3
+    code: [traffic]
+    sources: [images/operator/metrics-agent, src/render/jmx_exporter.rs, e2e/ledger/UsedTopics.java]
+
   upgrade:
     # One of its two upgrades was measured, at five minutes.
     minutes: 10

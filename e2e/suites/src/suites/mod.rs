@@ -35,6 +35,7 @@ mod strimzi;
 mod teams;
 mod tiered_storage;
 mod tour;
+mod traffic;
 
 use crate::harness::suite::Suite;
 
@@ -104,6 +105,7 @@ pub const ALL: &[Suite] = &[
     certificates::SUITE,
     security::SUITE,
     observability::SUITE,
+    traffic::SUITE,
     rolling_updates::SUITE,
     quorum::SUITE,
     incidents::LOST_VOLUMES,
