@@ -46,6 +46,21 @@ final class Ceiling {
         }
     }
 
+    /** Prints the seconds that it takes to delete so many users, once for each repetition after a warm-up. */
+    static void deletions(Path settings, int users, int repetitions) throws Exception {
+        try (Admin admin = Admin.create(Settings.load(settings))) {
+            for (int repetition = 0; repetition <= repetitions; repetition++) {
+                users(admin, 0, users);
+
+                long started = System.nanoTime();
+                end(admin, users, 0);
+                if (repetition > 0) {
+                    System.out.println("deleted_in " + (System.nanoTime() - started) / 1e9);
+                }
+            }
+        }
+    }
+
     private static void say(String name, int count, long started) {
         System.out.println(name + " " + count / ((System.nanoTime() - started) / 1e9));
     }

@@ -10,6 +10,7 @@ import java.util.TreeMap;
 /**
  * Load with a ledger: `run SETTINGS FOLDER` writes until the file FOLDER/stop appears (or SIGTERM comes), `verify
  * SETTINGS FOLDER` reads every partition to its end, `ceiling PROPERTIES USERS TOPICS` measures what Kafka takes,
+ * `deletions PROPERTIES USERS REPETITIONS` measures how fast it deletes users,
  * `seed PROPERTIES TOPIC...` writes a record to each topic. What was seen is left in FOLDER; judging it is not done here.
  */
 public final class Main {
@@ -18,6 +19,10 @@ public final class Main {
     public static void main(String[] arguments) throws Exception {
         if (arguments[0].equals("ceiling")) {
             Ceiling.run(Path.of(arguments[1]), Integer.parseInt(arguments[2]), Integer.parseInt(arguments[3]));
+            return;
+        }
+        if (arguments[0].equals("deletions")) {
+            Ceiling.deletions(Path.of(arguments[1]), Integer.parseInt(arguments[2]), Integer.parseInt(arguments[3]));
             return;
         }
         if (arguments[0].equals("seed")) {
@@ -29,7 +34,7 @@ public final class Main {
         switch (arguments[0]) {
             case "run" -> run(settings, folder);
             case "verify" -> Verify.run(settings, folder);
-            default -> throw new IllegalArgumentException("run, verify, ceiling or seed, not " + arguments[0]);
+            default -> throw new IllegalArgumentException("run, verify, ceiling, deletions or seed, not " + arguments[0]);
         }
     }
 

@@ -2,6 +2,7 @@
 //! its own admin client, and what they cost afterwards. `--full` uses 10 000 users with three ACLs each and 5 000
 //! topics. `--only few`, `--only topics` or `--only users` runs one part.
 
+use super::deletion_baseline;
 use super::fixture::{BROKER, CLUSTER, NAMESPACE, say, start, user};
 use crate::harness::audit::Entry;
 use crate::harness::kafka_tools::Admin;
@@ -100,6 +101,11 @@ fn few(context: &Context, figures: &mut Figures) -> Result<()> {
         add("ready_in", created.iter().map(|times| times.done).collect());
         add("deletion_sent_in", deleted.iter().map(|times| times.sent).collect());
         add("deleted_in", deleted.iter().map(|times| times.done).collect());
+
+        if count == FEW {
+            let with_operator: Vec<f64> = deleted.iter().map(|times| times.done).collect();
+            deletion_baseline::compare(context, &path, count, &with_operator, figures)?;
+        }
     }
     Ok(())
 }

@@ -5,6 +5,7 @@ mod acl_matrix;
 mod authentication;
 mod bench;
 mod credential_rotation;
+mod deletion_baseline;
 mod drift;
 mod existing;
 pub mod external_clients;
