@@ -468,7 +468,7 @@ spec:
               otherAcls:
                 description: |-
                   ACLs that the principal had before this resource and that the resource doesn't list. They stay, even when the resource
-                  is deleted. To manage one, list it in `spec.acls`.
+                  is deleted, unless the cluster has `security.authorization.prune`. To manage one, list it in `spec.acls`.
                 items:
                   type: string
                 type: array

@@ -134,7 +134,7 @@ spec:
                         nullable: true
                         type: integer
                       headroom:
-                        description: "Part of each disk that stays free, in percent. Default: `20%`."
+                        description: "Disk space in addition to the retained records, in percent of them. Default: `20%`, with which disks fill to 83 %."
                         maxLength: 4
                         nullable: true
                         pattern: ^[0-9]{1,3}%$
@@ -1085,7 +1085,7 @@ spec:
                       description: JVM of the nodes, beside `tuning.jvm`.
                       properties:
                         heap:
-                          description: "`auto`, or a size such as `4g`. Default: `tuning.jvm.heap`."
+                          description: "`auto`, or a size such as `4g`. Default: `tuning.jvm.heap` in a pool, and half of the memory limit for workers."
                           maxLength: 12
                           minLength: 1
                           nullable: true
@@ -1093,8 +1093,8 @@ spec:
                           type: string
                         options:
                           description: >-
-                            JVM options in addition to `tuning.jvm.options`. A garbage collector here
-                            replaces the one there.
+                            JVM options. A pool has them in addition to `tuning.jvm.options`, and a garbage
+                            collector here replaces the one there.
                           items:
                             maxLength: 256
                             minLength: 2
@@ -2710,7 +2710,9 @@ spec:
                         - All
                         type: string
                       prune:
-                        description: "Removes the ACLs of principals without a `KafkaUser`. Off: they stay."
+                        description: |-
+                          Removes the ACLs of principals without a `KafkaUser`, and the ACLs and quotas of a `KafkaUser` that it doesn't list. Check
+                          `status.otherAcls` of adopted users first. Off: they stay.
                         type: boolean
                       superUsers:
                         description: >-

@@ -62,7 +62,7 @@ pub struct Workload {
     /// Bytes per second that one consumer reads from one partition.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub consumer_partition_throughput: Option<Quantity>,
-    /// Part of each disk that stays free, in percent. Default: `20%`.
+    /// Disk space in addition to the retained records, in percent of them. Default: `20%`, with which disks fill to 83 %.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 4), regex(pattern = r"^[0-9]{1,3}%$"))]
     pub headroom: Option<String>,

@@ -162,7 +162,8 @@ pub struct Authorization {
     #[schemars(length(max = 32), inner(length(min = 6, max = 256)))]
     #[x_kube(validation = super::forbidden_settings::super_users())]
     pub super_users: Vec<String>,
-    /// Removes the ACLs of principals without a `KafkaUser`. Off: they stay.
+    /// Removes the ACLs of principals without a `KafkaUser`, and the ACLs and quotas of a `KafkaUser` that it doesn't list. Check
+    /// `status.otherAcls` of adopted users first. Off: they stay.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub prune: bool,
     /// What the authorizer logs. `All` includes allowed requests.

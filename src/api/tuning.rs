@@ -74,11 +74,11 @@ impl Default for Jvm {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct PoolJvm {
-    /// `auto`, or a size such as `4g`. Default: `tuning.jvm.heap`.
+    /// `auto`, or a size such as `4g`. Default: `tuning.jvm.heap` in a pool, and half of the memory limit for workers.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 12), regex(pattern = r"^(auto|[1-9][0-9]*[mg])$"))]
     pub heap: Option<String>,
-    /// JVM options in addition to `tuning.jvm.options`. A garbage collector here replaces the one there.
+    /// JVM options. A pool has them in addition to `tuning.jvm.options`, and a garbage collector here replaces the one there.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 32), inner(length(min = 2, max = 256)))]
     pub options: Vec<String>,

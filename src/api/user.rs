@@ -353,7 +353,7 @@ pub struct KafkaUserStatus {
     #[serde(default, skip_serializing_if = "is_false")]
     pub locked_out: bool,
     /// ACLs that the principal had before this resource and that the resource doesn't list. They stay, even when the resource
-    /// is deleted. To manage one, list it in `spec.acls`.
+    /// is deleted, unless the cluster has `security.authorization.prune`. To manage one, list it in `spec.acls`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub other_acls: Vec<String>,
     /// Quotas that the principal had before this resource, by their names in Kafka. They stay, too.

@@ -99,7 +99,7 @@ spec:
                       `tuning.jvm` of the cluster doesn't apply.
                     properties:
                       heap:
-                        description: "`auto`, or a size such as `4g`. Default: `tuning.jvm.heap`."
+                        description: "`auto`, or a size such as `4g`. Default: `tuning.jvm.heap` in a pool, and half of the memory limit for workers."
                         maxLength: 12
                         minLength: 1
                         nullable: true
@@ -107,8 +107,8 @@ spec:
                         type: string
                       options:
                         description: >-
-                          JVM options in addition to `tuning.jvm.options`. A garbage collector here
-                          replaces the one there.
+                          JVM options. A pool has them in addition to `tuning.jvm.options`, and a garbage
+                          collector here replaces the one there.
                         items:
                           maxLength: 256
                           minLength: 2
