@@ -37,6 +37,17 @@ fn keep_asking(context: &Context) -> Result<Server> {
     Server::start(&mut context.command(&["sh", "-c", &line])?)
 }
 
+/// The worst case: a client asks for a broker's name just when it stops, so the cache keeps the former address for 30 s.
+fn ask_when_a_broker_stops(context: &Context) -> Result<Server> {
+    let format = r#"{.metadata.name} {.metadata.deletionTimestamp}{"\n"}"#;
+    let line = format!(
+        "kubectl -n {NAMESPACE} get pods -l productionkafka.dev/broker=true --watch-only -o jsonpath='{format}' | \
+         while read -r pod deleted; do test -z \"$deleted\" || getent ahostsv4 {}; done",
+        host("$pod")
+    );
+    Server::start(&mut context.command(&["sh", "-c", &line])?)
+}
+
 pub fn leads_with_known_address(context: &Context) -> Result<()> {
     let [broker, ..] = BROKERS;
     create_topic_and_user(context)?;
@@ -65,7 +76,7 @@ pub fn leads_with_known_address(context: &Context) -> Result<()> {
 /// restart shows what happens without the operator's wait.
 pub fn bench(context: &Context) -> Result<Vec<Measurement>> {
     create_topic_and_user(context)?;
-    let _asking = keep_asking(context)?;
+    let _asking = ask_when_a_broker_stops(context)?;
     let cached = Client::start(context, NAMESPACE, "cached", &[SECRET])?;
     let direct = Client::start_with(context, NAMESPACE, "direct", &[SECRET], &uncached_resolver(context)?)?;
 
