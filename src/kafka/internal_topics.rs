@@ -9,6 +9,9 @@ pub const TOPICS: [&str; 5] = [
     "__transaction_state",
 ];
 
+/// The topics, groups and transactional ids of the operator's mirrors, backups and restores begin with it.
+pub(crate) const OPERATOR_PREFIX: &str = "__productionkafka-";
+
 pub fn is_internal(topic: &str) -> bool {
     TOPICS.contains(&topic)
 }
@@ -17,5 +20,5 @@ pub fn is_internal(topic: &str) -> bool {
 pub fn belongs_to_cluster(topic: &str) -> bool {
     // The offset syncs of a mirror have its internal name after MirrorMaker's own prefix.
     let name = topic.strip_prefix("mm2-offset-syncs.").unwrap_or(topic);
-    is_internal(topic) || name.starts_with("__productionkafka-")
+    is_internal(topic) || name.starts_with(OPERATOR_PREFIX)
 }

@@ -6,20 +6,18 @@ use crate::api::{AnonymousAccess, Pattern};
 use crate::kafka::AclOperation::{All, Alter, AlterConfigs, ClusterAction, Create, Delete, Write};
 use crate::kafka::AclPatternType::{Literal, Prefixed};
 use crate::kafka::AclResourceType::{Cluster, Group, Topic, TransactionalId};
+use crate::kafka::internal_topics::OPERATOR_PREFIX;
 use crate::kafka::{AclBinding, AclOperation, AclPatternType, AclPermission, AclResourceType, internal_topics};
 use crate::model::principals::ANONYMOUS;
 use std::collections::BTreeSet;
 
-/// The names of mirrors, backups and restores begin with it.
-const OPERATOR: &str = "__productionkafka-";
-
 /// Prefixes of what the operator's other pods and Connect workers use for themselves.
 const RESERVED: [(AclResourceType, &str); 6] = [
-    (Topic, OPERATOR),
+    (Topic, OPERATOR_PREFIX),
     (Topic, "mm2-offset-syncs.__productionkafka-"),
     (Topic, "__connect-"),
-    (Group, OPERATOR),
-    (TransactionalId, OPERATOR),
+    (Group, OPERATOR_PREFIX),
+    (TransactionalId, OPERATOR_PREFIX),
     (TransactionalId, "connect-cluster-__productionkafka-"),
 ];
 
@@ -52,7 +50,7 @@ pub fn bindings(access: &AnonymousAccess, closed: &[Pattern]) -> BTreeSet<AclBin
 /// Whether the operator has written these ACLs of `User:ANONYMOUS`. Those that others wrote stay while no listener is
 /// without a login.
 pub fn are_managed(acls: &BTreeSet<AclBinding>) -> bool {
-    acls.contains(&denial(Topic, OPERATOR, Prefixed, All))
+    acls.contains(&denial(Topic, OPERATOR_PREFIX, Prefixed, All))
 }
 
 fn denial(kind: AclResourceType, name: &str, pattern_type: AclPatternType, operation: AclOperation) -> AclBinding {

@@ -1,6 +1,7 @@
 //! Reads the lag of each consumer group: the number of records between its committed offsets and the ends of the logs,
 //! summed over all partitions. It's read twice a minute for the metrics and the status. Nothing is decided from it.
 
+use crate::kafka::internal_topics::OPERATOR_PREFIX;
 use crate::kafka::{KafkaAdmin, LogEnds};
 use crate::model::age::is_recent;
 use crate::planner::cluster::snapshot::kafka::KafkaSnapshot;
@@ -59,6 +60,11 @@ impl ConsumerLag {
         };
 
         for (group, lag) in answers.into_iter().flatten().flatten() {
+            // Mirrors and restores keep their positions in groups, which stay for days after their resource is deleted.
+            if group.starts_with(OPERATOR_PREFIX) {
+                continue;
+            }
+
             if lag.is_none() {
                 problem.get_or_insert_with(|| {
                     format!("group {group:.249} has committed no offsets, or they can't be read")
@@ -116,5 +122,15 @@ mod tests {
 
         assert_eq!(lag.groups.len(), MAX_REPORTED_GROUPS);
         assert_eq!(lag.groups[0], ("g299".to_owned(), 299));
+    }
+
+    #[test]
+    fn the_group_of_a_mirror_is_no_consumer() {
+        let lags = ["__productionkafka-mirror-orders", "billing"].map(|group| (group.to_owned(), Some(200_000)));
+        let mut cache = ConsumerLag::default();
+
+        cache.update(vec![Ok(lags.into())]);
+
+        assert_eq!(cache.groups, [("billing".to_owned(), 200_000)]);
     }
 }
