@@ -41,6 +41,8 @@ pub struct ListenerTransition {
     /// Ports on which pods have the listener until they restart.
     pub other_pod_ports: BTreeSet<i32>,
     pub former: Vec<FormerAddress>,
+    /// Some brokers still have this name or port with a former security exception, which was open to these peers.
+    pub exception_peers: Option<Vec<NetworkPeer>>,
 }
 
 /// An address of a listener that clients may still use.
@@ -76,6 +78,11 @@ impl ClientListener {
     /// pod.
     pub fn is_exposed(&self) -> bool {
         self.exposure.kind != ExposureType::Internal
+    }
+
+    /// Whether every broker asks for TLS and a login at this listener.
+    pub(crate) const fn is_hardened(&self) -> bool {
+        !self.authentication.is_exception() && self.transition.exception_peers.is_none()
     }
 
     /// Name of the listener in Kafka's configuration.

@@ -11,6 +11,7 @@
 //! successor.
 
 use super::{ClientAuth, ClientListener, FormerAddress};
+use crate::api::NetworkPeer;
 use crate::api::conditions::rfc3339;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -35,6 +36,9 @@ pub struct ListenerRecord {
     is_wanted: bool,
     /// It has to stay in the brokers, because its clients move to a listener with another name.
     is_kept: bool,
+    /// It had a security exception, and every broker has restarted without that.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    has_ended: bool,
     stage: Stage,
     /// Its bootstrap servers.
     pub address: String,
@@ -72,12 +76,14 @@ impl ListenerRecords {
             if let Some(record) = self.of_mut(listener) {
                 record.listener = listener.clone();
                 record.is_wanted = true;
+                record.has_ended = false;
                 record.replaced = None;
             } else {
                 self.0.push(ListenerRecord {
                     listener: listener.clone(),
                     is_wanted: true,
                     is_kept: false,
+                    has_ended: false,
                     stage,
                     address: String::new(),
                     hosts: BTreeMap::new(),
@@ -87,16 +93,22 @@ impl ListenerRecords {
         }
 
         let has_expired = |record: &ListenerRecord| record.end(overlap).is_some_and(|end| end <= now);
-        self.0.retain(|record| !has_expired(record));
+        self.0
+            .retain(|record| !has_expired(record) || record.is_running_exception());
 
-        let kept: Vec<bool> = self.0.iter().map(|record| self.has_to_stay(record)).collect();
+        let kept: Vec<bool> = self
+            .0
+            .iter()
+            .map(|record| !has_expired(record) && !record.has_ended && self.has_to_stay(record))
+            .collect();
         for (record, is_kept) in self.0.iter_mut().zip(kept) {
             record.is_kept = is_kept;
         }
 
         let in_brokers = self.0.iter().filter(|record| record.is_wanted || record.is_kept);
         let names: BTreeSet<String> = in_brokers.map(|record| record.listener.name.clone()).collect();
-        self.0.retain(|record| names.contains(&record.listener.name));
+        self.0
+            .retain(|record| names.contains(&record.listener.name) || record.is_running_exception());
 
         self.choose_for_secrets(spec, has_unrecorded_clients);
     }
@@ -107,6 +119,30 @@ impl ListenerRecords {
         kept.map(|record| record.listener.clone()).collect()
     }
 
+    /// The listeners without TLS or login that the spec doesn't have any more, but some broker may.
+    pub(crate) fn former_exceptions(&self) -> impl Iterator<Item = &ClientListener> {
+        self.0
+            .iter()
+            .filter(|record| !record.is_wanted && record.is_running_exception())
+            .map(|record| &record.listener)
+    }
+
+    /// The peers to which a listener is limited, because its name or port still leads to a former exception.
+    fn exception_peers(&self, listener: &ClientListener) -> Option<Vec<NetworkPeer>> {
+        let former = self.former_exceptions().find(|former| {
+            let is_reached = former.name == listener.name || former.port == listener.pod_port();
+            is_reached && !former.authentication.is_like(&listener.authentication)
+        })?;
+
+        let wanted = &listener.allowed_peers;
+        let is_narrower = !wanted.is_empty() && wanted.iter().all(|peer| former.allowed_peers.contains(peer));
+        Some(if is_narrower {
+            wanted.clone()
+        } else {
+            former.allowed_peers.clone()
+        })
+    }
+
     /// Ends a former listener at once.
     pub fn remove(&mut self, listener: &ClientListener) {
         self.0.retain(|record| !record.listener.is_same_for_clients(listener));
@@ -114,6 +150,10 @@ impl ListenerRecords {
 
     /// Notes that every broker has the listeners of `served`, and no former address.
     pub fn note_served(&mut self, served: &[ClientListener]) {
+        for record in self.0.iter_mut().filter(|record| !record.is_wanted && !record.is_kept) {
+            record.has_ended = record.listener.authentication.is_exception();
+        }
+
         for listener in served {
             if let Some(record) = self.of_mut(listener)
                 && record.stage == Stage::Starting
@@ -184,6 +224,7 @@ impl ListenerRecords {
             let own_port = listener.pod_port();
             listener.transition.other_pod_ports.extend(pod_ports(&listener.name));
             listener.transition.other_pod_ports.remove(&own_port);
+            listener.transition.exception_peers = self.exception_peers(listener);
         }
         all
     }
@@ -331,6 +372,10 @@ impl ListenerRecords {
 }
 
 impl ListenerRecord {
+    const fn is_running_exception(&self) -> bool {
+        self.listener.authentication.is_exception() && !self.has_ended
+    }
+
     /// When the overlap of a former address ends.
     fn end(&self, overlap: Duration) -> Option<Timestamp> {
         Some(self.replaced?.checked_add(overlap).unwrap_or(Timestamp::MAX))

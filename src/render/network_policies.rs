@@ -172,7 +172,7 @@ pub(super) fn workers(
             // Without a login, a connector would get past the ACLs of its workers.
             by_name(cluster)
                 .into_iter()
-                .filter(|listener| !listener.authentication.is_exception())
+                .filter(|listener| listener.is_hardened())
                 .flat_map(pod_ports)
                 .collect(),
         ),
@@ -311,7 +311,12 @@ fn anywhere(port: i32) -> NetworkPolicyEgressRule {
 }
 
 fn clients(cluster: &Cluster, listener: &ClientListener, operator: &NetworkPolicyPeer) -> NetworkPolicyIngressRule {
-    let mut peers: Vec<NetworkPolicyPeer> = listener.allowed_peers.iter().map(peer).collect();
+    let allowed_peers = listener
+        .transition
+        .exception_peers
+        .as_ref()
+        .unwrap_or(&listener.allowed_peers);
+    let mut peers: Vec<NetworkPolicyPeer> = allowed_peers.iter().map(peer).collect();
     let ports = Some(with_mesh(pod_ports(listener)));
     if peers.is_empty() && listener.with_widest_exposure().is_exposed() {
         // External traffic comes from Kubernetes nodes or addresses that no selector matches.
@@ -330,7 +335,7 @@ fn clients(cluster: &Cluster, listener: &ClientListener, operator: &NetworkPolic
         .teams
         .iter()
         .filter(|team| team.listeners.is_empty() || team.listeners.contains(&listener.name));
-    if !listener.authentication.is_exception() {
+    if listener.is_hardened() {
         peers.extend(teams.map(|team| NetworkPolicyPeer {
             namespace_selector: Some(labels::matching(labels::namespace(&team.namespace))),
             ..NetworkPolicyPeer::default()

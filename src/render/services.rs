@@ -19,6 +19,9 @@ const EXTERNAL_DNS: &str = "external-dns.alpha.kubernetes.io/hostname";
 /// Beginning of the name of a port that a listener had before.
 const FORMER_PORT: &str = "former-";
 
+/// No pod has this label, so a Service that selects it has an address but no endpoints.
+const WAITS_FOR_RESTART: &str = "productionkafka.dev/waits-for-restart";
+
 type Annotations = BTreeMap<String, String>;
 
 pub(super) fn services(cluster: &Cluster, state: &ClusterState) -> Vec<DesiredObject> {
@@ -41,7 +44,12 @@ pub(super) fn services(cluster: &Cluster, state: &ClusterState) -> Vec<DesiredOb
 
 /// Services with the ports of all internal listeners, under names that applications know from a former cluster.
 pub(super) fn aliases(cluster: &Cluster, addresses: &ObservedListeners) -> Vec<DesiredObject> {
-    let internal = by_name(cluster).into_iter().filter(|listener| !listener.is_exposed());
+    let has_internal_address = |listener: &&ClientListener| {
+        listener
+            .exposures()
+            .any(|exposure| exposure.kind == ExposureType::Internal)
+    };
+    let internal = by_name(cluster).into_iter().filter(has_internal_address);
     let mut ports: Vec<ServicePort> = internal.flat_map(client_ports).collect();
 
     // While a port passes from one listener to another, both have it. Its present listener comes first.
@@ -235,8 +243,16 @@ fn annotated(
     listener: &ClientListener,
     broker: Option<i32>,
     name: &str,
-    spec: ServiceSpec,
+    mut spec: ServiceSpec,
 ) -> DesiredObject {
+    // A NetworkPolicy doesn't stop connections that come through a port of the pod's own Kubernetes node.
+    let is_external = matches!(spec.type_.as_deref(), Some("NodePort" | "LoadBalancer"));
+    if is_external && !listener.is_hardened() {
+        spec.selector
+            .get_or_insert_default()
+            .insert(WAITS_FOR_RESTART.into(), "true".into());
+    }
+
     let mut child = service(cluster, name, spec);
     if let Some(balancer) = &listener.exposure.load_balancer {
         let own = match broker {

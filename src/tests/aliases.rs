@@ -77,3 +77,33 @@ fn a_secret_is_copied_once_its_name_is_free_and_replaces_no_other() {
         simulation.stay_quiet().await.unwrap();
     });
 }
+
+#[test]
+fn an_alias_keeps_the_port_of_a_listener_that_is_being_exposed() {
+    on_one_thread(async {
+        let mut simulation = with_alias().await;
+        let ports = |simulation: &Simulation| simulation.get("services", OLD).unwrap()["spec"]["ports"].take();
+        let before = ports(&simulation);
+
+        simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
+            cluster["spec"]["listeners"][0]["exposure"] = json!({"type": "NodePort"});
+            cluster["spec"]["maintenance"]["paused"] = json!(true);
+        });
+        assert!(
+            simulation
+                .until(|simulation| simulation.get("services", "orders-scram-100").is_some())
+                .await
+        );
+
+        assert_eq!(ports(&simulation), before);
+    });
+}
+
+async fn with_alias() -> Simulation {
+    let mut simulation = Simulation::ready().await;
+    simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
+        cluster["spec"]["bootstrapAliases"] = json!([OLD]);
+    });
+    simulation.settle().await.unwrap();
+    simulation
+}

@@ -147,11 +147,7 @@ fn an_exception_is_reported_until_the_last_broker_has_restarted_without_it() {
             cluster["spec"]["security"]["authorization"]["prune"] = json!(false);
             cluster["spec"]["maintenance"]["paused"] = json!(true);
         });
-        assert!(
-            simulation
-                .until(|simulation| anonymous_acls(simulation).is_empty())
-                .await
-        );
+        assert!(simulation.until(has_only_denials).await);
         assert_eq!(exceptions(&simulation)[1]["removed"], true);
         assert_eq!(secure(&simulation), "SecurityExceptions");
 
@@ -160,6 +156,7 @@ fn an_exception_is_reported_until_the_last_broker_has_restarted_without_it() {
         });
         simulation.settle().await.unwrap();
         assert_eq!(exceptions(&simulation), Value::Null);
+        assert_eq!(anonymous_acls(&simulation), []);
         simulation.assert_no_violations();
     });
 }
@@ -211,4 +208,59 @@ fn the_acls_of_clients_without_a_login_are_repaired_and_close_a_standby() {
         let closes = |acl: &AclBinding| acl.resource_name == "copy" && acl.operation == AclOperation::Write;
         assert!(anonymous_acls(&simulation).iter().any(closes));
     });
+}
+
+fn has_only_denials(simulation: &Simulation) -> bool {
+    let acls = anonymous_acls(simulation);
+    !acls.is_empty() && acls.iter().all(|acl| acl.permission == AclPermission::Deny)
+}
+
+/// The peers of the open listener's port in the NetworkPolicy. Null stands for every address.
+fn peers_of_open_port(simulation: &Simulation) -> Value {
+    let policy = simulation.get("networkpolicies", "orders-brokers").unwrap();
+    let rules = policy["spec"]["ingress"].as_array().unwrap();
+    rules.iter().find(|rule| rule["ports"][0]["port"] == 9098).unwrap()["from"].clone()
+}
+
+#[test]
+fn a_port_opens_to_more_clients_only_once_every_broker_asks_for_a_login() {
+    for name in ["open", "renamed"] {
+        on_one_thread(async {
+            let mut simulation = open_cluster().await;
+            let service = |simulation: &Simulation| {
+                simulation
+                    .get("services", &format!("orders-{name}-100"))
+                    .unwrap()
+                    .to_string()
+            };
+            let login = json!({"type": "ScramSha512"});
+            let hardened =
+                json!({"name": name, "port": 9098, "authentication": login, "exposure": {"type": "NodePort"}});
+
+            simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
+                remove(&mut cluster["spec"]);
+                cluster["spec"]["listeners"].as_array_mut().unwrap().push(hardened);
+                cluster["spec"]["maintenance"]["paused"] = json!(true);
+            });
+            assert!(
+                simulation
+                    .until(|simulation| exceptions(simulation)[0]["removed"] == true)
+                    .await
+            );
+
+            assert_eq!(peers_of_open_port(&simulation)[0], open_listener()["allowedPeers"][0]);
+            assert!(service(&simulation).contains("waits-for-restart"));
+            assert!(simulation.until(has_only_denials).await);
+
+            simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
+                cluster["spec"]["maintenance"]["paused"] = json!(false);
+            });
+            assert!(
+                simulation
+                    .until(|simulation| peers_of_open_port(simulation).is_null())
+                    .await
+            );
+            assert!(!service(&simulation).contains("waits-for-restart"));
+        });
+    }
 }

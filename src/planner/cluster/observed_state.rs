@@ -107,12 +107,22 @@ fn are_served(input: &ClusterInput) -> bool {
 pub fn as_served(cluster: Arc<Cluster>, state: &ClusterState, pods: &[KafkaPod]) -> Arc<Cluster> {
     let pod_ports = |name: &str| pods.iter().filter_map(|pod| pod.port_of(name)).collect();
     let listeners = state.observed.listeners.served(&cluster.listeners, pod_ports);
-    if listeners == cluster.listeners {
+    let mut former_exceptions = state.observed.listeners.former_exceptions().peekable();
+    if listeners == cluster.listeners && former_exceptions.peek().is_none() {
         return cluster;
     }
 
-    Arc::new(Cluster {
+    let mut served = Cluster {
         listeners,
         ..Cluster::clone(&cluster)
-    })
+    };
+
+    // Only the NetworkPolicy and the Deny ACLs protect such a listener, so they stay until the last broker has restarted.
+    for former in former_exceptions {
+        served.security.network_policy = true;
+        if !former.authentication.has_login() {
+            served.security.anonymous.get_or_insert_default();
+        }
+    }
+    Arc::new(served)
 }
