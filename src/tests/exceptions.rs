@@ -264,3 +264,20 @@ fn a_port_opens_to_more_clients_only_once_every_broker_asks_for_a_login() {
         });
     }
 }
+
+#[test]
+fn clients_without_a_login_cannot_use_the_groups_and_transactions_of_workers() {
+    on_one_thread(async {
+        let mut simulation = open_cluster().await;
+
+        simulation.put_spec("KafkaConnect", "pipes", &json!({"cluster": "orders"}));
+
+        let is_denial =
+            |acl: &AclBinding| acl.permission == AclPermission::Deny && acl.resource_name.ends_with("connect-pipes.");
+        assert!(
+            simulation
+                .until(|simulation| anonymous_acls(simulation).into_iter().filter(is_denial).count() == 3)
+                .await
+        );
+    });
+}

@@ -2,19 +2,30 @@
 
 use super::cache::UsersCache;
 use crate::controller::cluster::handle::ClusterHandle;
+use crate::controller::context::Context;
 use crate::controller::internal_acls;
 use crate::error::ReconcileError;
 use crate::kafka::{AclBinding, KafkaAdmin};
 use crate::model::principals::ANONYMOUS;
 use crate::planner::acl::anonymous;
+use kube::ResourceExt;
 use std::collections::BTreeSet;
 
 /// Sends no request while nothing changes, unless everything is compared with Kafka. A failure is reported in the
 /// cluster's status, and stops no user.
-pub async fn reconcile(handle: &ClusterHandle, cache: &mut UsersCache, is_full: bool) {
+pub async fn reconcile(context: &Context, handle: &ClusterHandle, cache: &mut UsersCache, is_full: bool) {
     let access = handle.cluster.security.anonymous.as_ref();
     let wanted = access.map(|access| anonymous::bindings(access, &cache.closed));
-    let wanted = wanted.unwrap_or_default();
+    let mut wanted = wanted.unwrap_or_default();
+    if access.is_some() {
+        let connects = context
+            .stores
+            .connects
+            .select(&handle.key.namespace, |connect| connect.spec.cluster == handle.key.name);
+        for connect in &connects.objects {
+            wanted.extend(anonymous::worker_denials(&connect.name_any()));
+        }
+    }
 
     let mut observed = cache.snapshot.iter();
     let has_acls = observed.any(|snapshot| snapshot.principals.contains(ANONYMOUS));

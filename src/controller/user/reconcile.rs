@@ -122,7 +122,7 @@ async fn run_steps(
         reconciliation.cache.report.impostors = Some(validation::impostors(snapshot));
     }
 
-    anonymous::reconcile(handle, reconciliation.cache, is_full).await;
+    anonymous::reconcile(reconciliation.context, handle, reconciliation.cache, is_full).await;
 
     ownership::note_foreign_access(reconciliation, is_full, reconciliation.prunes(handle));
     revoked_certificates::follow_certificates(reconciliation, handle).await?;

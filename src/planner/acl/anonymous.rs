@@ -8,6 +8,7 @@ use crate::kafka::AclPatternType::{Literal, Prefixed};
 use crate::kafka::AclResourceType::{Cluster, Group, Topic, TransactionalId};
 use crate::kafka::internal_topics::OPERATOR_PREFIX;
 use crate::kafka::{AclBinding, AclOperation, AclPatternType, AclPermission, AclResourceType, internal_topics};
+use crate::model::connect::ConnectNames;
 use crate::model::principals::ANONYMOUS;
 use std::collections::BTreeSet;
 
@@ -45,6 +46,17 @@ pub fn bindings(access: &AnonymousAccess, closed: &[Pattern]) -> BTreeSet<AclBin
         all.extend(changes.map(|operation| denial(Topic, &topic.name, pattern_type(topic.pattern_type), operation)));
     }
     all
+}
+
+/// Denies the groups and transactional ids of a `KafkaConnect`. Other names with `connect-` stay free for Connect clusters
+/// that applications run themselves.
+pub(crate) fn worker_denials(connect: &str) -> [AclBinding; 3] {
+    let prefix = ConnectNames(connect).prefix();
+    [
+        denial(Group, &prefix, Prefixed, All),
+        denial(TransactionalId, &prefix, Prefixed, All),
+        denial(TransactionalId, &format!("connect-cluster-{prefix}"), Prefixed, All),
+    ]
 }
 
 /// Whether the operator has written these ACLs of `User:ANONYMOUS`. Those that others wrote stay while no listener is
