@@ -281,3 +281,42 @@ fn clients_without_a_login_cannot_use_the_groups_and_transactions_of_workers() {
         );
     });
 }
+
+#[test]
+fn without_the_chart_value_an_exception_can_only_shrink() {
+    let peer = |peer: Value| json!({"allowedPeers": [peer]});
+    let producer = |name: &str| json!({"type": "Producer", "topic": {"name": name, "patternType": "Prefixed"}});
+    let resource_with = |listener_patch: &Value, role: Value| {
+        let mut listener = open_listener();
+        json_patch::merge(&mut listener, listener_patch);
+
+        let mut resource = valid_resource();
+        resource.spec.listeners.push(serde_json::from_value(listener).unwrap());
+        resource.spec.security.authorization.anonymous = serde_json::from_value(json!({"roles": [role]})).unwrap();
+        resource
+    };
+    let mut facts = facts();
+    facts.accepted = Some(AcceptedSpec {
+        generation: 1,
+        spec: resource_with(&json!({}), producer("shop")).spec,
+    });
+
+    for (listener, role, is_valid) in [
+        (json!({"exception": {"until": "2098-01-01"}}), producer("shop"), true),
+        (json!({"exception": {"until": "2099-02-01"}}), producer("shop"), false),
+        (
+            peer(json!({"podSelector": {"matchLabels": {"app": "shop", "tier": "web"}}})),
+            producer("shop"),
+            true,
+        ),
+        (peer(json!({"podSelector": {}})), producer("shop"), false),
+        (peer(json!({"namespaceSelector": {}})), producer("shop"), false),
+        (peer(json!({"ipBlock": {"cidr": "0.0.0.0/0"}})), producer("shop"), false),
+        (json!({}), producer("shop.carts"), true),
+        (json!({}), producer("sh"), false),
+        (json!({}), json!({"type": "Admin"}), false),
+    ] {
+        let resource = resource_with(&listener, role.clone());
+        assert_eq!(validate(&resource, &facts).is_ok(), is_valid, "{listener} {role}");
+    }
+}

@@ -49,15 +49,15 @@ spec:
     messageExpression: '"spec.tuning.config: " + variables.problems[0]'
   {{- if not .Values.allowSecurityExceptions }}
   {{- $advice := "is a security exception, and this operator allows none: remove it, or install the operator with the chart value allowSecurityExceptions: true" }}
-  # An exception that exists stays valid while it doesn't change.
+  # An exception that exists stays valid unless it ends later. The operator checks that its peers and roles don't grow.
   - expression: >-
       dyn(object).spec.listeners.all(listener, !has(listener.exception) || (oldObject != null &&
-      dyn(oldObject).spec.listeners.exists(former, former.name == listener.name && former.?exception == listener.?exception &&
+      dyn(oldObject).spec.listeners.exists(former, former.name == listener.name && former.?exception.?until.orValue("") >= listener.exception.until &&
       former.?tls == listener.?tls && former.authentication.type == listener.authentication.type)))
     message: {{ printf "spec.listeners: a listener without TLS or login %s" $advice | quote }}
   - expression: >-
       !dyn(object).spec.?security.?autoCreateTopics.hasValue() ||
-      (oldObject != null && dyn(oldObject).spec.?security.?autoCreateTopics == dyn(object).spec.?security.?autoCreateTopics)
+      (oldObject != null && dyn(oldObject).spec.?security.?autoCreateTopics.?until.orValue("") >= dyn(object).spec.security.autoCreateTopics.until)
     message: {{ printf "spec.security.autoCreateTopics: %s" $advice | quote }}
   {{- end }}
 ---

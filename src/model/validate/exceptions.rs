@@ -2,6 +2,7 @@
 
 use super::facts::ValidationFacts;
 use super::findings::Findings;
+use super::narrowing;
 use crate::api::{
     AnonymousAccess, AuthenticationType, Exception, ExceptionStatus, ExceptionType, ExposureType, Listener,
     ProductionKafkaSpec, Security,
@@ -9,6 +10,9 @@ use crate::api::{
 
 const AUTO_CREATE: &str = "spec.security.autoCreateTopics";
 const NOT_ALLOWED: &str = "is a security exception, and this operator allows none: remove it, or install the \
+    operator with the chart value allowSecurityExceptions: true (flag --allow-security-exceptions)";
+
+const WIDER: &str = "would widen a security exception, and this operator allows none: undo that, or install the \
     operator with the chart value allowSecurityExceptions: true (flag --allow-security-exceptions)";
 
 pub fn check(spec: &ProductionKafkaSpec, facts: &ValidationFacts, findings: &mut Findings) {
@@ -28,18 +32,30 @@ pub fn check(spec: &ProductionKafkaSpec, facts: &ValidationFacts, findings: &mut
         }
 
         let mut former = accepted.iter().flat_map(|accepted| &accepted.listeners);
-        if !facts.allows_exceptions && !former.any(|former| is_same_exception(former, listener)) {
-            findings.add(&path, NOT_ALLOWED);
+        if !facts.allows_exceptions {
+            match former.find(|former| is_same_exception(former, listener)) {
+                Some(former) if narrowing::peers_within(&listener.allowed_peers, &former.allowed_peers) => {}
+                Some(_) => findings.add(format!("{path}.allowedPeers"), WIDER),
+                None => findings.add(&path, NOT_ALLOWED),
+            }
         }
         limits(spec, listener, &path, findings);
     }
 
     if let Some(exception) = &spec.security.auto_create_topics {
         let former = accepted.and_then(|accepted| accepted.security.auto_create_topics.as_ref());
-        if !facts.allows_exceptions && former != Some(exception) {
+        if !facts.allows_exceptions && !ends_no_later(Some(exception), former) {
             findings.add(AUTO_CREATE, NOT_ALLOWED);
         }
         reason_and_date(exception, AUTO_CREATE, findings);
+    }
+
+    if !facts.allows_exceptions
+        && let Some(access) = &spec.security.authorization.anonymous
+        && let Some(former) = accepted.and_then(|accepted| anonymous_access(&accepted.security, &accepted.listeners))
+        && !narrowing::access_within(access, &former)
+    {
+        findings.add("spec.security.authorization.anonymous", WIDER);
     }
 
     if spec.security.authorization.anonymous.is_some() && !has_anonymous_clients(&spec.listeners) {
@@ -88,7 +104,14 @@ fn kind_of(listener: &Listener) -> Option<ExceptionType> {
 }
 
 fn is_same_exception(former: &Listener, listener: &Listener) -> bool {
-    former.name == listener.name && kind_of(former) == kind_of(listener) && former.exception == listener.exception
+    former.name == listener.name
+        && kind_of(former) == kind_of(listener)
+        && ends_no_later(listener.exception.as_ref(), former.exception.as_ref())
+}
+
+/// Dates of the form 2027-03-31 sort like text.
+fn ends_no_later(new: Option<&Exception>, former: Option<&Exception>) -> bool {
+    new.zip(former).is_some_and(|(new, former)| new.until <= former.until)
 }
 
 /// Only the NetworkPolicy protects such a listener.
@@ -97,7 +120,7 @@ fn limits(spec: &ProductionKafkaSpec, listener: &Listener, path: &str, findings:
         Some(exception) => reason_and_date(exception, &format!("{path}.exception"), findings),
         None => findings.add(
             format!("{path}.exception"),
-            "is required without TLS or login: give a reason, and the last day as until",
+            "is required without TLS or login: set exception.reason, and set exception.until to its last day",
         ),
     }
 
