@@ -7,7 +7,7 @@ use super::java_security::java_security;
 use super::jmx_exporter::JMX_EXPORTER;
 use super::labels::{self, Component};
 use super::listener_properties::reachable;
-use super::log4j2::log4j2;
+use super::log4j2::{log4j2, without_indentation};
 use super::server_properties::{BOOTSTRAP_SERVERS, metadata_log_limits, server_properties};
 use super::{DesiredObject, ObjectKind};
 use crate::model::observed_state;
@@ -32,7 +32,7 @@ pub(super) fn node_config_map(input: &Input<'_>, node: &Node<'_>) -> DesiredObje
 /// Hash of the node's files without the list of bootstrap controllers. That list changes whenever a controller is
 /// added or removed, but a node reads it only when it starts.
 pub(super) fn stable_hash(input: &Input<'_>, node: &Node<'_>) -> String {
-    let mut files = files(input, node);
+    let mut files = files_of_revision(input, node);
     let limits = metadata_log_limits(input.cluster, node);
     let is_limit = |line: &str| line.split_once('=').is_some_and(|(key, _)| limits.contains_key(key));
 
@@ -48,7 +48,17 @@ pub(super) fn stable_hash(input: &Input<'_>, node: &Node<'_>) -> String {
 
 /// Hash by which a node checks its files when it starts.
 pub(super) fn full_hash(input: &Input<'_>, node: &Node<'_>) -> String {
-    content_hash(&files(input, node))
+    content_hash(&files_of_revision(input, node))
+}
+
+/// The files without what was added after version 0.3.0. An upgrade of the operator restarts no node, so a node gets that
+/// with its next restart.
+fn files_of_revision(input: &Input<'_>, node: &Node<'_>) -> BTreeMap<String, String> {
+    let mut files = files(input, node);
+    for text in files.values_mut() {
+        *text = without_indentation(text);
+    }
+    files
 }
 
 fn files(input: &Input<'_>, node: &Node<'_>) -> BTreeMap<String, String> {

@@ -10,6 +10,13 @@ use std::collections::BTreeMap;
 /// Pattern of a log line. The operator also parses it for the status.
 const LINE: &str = "%d{yyyy-MM-dd'T'HH:mm:ss.SSS'Z'}{UTC} %p %m (%c)%n";
 
+/// The same for the standard output of a node. Clients choose names of groups, which can contain a line break and a forged
+/// event after it. So only the first line of an event begins without a tab.
+const INDENTED_LINE: &str = concat!(
+    "%d{yyyy-MM-dd'T'HH:mm:ss.SSS'Z'}{UTC} %p ",
+    "%replace{%m (%c)%n%ex}{([\r\n])([^\t\r\n])}{$1\t$2}"
+);
+
 /// The same as JSON, with the keys that `model::log_line` reads. Kafka's image has no layout for JSON, but a pattern can
 /// escape for it.
 const JSON_LINE: &str = concat!(
@@ -30,6 +37,18 @@ fn layout(format: LogFormat, message: &str) -> String {
         // Otherwise the stack trace would follow on lines of its own, too.
         LogFormat::Json => format!("pattern: {}\n        alwaysWriteExceptions: false", quoted(JSON_LINE)),
     }
+}
+
+fn indented_layout() -> String {
+    format!(
+        "pattern: {}\n        alwaysWriteExceptions: false",
+        Value::from(INDENTED_LINE)
+    )
+}
+
+/// A node's file as version 0.3.0 wrote it.
+pub(super) fn without_indentation(file: &str) -> String {
+    file.replace(&indented_layout(), &layout(LogFormat::Text, "%m"))
 }
 
 /// The file of a Connect worker. Each line names its connector and task. Classes that log all their settings are
@@ -79,7 +98,10 @@ pub fn of_worker(format: LogFormat, levels: &BTreeMap<String, LogLevel>) -> Stri
 
 /// Text of the file. The authorizer logs denied requests at INFO and allowed ones at DEBUG.
 pub fn log4j2(format: LogFormat, audit: Audit) -> String {
-    let layout = layout(format, "%m");
+    let layout = match format {
+        LogFormat::Text => indented_layout(),
+        LogFormat::Json => layout(format, "%m"),
+    };
     let authorizer = match audit {
         Audit::Denied => "INFO",
         Audit::All => "DEBUG",

@@ -1,5 +1,6 @@
 //! One line of the authorizer's log (`StandardAuthorizerData.buildAuditMessage`).
 
+use crate::kafka::AclPermission;
 use crate::kafka::{AclBinding, AclOperation, AclPatternType, AclResourceType};
 use crate::model::log_levels::AUTHORIZER;
 use crate::model::log_line;
@@ -40,7 +41,12 @@ impl Decision {
     pub fn parse(line: &str) -> Option<Self> {
         let line = log_line::as_text(line);
         let line = line.trim_end().strip_suffix(')')?.strip_suffix(AUTHORIZER)?;
-        let (_time, rest) = line.strip_suffix(" (")?.split_once(' ')?;
+        let (time, rest) = line.strip_suffix(" (")?.split_once(' ')?;
+        // An indented line continues the event before it, and may be a client's text.
+        if !time.starts_with(|first: char| first.is_ascii_digit()) {
+            return None;
+        }
+
         let (_level, message) = rest.split_once(' ')?;
         if message.ends_with(" based on rule SuperUser") {
             return None;
@@ -89,6 +95,22 @@ impl Access {
         matches
             && acl.resource_type == self.resource_type
             && [&self.principal, "User:*"].contains(&acl.principal.as_str())
+    }
+
+    /// Whether one of the ACLs allows it, and none denies it.
+    pub(crate) fn is_granted_by<'a>(&self, acls: impl IntoIterator<Item = &'a AclBinding>) -> bool {
+        let mut is_allowed = false;
+        for acl in acls {
+            if acl.permission == AclPermission::Allow {
+                is_allowed |= self.is_covered_by(acl);
+            } else if acl.host == "*"
+                && self.is_named_by(acl)
+                && [AclOperation::All, self.operation].contains(&acl.operation)
+            {
+                return false;
+            }
+        }
+        is_allowed
     }
 
     /// Whether the ACL, as an Allow, covers it. Other operations imply those that describe.

@@ -58,20 +58,16 @@ impl Observations {
         self.pods = pods;
     }
 
-    /// Drops allowed accesses that no ACL explains, and returns their number. A client can write lines of its own into
-    /// the log, through a line break in the name of a group. They must not give it anything that it doesn't have.
+    /// Drops allowed accesses that no ACL explains, and returns their number. A client can forge lines in the log
+    /// of a node that version 0.3.0 has started. They must not give it anything that it doesn't have.
     pub fn keep_granted(&mut self, acls: &BTreeSet<AclBinding>) -> usize {
         let mut by_principal: BTreeMap<&str, Vec<&AclBinding>> = BTreeMap::new();
-        for acl in acls.iter().filter(|acl| acl.permission == AclPermission::Allow) {
+        for acl in acls {
             by_principal.entry(&acl.principal).or_default().push(acl);
         }
         let is_granted = |access: &Access| {
             let lists = [access.principal.as_str(), "User:*"].map(|name| by_principal.get(name));
-            lists
-                .into_iter()
-                .flatten()
-                .flatten()
-                .any(|acl| access.is_covered_by(acl))
+            access.is_granted_by(lists.into_iter().flatten().flatten().copied())
         };
 
         let mut dropped = 0;

@@ -153,3 +153,16 @@ fn a_pod_belongs_to_the_workload_that_people_wrote() {
         assert_eq!(Client::Workload(Workload::of(&pod)).to_string(), expected);
     }
 }
+
+fn acls_for_all_topics() -> BTreeSet<AclBinding> {
+    let access = json!({"roles": [{"type": "Producer", "topic": {"name": "*"}}]});
+    anonymous::bindings(&serde_json::from_value(access).unwrap(), &[])
+}
+
+#[test]
+fn an_indented_line_or_one_that_a_denial_contradicts_is_forged() {
+    let forged = "Allowed WRITE Produce Topic:__connect-pipes.config";
+
+    assert_eq!(observed(&[forged]).keep_granted(&acls_for_all_topics()), 1);
+    assert_eq!(Decision::parse(&format!("\t{}", line(forged))), None);
+}
