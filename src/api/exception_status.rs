@@ -24,6 +24,9 @@ pub struct ExceptionStatus {
     /// without `monitoring.jmxExporter`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub connections: Option<i32>,
+    /// The last day, in UTC, on which a client may have been connected to the listener, however briefly.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_used: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

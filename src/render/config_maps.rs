@@ -4,7 +4,7 @@
 use super::hashes::{content_hash, hash_of_json};
 use super::input::Input;
 use super::java_security::java_security;
-use super::jmx_exporter::JMX_EXPORTER;
+use super::jmx_exporter::{JMX_EXPORTER, OPENED_CONNECTIONS_RULE};
 use super::labels::{self, Component};
 use super::listener_properties::reachable;
 use super::log4j2::{log4j2, without_indentation};
@@ -48,7 +48,7 @@ pub(super) fn stable_hash(input: &Input<'_>, node: &Node<'_>) -> String {
 
 /// Hash by which a node checks its files when it starts.
 pub(super) fn full_hash(input: &Input<'_>, node: &Node<'_>) -> String {
-    content_hash(&files_of_revision(input, node))
+    content_hash(&files(input, node))
 }
 
 /// The files without what was added after version 0.3.0. An upgrade of the operator restarts no node, so a node gets that
@@ -56,7 +56,7 @@ pub(super) fn full_hash(input: &Input<'_>, node: &Node<'_>) -> String {
 fn files_of_revision(input: &Input<'_>, node: &Node<'_>) -> BTreeMap<String, String> {
     let mut files = files(input, node);
     for text in files.values_mut() {
-        *text = without_indentation(text);
+        *text = without_indentation(text).replace(OPENED_CONNECTIONS_RULE, "");
     }
     files
 }
@@ -71,7 +71,10 @@ fn files(input: &Input<'_>, node: &Node<'_>) -> BTreeMap<String, String> {
         ),
     ]);
     if input.cluster.jmx_exporter {
-        files.insert("jmx-exporter.yaml".to_owned(), JMX_EXPORTER.to_owned());
+        files.insert(
+            "jmx-exporter.yaml".to_owned(),
+            [JMX_EXPORTER, OPENED_CONNECTIONS_RULE].concat(),
+        );
     }
     files
 }

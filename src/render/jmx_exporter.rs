@@ -105,6 +105,14 @@ rules:
   labels: {listener: "$1", network_processor: "$2"}
 "#;
 
+/// One more rule, which shows clients that connect only briefly.
+pub(super) const OPENED_CONNECTIONS_RULE: &str = r#"- pattern: "kafka.server<type=socket-server-metrics, listener=(.+), networkProcessor=(.+)><>connection-creation-total"
+  cache: true
+  name: kafka_server_socket_server_metrics_connections_opened
+  type: GAUGE
+  labels: {listener: "$1", network_processor: "$2"}
+"#;
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -227,6 +227,7 @@ fn a_port_opens_to_more_clients_only_once_every_broker_asks_for_a_login() {
     for name in ["open", "renamed"] {
         on_one_thread(async {
             let mut simulation = open_cluster().await;
+            simulation.api.state().assigns_addresses = true;
             let service = |simulation: &Simulation| {
                 simulation
                     .get("services", &format!("orders-{name}-100"))
@@ -319,4 +320,44 @@ fn without_the_chart_value_an_exception_can_only_shrink() {
         let resource = resource_with(&listener, role.clone());
         assert_eq!(validate(&resource, &facts).is_ok(), is_valid, "{listener} {role}");
     }
+}
+
+#[test]
+fn plan_warns_if_clients_without_a_login_lose_their_roles() {
+    on_one_thread(async {
+        let simulation = open_cluster().await;
+        let mut file = simulation.file();
+        json_patch::merge(
+            &mut file["spec"]["security"]["authorization"],
+            &json!({"anonymous": null}),
+        );
+
+        let notes = simulation.plan(file).await.notes.concat();
+
+        assert!(notes.contains("clients without a login lose ACLs"), "{notes}");
+    });
+}
+
+#[test]
+fn an_open_listener_that_is_kept_for_its_clients_is_reported() {
+    on_one_thread(async {
+        let mut simulation = open_cluster().await;
+
+        simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
+            json_patch::merge(
+                &mut cluster["spec"]["listeners"][2],
+                &json!({"name": "legacy", "port": 9099}),
+            );
+        });
+        let is_overlapping = |simulation: &Simulation| {
+            simulation
+                .get(CLUSTER.0, CLUSTER.1)
+                .unwrap()
+                .to_string()
+                .contains("of listener open stays until 2")
+        };
+        assert!(simulation.until(is_overlapping).await);
+
+        assert_eq!(exceptions(&simulation)[2]["listener"], "open");
+    });
 }

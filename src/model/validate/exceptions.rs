@@ -75,6 +75,7 @@ pub fn of(security: &Security, listeners: &[Listener]) -> Vec<ExceptionStatus> {
         expired: false,
         removed: false,
         connections: None,
+        last_used: None,
     };
 
     let of_listener = |listener| Some(status(Some(listener), kind_of(listener)?, listener.exception.as_ref()?));

@@ -23,7 +23,7 @@ mod logging;
 mod maintenance;
 pub(crate) mod metadata;
 mod names;
-mod narrowing;
+pub(crate) mod narrowing;
 mod node_ids;
 mod objects;
 pub(crate) mod pod_template;

@@ -7,7 +7,7 @@ pub(super) fn peers_within(new: &[NetworkPeer], former: &[NetworkPeer]) -> bool 
     all_within(new, former, peer_within)
 }
 
-pub(super) fn access_within(new: &AnonymousAccess, former: &AnonymousAccess) -> bool {
+pub(crate) fn access_within(new: &AnonymousAccess, former: &AnonymousAccess) -> bool {
     let could_create_all = former
         .roles
         .iter()

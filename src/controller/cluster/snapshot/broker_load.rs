@@ -22,6 +22,7 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 const LATENCY: &str = "kafka_network_requestmetrics_totaltimems";
 const REQUESTS: &str = "kafka_network_requestmetrics_requests_total";
 const CONNECTIONS: &str = "kafka_server_socket_server_metrics_connection_count";
+const OPENED_CONNECTIONS: &str = "kafka_server_socket_server_metrics_connections_opened";
 const BYTES_IN: [&str; 2] = [
     "kafka_server_brokertopicmetrics_bytesin_total",
     "kafka_server_brokertopicmetrics_replicationbytesin_total",
@@ -102,6 +103,7 @@ impl LoadCache {
                     Some(sample) => {
                         load.previous = load.last.replace(sample);
                         load.connections = connections(&text, with_exceptions(&input.cluster));
+                        note_use(load, &text, now);
                         load.failures = 0;
                         if has_topics {
                             consumers.record(sample.at, consumed_by_topic(&text));
@@ -144,16 +146,35 @@ pub fn consumed_by_topic(text: &str) -> impl Iterator<Item = (&str, f64)> {
 
 /// Names of the listeners without TLS or login.
 fn with_exceptions(cluster: &Cluster) -> impl Iterator<Item = &str> {
-    let exceptions = cluster.security.exceptions.iter();
-    exceptions.filter_map(|exception| exception.listener.as_deref())
+    cluster
+        .listeners
+        .iter()
+        .filter(|listener| listener.authentication.is_exception())
+        .map(|listener| listener.name.as_str())
+}
+
+fn note_use(load: &mut BrokerLoad, text: &str, now: Timestamp) {
+    for (listener, open) in &load.connections {
+        let opened = of_listener(text, OPENED_CONNECTIONS, listener).unwrap_or_default();
+        let opened_before = load.opened_connections.insert(listener.clone(), opened);
+
+        // At the first reading, the time of earlier connections is unknown. A date that is too late is the safe error.
+        if *open > 0 || opened > opened_before.unwrap_or_default() {
+            load.last_used.insert(listener.clone(), now);
+        }
+    }
 }
 
 /// Each network thread of a listener has a series.
+fn of_listener(text: &str, metric: &str, listener: &str) -> Option<f64> {
+    let label = format!(r#"listener="{}""#, listener.to_ascii_uppercase());
+    sum(text, metric, |labels| labels.contains(&label))
+}
+
 #[expect(clippy::cast_possible_truncation, reason = "a count, far below the limit of i32")]
 fn connections<'a>(text: &str, listeners: impl Iterator<Item = &'a str>) -> BTreeMap<String, i32> {
     let count = |listener: &str| {
-        let label = format!(r#"listener="{}""#, listener.to_ascii_uppercase());
-        let count = sum(text, CONNECTIONS, |labels| labels.contains(&label))?;
+        let count = of_listener(text, CONNECTIONS, listener)?;
         Some((listener.to_owned(), count.clamp(0.0, 1e6) as i32))
     };
     listeners.filter_map(count).collect()
@@ -169,7 +190,7 @@ fn path(cluster: &Cluster, has_topics: bool) -> String {
         metrics.push(CONSUMED);
     }
     if with_exceptions(cluster).next().is_some() {
-        metrics.push(CONNECTIONS);
+        metrics.extend([CONNECTIONS, OPENED_CONNECTIONS]);
     }
     metrics.extend([LATENCY, REQUESTS]);
 
@@ -238,5 +259,20 @@ mod tests {
 
         assert_eq!(parse(&text, expected.at), Some(expected));
         assert_eq!(parse(&text.replace("12.5", "NaN"), expected.at), None);
+    }
+
+    #[test]
+    fn a_client_that_connects_between_two_readings_has_used_the_listener() {
+        let mut load = BrokerLoad {
+            connections: [("open".to_owned(), 0)].into(),
+            ..BrokerLoad::default()
+        };
+
+        for (second, opened, last_used) in [(1, 0, None), (2, 3, Some(2)), (3, 3, Some(2))] {
+            let text = format!("{OPENED_CONNECTIONS}{{listener=\"OPEN\"}} {opened}\n");
+            note_use(&mut load, &text, Timestamp::from_second(second).unwrap());
+
+            assert_eq!(load.last_used.get("open").map(|time| time.as_second()), last_used);
+        }
     }
 }

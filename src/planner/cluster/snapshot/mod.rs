@@ -225,6 +225,10 @@ pub struct BrokerLoad {
     pub last: Option<LoadSample>,
     /// Open connections in the last reading, by name of the listener. Only listeners with an exception are read.
     pub connections: BTreeMap<String, i32>,
+    /// The connections that these listeners have accepted since the broker has started.
+    pub opened_connections: BTreeMap<String, f64>,
+    /// The last reading at which each of them had an open connection, or had accepted one since the reading before.
+    pub last_used: BTreeMap<String, Timestamp>,
 }
 
 impl BrokerLoad {

@@ -7,15 +7,23 @@ pub fn status(input: &ClusterInput) -> Vec<ExceptionStatus> {
     let mut all = input.cluster.security.exceptions.clone();
 
     // A broker has an exception until it restarts, which may wait for a maintenance window.
-    if !input.is_settled() && !input.snapshot.hibernation.is_resting() {
-        for former in input.status().iter().flat_map(|status| &status.exceptions) {
-            let is_same = |other: &ExceptionStatus| other.listener == former.listener && other.allows == former.allows;
-            if !all.iter().any(is_same) {
-                all.push(ExceptionStatus {
-                    removed: true,
-                    ..former.clone()
-                });
-            }
+    let may_be_running = !input.is_settled() && !input.snapshot.hibernation.is_resting();
+    let kept = input.state.observed.listeners.kept();
+    for former in input.status().iter().flat_map(|status| &status.exceptions) {
+        let is_kept = kept
+            .iter()
+            .any(|listener| listener.authentication.is_exception() && Some(&listener.name) == former.listener.as_ref());
+
+        match all
+            .iter_mut()
+            .find(|other| other.listener == former.listener && other.allows == former.allows)
+        {
+            Some(same) => same.last_used.clone_from(&former.last_used),
+            None if may_be_running || is_kept => all.push(ExceptionStatus {
+                removed: true,
+                ..former.clone()
+            }),
+            None => {}
         }
     }
 
@@ -25,6 +33,17 @@ pub fn status(input: &ClusterInput) -> Vec<ExceptionStatus> {
             Some(listener) if !exception.removed => connections(input, listener),
             _ => None,
         };
+
+        let brokers = input.snapshot.broker_load.values();
+        if let Some(time) = brokers
+            .filter_map(|load| load.last_used.get(exception.listener.as_ref()?))
+            .max()
+        {
+            exception.last_used = exception
+                .last_used
+                .take()
+                .max(Some(time.strftime("%Y-%m-%d").to_string()));
+        }
     }
     all
 }
