@@ -59,7 +59,12 @@ impl Decision {
         let (resource_type, rest) = rest.split_once(":LITERAL:")?;
         // From the end, because the name of a group can be any text.
         let (name, rest) = rest.rsplit_once(" for request = ")?;
-        let (request, _) = rest.split_once(" with resourceRefCount = ")?;
+        let (request, rest) = rest.split_once(" with resourceRefCount = ")?;
+
+        // Kafka probes with this name whether an idempotent producer may write anywhere (`authorizeByResourceType`).
+        if name == "hardcode" && rest.starts_with("0 ") {
+            return None;
+        }
 
         let operation = named(AclOperation::ALL, operation)?;
         let resource_type = named(AclResourceType::ALL, resource_type)?;
@@ -86,6 +91,10 @@ fn named<T: Copy + std::fmt::Debug>(all: &[T], text: &str) -> Option<T> {
 }
 
 impl Access {
+    pub(crate) fn is_topic_listing(&self) -> bool {
+        self.is_listing && self.is_allowed && self.resource_type == AclResourceType::Topic
+    }
+
     /// Whether the ACL is about this principal and resource.
     pub fn is_named_by(&self, acl: &AclBinding) -> bool {
         let matches = match acl.pattern_type {

@@ -19,6 +19,8 @@ pub struct Observations {
     pub clients: BTreeMap<Client, BTreeSet<Access>>,
     /// Something was left out because of [`MAX_BYTES`].
     pub is_full: bool,
+    /// The topics that existed during the whole observation.
+    pub(crate) topics: BTreeSet<String>,
     /// The pods as they were listed last, and the decisions since then.
     pods: Pods,
     recent: BTreeSet<Decision>,
@@ -78,6 +80,31 @@ impl Observations {
         }
         self.clients.retain(|_, accesses| !accesses.is_empty());
         dropped
+    }
+
+    /// The log doesn't say whether a Metadata request named its topics. A client that wasn't shown every topic that it may
+    /// see has named them, and fails without Describe.
+    pub(crate) fn find_lookups(&mut self, acls: &BTreeSet<AclBinding>) {
+        for accesses in self.clients.values_mut() {
+            let Some(listing) = accesses.iter().find(|access| access.is_topic_listing()) else {
+                continue;
+            };
+            let has_missed_a_topic = self.topics.iter().any(|name| {
+                let access = Access {
+                    name: name.clone(),
+                    ..listing.clone()
+                };
+                !accesses.contains(&access) && access.is_granted_by(acls)
+            });
+
+            if has_missed_a_topic {
+                let lookups: Vec<Access> = accesses.extract_if(.., Access::is_topic_listing).collect();
+                accesses.extend(lookups.into_iter().map(|access| Access {
+                    is_listing: false,
+                    ..access
+                }));
+            }
+        }
     }
 
     /// The ACLs that allow something which nobody did.

@@ -1,19 +1,19 @@
 //! A `KafkaUser` for each workload, with the ACLs for what it did and no others.
 
 use super::decision::Access;
+use super::needs::Needs;
 use super::observations::Observations;
 use super::workload::{Client, Workload};
+use crate::api::KafkaUser;
 use crate::api::{AuthenticationType, GROUP, ProductionKafka, VERSION};
 use crate::kafka::{AclOperation, AclResourceType};
 use crate::model::principals::ANONYMOUS;
 use crate::model::text::{first_chars, short_list};
+use crate::planner::teams;
 use serde::Serialize;
 use serde_json::{Value, json};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-/// Limits of a `KafkaUser`.
-const MAX_RULES: usize = 100;
-const MAX_RESOURCE_NAME: usize = 249;
 /// Leaves room for a number.
 const MAX_USER_NAME: usize = 54;
 
@@ -27,6 +27,10 @@ pub struct Suggestion {
 
 /// `taken`: the names of existing users, which applying a suggestion must not replace.
 pub fn suggest(cluster: &ProductionKafka, observed: &Observations, mut taken: BTreeSet<String>) -> Vec<Suggestion> {
+    // A user of such a name would be a super user with a password.
+    let super_users = cluster.spec.security.authorization.super_users.iter();
+    taken.extend(super_users.map(|principal| principal.trim_start_matches("User:").to_owned()));
+
     let mut all = Vec::new();
     for (client, accesses) in &observed.clients {
         let Client::Workload(workload) = client else {
@@ -38,7 +42,7 @@ pub fn suggest(cluster: &ProductionKafka, observed: &Observations, mut taken: BT
 
         let mut notes = Vec::new();
         let mut user = empty_user(cluster, workload, &mut taken, &mut notes);
-        let needs = Needs::of(accesses, &mut notes);
+        let needs = Needs::of(accesses, &observed.topics, &mut notes);
         if let Some(spec) = user.get_mut("spec").and_then(Value::as_object_mut) {
             let lists = [("roles", needs.roles()), ("acls", needs.acls(&mut notes))];
             let filled = lists.into_iter().filter(|(_, list)| !list.is_empty());
@@ -46,6 +50,7 @@ pub fn suggest(cluster: &ProductionKafka, observed: &Observations, mut taken: BT
         }
 
         notes.extend(caveats(accesses));
+        notes.extend(team_rejection(cluster, &user));
         all.push(Suggestion {
             client: client.clone(),
             notes,
@@ -53,6 +58,14 @@ pub fn suggest(cluster: &ProductionKafka, observed: &Observations, mut taken: BT
         });
     }
     all
+}
+
+fn team_rejection(cluster: &ProductionKafka, user: &Value) -> Option<String> {
+    let user: KafkaUser = crate::api::json::typed(user).ok()?;
+    let team = teams::team_of(&user, &cluster.spec.teams)?;
+    let rejection = teams::grant_rejection(&user, team, None)?;
+
+    Some(format!("the operator will reject this user: {}", rejection.message()))
 }
 
 fn empty_user(
@@ -119,94 +132,6 @@ fn free_name(wanted: &str, taken: &mut BTreeSet<String>) -> String {
     name
 }
 
-/// What a workload was allowed to do.
-struct Needs<'a> {
-    operations: BTreeMap<Resource<'a>, BTreeSet<AclOperation>>,
-    /// Ids of Streams applications.
-    streams: BTreeSet<&'a str>,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct Resource<'a> {
-    kind: AclResourceType,
-    name: &'a str,
-}
-
-impl<'a> Needs<'a> {
-    fn of(accesses: &'a BTreeSet<Access>, notes: &mut Vec<String>) -> Self {
-        let mut operations: BTreeMap<Resource<'_>, BTreeSet<AclOperation>> = BTreeMap::new();
-        for access in accesses.iter().filter(|access| access.is_allowed && !access.is_listing) {
-            // In an ACL, `*` would stand for all names.
-            let can_be_named = access.name != "*" && (1..=MAX_RESOURCE_NAME).contains(&access.name.len());
-            if !can_be_named || access.resource_type == AclResourceType::User {
-                let name = first_chars(&access.name, 40);
-                notes.push(format!(
-                    "no ACL of a KafkaUser can name {:?} {name:?}, so it's left out",
-                    access.resource_type
-                ));
-            } else if access.operation != AclOperation::IdempotentWrite {
-                let resource = Resource {
-                    kind: access.resource_type,
-                    name: &access.name,
-                };
-                operations.entry(resource).or_default().insert(access.operation);
-            }
-        }
-        notes.dedup();
-
-        // A Streams application creates its topics when it starts, and has new transactional ids in each pod.
-        let names = |kind| {
-            let of_kind = operations.keys().filter(move |resource| resource.kind == kind);
-            of_kind.map(|resource| resource.name)
-        };
-        let has_internal_topics = |group: &&str| {
-            names(AclResourceType::Topic).any(|topic| {
-                is_below(topic, group) && (topic.ends_with("-changelog") || topic.ends_with("-repartition"))
-            })
-        };
-        let streams: BTreeSet<&str> = names(AclResourceType::Group).filter(has_internal_topics).collect();
-
-        operations.retain(|resource, _| {
-            !streams.iter().any(|id| match resource.kind {
-                AclResourceType::Group => resource.name == *id,
-                _ => is_below(resource.name, id),
-            })
-        });
-        Self { operations, streams }
-    }
-
-    fn roles(&self) -> Vec<Value> {
-        let role = |id| json!({"type": "Streams", "applicationId": id});
-        self.streams.iter().map(role).collect()
-    }
-
-    fn acls(&self, notes: &mut Vec<String>) -> Vec<Value> {
-        if self.operations.len() > MAX_RULES {
-            notes.push(format!(
-                "a KafkaUser can have {MAX_RULES} of these {} entries: replace names by prefixes",
-                self.operations.len()
-            ));
-        }
-
-        let rule = |(resource, operations): (&Resource<'_>, &BTreeSet<AclOperation>)| {
-            let mut operations = operations.clone();
-            if operations.contains(&AclOperation::Read) || operations.contains(&AclOperation::Write) {
-                operations.remove(&AclOperation::Describe);
-            }
-            let resource = match resource.kind {
-                AclResourceType::Cluster => json!({"type": resource.kind}),
-                _ => json!({"type": resource.kind, "name": resource.name}),
-            };
-            json!({"resource": resource, "operations": operations})
-        };
-        self.operations.iter().map(rule).collect()
-    }
-}
-
-fn is_below(name: &str, application: &str) -> bool {
-    name.strip_prefix(application).is_some_and(|rest| rest.starts_with('-'))
-}
-
 /// What was seen, and doesn't become an ACL.
 fn caveats(accesses: &BTreeSet<Access>) -> Vec<String> {
     let used = accesses.iter().filter(|access| access.is_allowed && !access.is_listing);
@@ -216,6 +141,8 @@ fn caveats(accesses: &BTreeSet<Access>) -> Vec<String> {
     let mut denied = BTreeSet::new();
     let mut listed = BTreeSet::new();
     let mut transactions = BTreeSet::new();
+    let mut subscribed = BTreeSet::new();
+    let lists_topics = accesses.iter().any(Access::is_topic_listing);
     for access in accesses {
         let Access {
             operation,
@@ -233,10 +160,16 @@ fn caveats(accesses: &BTreeSet<Access>) -> Vec<String> {
             listed.insert(format!("{resource_type:?} {name}"));
         } else if *resource_type == AclResourceType::TransactionalId {
             transactions.insert(name.clone());
+        } else if lists_topics && *resource_type == AclResourceType::Topic && *operation == AclOperation::Read {
+            subscribed.insert(name.clone());
         }
     }
 
     let all = [
+        (
+            "it lists all topics; if it subscribes to a pattern, use a prefix instead of these",
+            subscribed,
+        ),
         (
             "it logs in already, so you can also copy these ACLs to that user",
             principals,

@@ -166,3 +166,99 @@ fn an_indented_line_or_one_that_a_denial_contradicts_is_forged() {
     assert_eq!(observed(&[forged]).keep_granted(&acls_for_all_topics()), 1);
     assert_eq!(Decision::parse(&format!("\t{}", line(forged))), None);
 }
+
+#[test]
+fn the_probe_for_an_idempotent_producer_is_no_topic() {
+    let probe = line("Allowed WRITE InitProducerId Topic:hardcode").replace("Count = 1", "Count = 0");
+    assert_eq!(Decision::parse(&probe), None);
+}
+
+#[test]
+fn a_reader_of_a_changelog_is_no_streams_application() {
+    let suggestion = suggested(&[
+        "Allowed READ Fetch Topic:orders-changelog",
+        "Allowed READ Heartbeat Group:orders",
+    ]);
+    assert_eq!(suggestion.user["spec"]["roles"], Value::Null);
+}
+
+#[test]
+fn a_suggestion_never_has_the_name_of_a_super_user() {
+    let mut cluster = valid_resource();
+    cluster.spec.security.authorization.super_users = vec!["User:shop".into()];
+
+    let all = suggest(
+        &cluster,
+        &observed(&["Allowed WRITE Produce Topic:carts"]),
+        BTreeSet::new(),
+    );
+
+    assert_eq!(all[0].user["metadata"]["name"], "shop-2");
+}
+
+#[test]
+fn a_generated_group_gets_a_prefix() {
+    for (prefix, random) in [
+        ("anonymous.", "0b68fa30-05ff-4e07-a80c-72371a8b0177"),
+        ("console-consumer-", "48213"),
+    ] {
+        let suggestion = suggested(&[&format!("Allowed READ Heartbeat Group:{prefix}{random}")]);
+
+        assert_eq!(
+            suggestion.user["spec"]["acls"][0]["resource"],
+            json!({"type": "Group", "name": prefix, "patternType": "Prefixed"})
+        );
+        assert!(suggestion.notes[0].contains("looks random"));
+    }
+}
+
+#[test]
+fn a_pattern_and_a_group_outside_of_the_teams_prefixes_get_a_note() {
+    let mut cluster = valid_resource();
+    cluster.metadata.namespace = Some("platform".into());
+    cluster.spec.teams = serde_json::from_value(json!([{"namespace": "kafka", "topicPrefixes": ["shop."]}])).unwrap();
+    let observations = observed(&[
+        "Allowed DESCRIBE Metadata Topic:shop.a",
+        "Allowed READ Fetch Topic:shop.a",
+        "Allowed READ Heartbeat Group:other",
+    ]);
+
+    let notes = suggest(&cluster, &observations, BTreeSet::new())[0].notes.concat();
+
+    assert!(
+        notes.contains("subscribes to a pattern") && notes.contains("will reject"),
+        "{notes}"
+    );
+}
+
+#[test]
+fn a_streams_application_gets_no_prefix_that_other_topics_have() {
+    let mut observations = observed(&[
+        "Allowed READ Heartbeat Group:stock",
+        "Allowed WRITE Produce Topic:stock-a-changelog",
+    ]);
+    observations.topics = ["stock-prices".to_owned()].into();
+
+    let suggestion = suggest(&valid_resource(), &observations, BTreeSet::new()).remove(0);
+
+    assert_eq!(suggestion.user["spec"]["roles"], Value::Null);
+    assert!(suggestion.notes[0].ends_with("stock-prices"));
+}
+
+#[test]
+fn a_topic_that_was_looked_up_by_its_name_may_be_described() {
+    for (other_topic, acls) in [
+        ("salaries", json!([rule("Topic", "dead", "Describe")])),
+        ("__consumer_offsets", Value::Null),
+    ] {
+        let mut observations = observed(&["Allowed DESCRIBE Metadata Topic:dead"]);
+        observations.topics = ["dead", other_topic].map(str::to_owned).into();
+
+        observations.find_lookups(&acls_for_all_topics());
+
+        assert_eq!(
+            suggest(&valid_resource(), &observations, BTreeSet::new())[0].user["spec"]["acls"],
+            acls
+        );
+    }
+}

@@ -7,6 +7,7 @@ use crate::cli::field_managers;
 use crate::cli::terminal::Progress;
 use crate::error::ReconcileError;
 use crate::k8s::request::{allowed, bounded};
+use crate::kafka::KafkaError;
 use crate::kafka::{AclBinding, AclFilter, KafkaAdmin as _, KafkaClient, Target};
 use crate::model::log_levels::AUTHORIZER;
 use crate::planner::access::decision::Decision;
@@ -61,6 +62,7 @@ impl<'a> Observer<'a> {
             gaps: RefCell::default(),
         };
         let mut acls = BTreeSet::from_iter(observer.kafka.describe_acls(AclFilter::any()).await?);
+        let first_topics = observer.topics().await?;
         observer.assign_to_workloads().await?;
 
         observer.log_until(Timestamp::now() + LEASE).await?;
@@ -76,7 +78,15 @@ impl<'a> Observer<'a> {
             Ok(last) => acls.extend(last),
             Err(error) => observer.note_gap(format!("can't read the ACLs again: {}", error.explain())),
         }
+        match observer.topics().await {
+            Ok(last) => observer.observed.borrow_mut().topics = &first_topics & &last,
+            Err(error) => observer.note_gap(format!("can't list the topics again: {}", error.explain())),
+        }
         Ok(observer.finish(acls, duration))
+    }
+
+    async fn topics(&self) -> Result<BTreeSet<String>, KafkaError> {
+        Ok(self.kafka.layout(None).await?.topics.into_keys().collect())
     }
 
     fn finish(self, acls: BTreeSet<AclBinding>, duration: Duration) -> Observation {
@@ -89,6 +99,7 @@ impl<'a> Observer<'a> {
                 "{unexplained} allowed accesses are left out, because no ACL explains them"
             ));
         }
+        observed.find_lookups(&acls);
         if observed.is_full {
             gaps.insert("clients used too many different names, so later ones are left out".to_owned());
         }
