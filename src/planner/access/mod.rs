@@ -1,5 +1,6 @@
 //! Finds out from the log of Kafka's authorizer which workload does what, and which ACLs it needs for that. Pure.
 
+pub(crate) mod address_history;
 pub mod decision;
 mod needs;
 pub mod observations;

@@ -1,9 +1,11 @@
 //! Collects the authorizer's decisions by workload. Each counts once, however often it's logged.
 
+use super::address_history::{AddressHistory, Holder};
 use super::decision::{Access, Decision};
 use super::workload::{Client, Workload};
 use crate::kafka::{AclBinding, AclOperation, AclPermission};
 use crate::model::principals;
+use jiff::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
@@ -25,6 +27,7 @@ pub struct Observations {
     pods: Pods,
     recent: BTreeSet<Decision>,
     bytes: usize,
+    history: AddressHistory,
 }
 
 impl Observations {
@@ -42,6 +45,38 @@ impl Observations {
         }
     }
 
+    /// The same for a line of this time, which decides if several workloads have had its address.
+    pub(crate) fn add_at(&mut self, decision: Decision, time: Timestamp) {
+        let Some(client) = self.history.client_at(decision.address, time) else {
+            return self.add(decision);
+        };
+
+        self.add(decision.clone());
+        if self.recent.remove(&decision) {
+            self.store(client, decision.access);
+        }
+    }
+
+    /// Notes a pod that the watch has reported, so that one which ends before the next listing counts, too.
+    pub(crate) fn add_holder(&mut self, address: IpAddr, holder: Holder) {
+        if self.history.add(address, holder) {
+            let unclear: Vec<Decision> = self
+                .recent
+                .extract_if(.., |decision| decision.address == address)
+                .collect();
+            for decision in unclear {
+                self.store(Client::Address(address), decision.access);
+            }
+        }
+    }
+
+    fn store(&mut self, client: Client, access: Access) {
+        let bytes = size(&access);
+        if !self.clients.entry(client).or_default().insert(access) {
+            self.bytes -= bytes;
+        }
+    }
+
     /// Assigns the recent decisions to workloads. An address that has passed from one workload to another in this time
     /// is assigned to neither, because one would get the ACLs of the other.
     pub fn assign(&mut self, pods: Pods) {
@@ -49,13 +84,13 @@ impl Observations {
             let client = match (self.pods.get(&address), pods.get(&address)) {
                 (Some(before), Some(now)) if before != now => Client::Address(address),
                 (Some(workload), _) | (None, Some(workload)) => Client::Workload(workload.clone()),
-                (None, None) => Client::Address(address),
+                (None, None) => self
+                    .history
+                    .only_holder(address)
+                    .cloned()
+                    .map_or(Client::Address(address), Client::Workload),
             };
-
-            let bytes = size(&access);
-            if !self.clients.entry(client).or_default().insert(access) {
-                self.bytes -= bytes;
-            }
+            self.store(client, access);
         }
         self.pods = pods;
     }

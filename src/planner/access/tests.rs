@@ -262,3 +262,40 @@ fn a_topic_that_was_looked_up_by_its_name_may_be_described() {
         );
     }
 }
+
+#[test]
+fn a_job_that_ends_between_two_listings_keeps_its_own_requests() {
+    let at = |second| jiff::Timestamp::from_second(second).unwrap();
+    let mut observations = observed(&[]);
+    for (name, second) in [("shop", 0), ("job", 10)] {
+        let (address, workload) = pods(name).pop_first().unwrap();
+        observations.add_holder(
+            address,
+            super::address_history::Holder {
+                workload,
+                started_at: at(second),
+                seen_at: at(second + 2),
+            },
+        );
+    }
+
+    for (topic, second) in [("carts", 5), ("unclear", 11), ("salaries", 13)] {
+        let decision = Decision::parse(&line(&format!("Allowed READ Fetch Topic:{topic}")));
+        observations.add_at(decision.unwrap(), at(second));
+    }
+    observations.assign(Pods::new());
+
+    let found: Vec<String> = observations
+        .clients
+        .iter()
+        .map(|(client, accesses)| format!("{client}: {}", accesses.first().unwrap().name))
+        .collect();
+    assert_eq!(
+        found,
+        [
+            "Deployment kafka/job: salaries",
+            "Deployment kafka/shop: carts",
+            "address 10.0.0.7: unclear"
+        ]
+    );
+}

@@ -10,6 +10,7 @@ use crate::k8s::request::{allowed, bounded};
 use crate::kafka::KafkaError;
 use crate::kafka::{AclBinding, AclFilter, KafkaAdmin as _, KafkaClient, Target};
 use crate::model::log_levels::AUTHORIZER;
+use crate::planner::access::address_history::Holder;
 use crate::planner::access::decision::Decision;
 use crate::planner::access::observations::{Observations, Pods};
 use crate::planner::access::workload::{self, Workload};
@@ -17,13 +18,16 @@ use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::render::labels::BROKER;
 use crate::runtime::telemetry::with_causes;
 use futures::AsyncBufReadExt as _;
+use futures::StreamExt as _;
 use futures::future::join_all;
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt as _;
 use kube::api::{Api, ListParams, LogParams, Patch};
+use kube::runtime::{WatchStreamExt as _, watcher};
 use serde_json::json;
 use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -36,6 +40,10 @@ const INTERVAL: Duration = Duration::from_secs(20);
 const START_TIMEOUT: Duration = Duration::from_secs(75);
 const RETRY_INTERVAL: Duration = Duration::from_secs(2);
 const PODS_PER_PAGE: u32 = 500;
+/// Time to read the lines that were written before the end of the observation.
+const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(20);
+/// A pod that has ended keeps its address in its status, although another one may have it by now.
+const RUNNING: &str = "status.phase!=Succeeded,status.phase!=Failed";
 
 pub struct Observation {
     pub observed: Observations,
@@ -51,6 +59,8 @@ pub struct Observer<'a> {
     kafka: KafkaClient,
     observed: RefCell<Observations>,
     gaps: RefCell<BTreeSet<String>>,
+    /// The time of the last line that was read, by pod.
+    read_until: RefCell<BTreeMap<String, Timestamp>>,
 }
 
 impl<'a> Observer<'a> {
@@ -60,6 +70,7 @@ impl<'a> Observer<'a> {
             kafka: cluster.kafka().await?,
             observed: RefCell::default(),
             gaps: RefCell::default(),
+            read_until: RefCell::default(),
         };
         let mut acls = BTreeSet::from_iter(observer.kafka.describe_acls(AclFilter::any()).await?);
         let first_topics = observer.topics().await?;
@@ -122,16 +133,96 @@ impl<'a> Observer<'a> {
             SignedDuration::try_from(duration).unwrap_or_default()
         ));
         let start = Instant::now();
+        let mut elapsed = Duration::ZERO;
+        let until_the_end = async {
+            tokio::select! {
+                () = sleep(duration) => {}
+                Ok(()) = tokio::signal::ctrl_c() => {}
+            }
+            elapsed = start.elapsed();
+
+            self.check_nodes().await;
+            join_all(
+                self.cluster
+                    .pods
+                    .iter()
+                    .map(async |pod| self.note_failure(self.catch_up(pod).await)),
+            )
+            .await;
+        };
+
         tokio::select! {
             _ = join_all(self.cluster.pods.iter().map(|pod| self.follow(pod))) => {}
-            () = self.keep_observing() => {}
-            () = sleep(duration) => {}
-            Ok(()) = tokio::signal::ctrl_c() => {}
+            _ = futures::future::join(self.keep_observing(), self.watch_pods()) => {}
+            () = until_the_end => {}
         }
-
-        let elapsed = start.elapsed();
-        self.check_nodes().await;
         Ok(elapsed)
+    }
+
+    /// Waits until the node's log is read up to its present end. Over a slow connection, the reader is behind.
+    async fn catch_up(&self, pod: &Pod) -> Result<(), ReconcileError> {
+        let name = pod.name_any();
+        let params = LogParams {
+            container: Some("kafka".into()),
+            tail_lines: Some(1),
+            timestamps: true,
+            ..LogParams::default()
+        };
+        let api = self.cluster.api::<Pod>();
+        let last_line = bounded(
+            "read the log of",
+            "Pod",
+            &self.cluster.key.namespace,
+            &name,
+            api.logs(&name, &params),
+        )
+        .await?;
+
+        // The log is empty right after the kubelet has rotated it.
+        let end = split_time(&last_line).map_or_else(Timestamp::now, |(time, _)| time);
+        let deadline = Instant::now() + CATCH_UP_TIMEOUT;
+        while self.read_until.borrow().get(&name).is_none_or(|read| *read < end) {
+            if Instant::now() > deadline {
+                self.note_gap(format!(
+                    "the log of pod {name} wasn't read to its end: use a faster connection to Kubernetes"
+                ));
+                break;
+            }
+            sleep(Duration::from_millis(100)).await;
+        }
+        Ok(())
+    }
+
+    /// Without the permission to watch pods, only the listings count.
+    async fn watch_pods(&self) {
+        let client = &self.cluster.clients.watches;
+        for api in [Api::<Pod>::all(client.clone()), Api::default_namespaced(client.clone())] {
+            let config = watcher::Config::default().fields(RUNNING);
+            let mut pods = watcher(api, config).default_backoff().applied_objects().boxed();
+
+            while let Some(pod) = pods.next().await {
+                match pod {
+                    Ok(pod) => self.note_addresses(&pod),
+                    Err(
+                        watcher::Error::InitialListFailed(kube::Error::Api(status))
+                        | watcher::Error::WatchStartFailed(kube::Error::Api(status)),
+                    ) if status.is_forbidden() => break,
+                    Err(error) => self.note_gap(format!("short-lived pods may be missing: {error}")),
+                }
+            }
+        }
+    }
+
+    fn note_addresses(&self, pod: &Pod) {
+        let started = pod.status.as_ref().and_then(|status| status.start_time.as_ref());
+        for address in workload::addresses(pod) {
+            let holder = Holder {
+                workload: Workload::of(pod),
+                started_at: started.map(|time| time.0).unwrap_or_default(),
+                seen_at: Timestamp::now(),
+            };
+            self.observed.borrow_mut().add_holder(address, holder);
+        }
     }
 
     async fn log_until(&self, until: Timestamp) -> Result<(), ReconcileError> {
@@ -216,6 +307,7 @@ impl<'a> Observer<'a> {
         let params = LogParams {
             container: Some("kafka".into()),
             follow: true,
+            timestamps: true,
             // It covers the time between two attempts.
             since_seconds: Some(5),
             ..LogParams::default()
@@ -224,7 +316,7 @@ impl<'a> Observer<'a> {
         loop {
             let request = api.log_stream(&name, &params);
             let why = match bounded("read the log of", "Pod", &self.cluster.key.namespace, &name, request).await {
-                Ok(stream) => self.read(Box::pin(stream)).await,
+                Ok(stream) => self.read(&name, Box::pin(stream)).await,
                 Err(error) => error.chain(),
             };
             self.note_gap(format!("the log of pod {name} was interrupted: {why}"));
@@ -233,7 +325,7 @@ impl<'a> Observer<'a> {
     }
 
     /// Returns why the log has ended.
-    async fn read(&self, mut stream: impl futures::AsyncBufRead + Unpin) -> String {
+    async fn read(&self, pod: &str, mut stream: impl futures::AsyncBufRead + Unpin) -> String {
         let mut line = Vec::new();
         loop {
             line.clear();
@@ -243,8 +335,13 @@ impl<'a> Observer<'a> {
                 Ok(_) => {}
             }
 
-            if let Some(decision) = Decision::parse(&String::from_utf8_lossy(&line)) {
-                self.observed.borrow_mut().add(decision);
+            let text = String::from_utf8_lossy(&line);
+            let Some((time, event)) = split_time(&text) else {
+                continue;
+            };
+            self.read_until.borrow_mut().insert(pod.to_owned(), time);
+            if let Some(decision) = Decision::parse(event) {
+                self.observed.borrow_mut().add_at(decision, time);
             }
         }
     }
@@ -279,10 +376,14 @@ impl<'a> Observer<'a> {
     }
 }
 
-/// A pod that has ended keeps its address in its status, although another one may have it by now.
+/// The kubelet's time of a line, and the line without it.
+fn split_time(line: &str) -> Option<(Timestamp, &str)> {
+    let (time, rest) = line.split_once(' ')?;
+    Some((time.parse().ok()?, rest))
+}
+
 async fn running_pods(api: &Api<Pod>, namespace: &str) -> Result<Pods, ReconcileError> {
-    let selector = "status.phase!=Succeeded,status.phase!=Failed";
-    let mut params = ListParams::default().fields(selector).limit(PODS_PER_PAGE);
+    let mut params = ListParams::default().fields(RUNNING).limit(PODS_PER_PAGE);
 
     let mut pods = Pods::new();
     loop {
