@@ -2,6 +2,7 @@
 //! the resources, and the backup has the records. A file with a gap would only show on that day, so none is written then.
 
 use super::selected::ClusterArgs;
+use crate::api::{ConditionStatus, ConditionType, PasswordFrom};
 use crate::api::{KafkaBackup, KafkaConnect, KafkaMirror, KafkaUser, ProductionKafka, UserAuthenticationType};
 use crate::cli::error::{CommandError, CommandResult};
 use crate::k8s::request::bounded;
@@ -198,10 +199,14 @@ async fn wanted_secrets(client: &Client, names: &ClusterNames) -> Result<WantedS
             if ClusterKey::named_by(&user) != ClusterKey::of(&cluster) {
                 continue;
             }
-            wanted.add_named_by(&user);
 
             // A user that was always rejected has no credentials that an application could have.
             let has_credentials = user.status.as_ref().is_some_and(|status| status.secret.is_some());
+            if has_credentials && let Some(source) = password_source(&user) {
+                // A team that deletes this Secret must not stop the export of the whole cluster.
+                let needed_by = (*namespace == names.namespace).then(|| described(&user));
+                wanted.add(namespace, source.secret_name.clone(), needed_by);
+            }
             if user.spec.authentication.kind != UserAuthenticationType::External {
                 let needed_by = has_credentials.then(|| described(&user));
                 wanted.add(namespace, names::credentials(&user.name_any()), needed_by);
@@ -209,6 +214,21 @@ async fn wanted_secrets(client: &Client, names: &ClusterNames) -> Result<WantedS
         }
     }
     Ok(wanted)
+}
+
+/// The Secret that the operator has accepted. A rejected spec can name any other one.
+fn password_source(user: &KafkaUser) -> Option<&PasswordFrom> {
+    let status = user.status.as_ref()?;
+    let is_rejected = status
+        .conditions
+        .iter()
+        .any(|condition| condition.is(ConditionType::Stalled) && condition.status == ConditionStatus::True);
+
+    if is_rejected {
+        None
+    } else {
+        user.spec.authentication.password_from.as_ref()
+    }
 }
 
 async fn list<K>(client: &Client, namespace: &str) -> Result<Vec<K>, CommandError>
@@ -289,7 +309,7 @@ mod tests {
 
         let field = path.trim_end_matches(".name").rsplit('.').next().unwrap();
         // An alias is a copy that the operator makes again.
-        if field.to_lowercase().contains("secret") && field != "secretAlias" {
+        if field.to_lowercase().contains("secret") && !field.ends_with("Alias") {
             expected.insert(path.to_owned());
         }
         json!(path)
