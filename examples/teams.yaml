@@ -62,6 +62,10 @@ spec:
       !has(object.spec.authentication.principalName) && !has(object.spec.authentication.passwordFrom))
     message: users of teams have credentials that the operator makes
   - expression: >-
+      request.operation == "DELETE" || !has(object.spec.secretAlias) ||
+      variables.prefixes.exists(prefix, object.spec.secretAlias.startsWith(prefix))
+    message: spec.secretAlias must begin with the name of your team and a dash
+  - expression: >-
       request.operation == "DELETE" || !has(object.spec.acls) || object.spec.acls.all(acl,
       acl.resource.type in ["Topic", "Group", "TransactionalId"] && has(acl.resource.name) &&
       variables.prefixes.exists(prefix, acl.resource.name.startsWith(prefix)))

@@ -58,7 +58,7 @@ fn a_secret_is_copied_once_its_name_is_free_and_replaces_no_other() {
             json!({"apiVersion": "v1", "kind": "Secret", "metadata": {}, "data": {"a": "Yg=="}}),
         );
 
-        for taken in ["orders-cluster-ca", "app"] {
+        for taken in ["app", "orders-cluster-ca", "orders-more-200-tls", "app"] {
             let before = data(&simulation, taken);
             put_user(&simulation, taken);
             simulation.settle().await.unwrap();

@@ -2,10 +2,12 @@
 
 use super::cache::UserCache;
 use crate::api::KafkaUser;
+use crate::api::TeamResource as _;
 use crate::controller::context::Context;
 use crate::error::ReconcileError;
 use crate::k8s::{request, secrets};
 use crate::model::ClusterNames;
+use crate::model::names::is_reserved_secret;
 use crate::render::DesiredObject;
 use kube::ResourceExt;
 
@@ -20,6 +22,11 @@ pub async fn keep(
 ) -> Result<(), ReconcileError> {
     let live = request::get(context, &secrets::secret_key(&names.namespace, &copy.name)).await?;
     let Some(live) = live else {
+        if reserved_name(user).is_some() {
+            cached.pending_alias = Some(copy.name);
+            return Ok(());
+        }
+
         cached.pending_alias = None;
         return secrets::make(context, names, &copy.into()).await;
     };
@@ -32,4 +39,13 @@ pub async fn keep(
 
     cached.pending_alias = None;
     secrets::keep(context, names, &copy.into()).await
+}
+
+/// Why the user can't have its alias. A cluster stops if the name of a new node's Secret is taken.
+pub fn reserved_name(user: &KafkaUser) -> Option<String> {
+    let alias = user.spec.secret_alias.as_ref()?;
+    let is_reserved = user.team().is_none() && is_reserved_secret(alias);
+
+    is_reserved
+        .then(|| format!("spec.secretAlias: the operator needs names like {alias} for its own Secrets: choose another"))
 }

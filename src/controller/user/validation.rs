@@ -212,7 +212,14 @@ fn check_newer_rules(
     }
 
     let Some((count, problem)) = crate::planner::acl::bindings::excess(&user.spec) else {
-        return of_secret(user, is_applied);
+        let of_alias = super::secret_alias::reserved_name(user).map(|problem| {
+            if is_applied {
+                Finding::Tolerated(problem)
+            } else {
+                invalid(&problem)
+            }
+        });
+        return of_secret(user, is_applied).or(of_alias);
     };
 
     // The status counts the ACLs of the spec that was applied last.
