@@ -88,6 +88,16 @@ pub struct Tls {
     pub minimum_version: TlsVersion,
 }
 
+impl Tls {
+    /// Whether this Secret has the key of an external CA.
+    pub(crate) fn has_ca_in(&self, secret: &str) -> bool {
+        self.cluster_authority
+            .iter()
+            .chain(&self.clients_authority)
+            .any(|ca| ca.secret_name == secret)
+    }
+}
+
 impl Default for Tls {
     fn default() -> Self {
         Self {

@@ -309,3 +309,47 @@ fn a_stacked_ca_replaces_no_other_and_one_that_is_in_use_is_reported() {
         assert_ne!(secure(&simulation), "StackedCertificateAuthorities");
     });
 }
+
+#[test]
+fn no_plugin_gets_the_key_of_an_external_ca_and_no_config_map_that_of_a_bucket() {
+    on_one_thread(async {
+        let (mut simulation, _) = given().await;
+        let says = |simulation: &Simulation, kind: &str, name: &str, text: &str| {
+            simulation.get(kind, name).unwrap()["status"].to_string().contains(text)
+        };
+
+        simulation.put_spec(
+            "KafkaConnect",
+            "pipes",
+            &json!({"cluster": "orders", "secrets": ["for-nodes"]}),
+        );
+        assert!(
+            simulation
+                .until(|simulation| says(simulation, "kafkaconnects", "pipes", "has keys of the operator"))
+                .await
+        );
+
+        for key in [
+            "azure.sas.token",
+            "azure.connection.string",
+            "gcs.credentials.json",
+            "aws.session.token",
+        ] {
+            let plugin = json!({"image": "example.com/plugin:1", "directory": "/plugin"});
+            let storage =
+                json!({"plugin": plugin, "className": "a.B", "secrets": ["for-clients"], "config": {key: "text"}});
+            simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
+                cluster["spec"]["tieredStorage"] = storage
+            });
+
+            let finding = format!("{key}]: is a secret");
+            assert!(
+                simulation
+                    .until(|simulation| says(simulation, CLUSTER.0, CLUSTER.1, &finding))
+                    .await,
+                "{key}"
+            );
+            assert!(says(&simulation, CLUSTER.0, CLUSTER.1, "has the key of a CA"));
+        }
+    });
+}

@@ -62,8 +62,14 @@ impl Secrets {
         };
         new.facts.secrets = Some(BTreeMap::new());
         for name in names {
+            let has_ca = !context
+                .stores
+                .clusters
+                .select(namespace, |cluster| cluster.spec.security.tls.has_ca_in(name))
+                .objects
+                .is_empty();
             match request::get(context, &secret_key(namespace, name)).await? {
-                Some(secret) if is_privileged(&secret) => drop(new.facts.own_secrets.insert(name.clone())),
+                Some(secret) if has_ca || is_privileged(&secret) => drop(new.facts.own_secrets.insert(name.clone())),
                 Some(secret) => new.add(&secret)?,
                 None => {}
             }

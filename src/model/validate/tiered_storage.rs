@@ -28,6 +28,12 @@ pub fn check(spec: &ProductionKafkaSpec, facts: &ValidationFacts, findings: &mut
     workers::plugin_source(&Plugin::from(&storage.plugin), &format!("{PATH}.plugin"), findings);
     objects::selectors(&storage.egress, &format!("{PATH}.egress"), findings);
     for name in &storage.secrets {
+        if spec.security.tls.has_ca_in(name) {
+            findings.add(
+                format!("{PATH}.secrets"),
+                format!("Secret {name} has the key of a CA of this cluster: name another one"),
+            );
+        }
         workers::mounted_secret(name, &format!("{PATH}.secrets"), facts, findings);
     }
 
@@ -146,9 +152,17 @@ fn setting_problem(key: &str, value: &str) -> Option<&'static str> {
         return Some("names a config provider that the brokers don't have: use ${secret:NAME:KEY}");
     }
 
-    let is_secret = ["password", "secret", "account.key"]
-        .iter()
-        .any(|word| key.contains(word));
+    let is_secret = [
+        "password",
+        "secret",
+        "account.key",
+        "connection.string",
+        "sas.token",
+        "session.token",
+        "credentials.json",
+    ]
+    .iter()
+    .any(|word| key.contains(word));
     let is_harmless = references > 0 || value.starts_with('/') || value.parse::<bool>().is_ok();
     (is_secret && !is_harmless)
         .then_some("is a secret, and everyone who can read ConfigMaps would see it: use ${secret:NAME:KEY}")
