@@ -84,6 +84,7 @@ pub struct KafkaUserSpec {
 /// How the user authenticates.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, KubeSchema)]
 #[x_kube(
+    validation = ("!has(self.bothMechanisms) || !self.bothMechanisms || self.type == 'ScramSha512'", "bothMechanisms needs type: ScramSha512"),
     validation = ("!has(self.passwordFrom) || self.type == 'ScramSha512'", "passwordFrom needs type: ScramSha512"),
     validation = ("!has(self.principalName) || self.type != 'Mtls'", "principalName isn't possible with type: Mtls: the certificate has the name of the KafkaUser"),
     validation = ("!has(self.rotation) || self.type != 'External'", "rotation isn't possible with type: External: the credentials aren't the operator's")
@@ -103,6 +104,9 @@ pub struct UserAuthentication {
     pub principal_name: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rotation: Option<Rotation>,
+    /// The first password also works with SCRAM-SHA-256, for applications that have that mechanism in their own settings.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub both_mechanisms: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

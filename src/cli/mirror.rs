@@ -320,6 +320,7 @@ fn permissions(mirror: &KafkaMirror) -> KafkaUser {
             listener: None,
             cluster: mirror.name_any(),
             authentication: UserAuthentication {
+                both_mechanisms: false,
                 kind: UserAuthenticationType::ScramSha512,
                 password_from: None,
                 principal_name: None,

@@ -141,6 +141,7 @@ fn authentication(name: &str, resource: &str, scram: bool, imported: &mut Import
         key: "password".to_owned(),
     });
     UserAuthentication {
+        both_mechanisms: false,
         kind: if scram {
             UserAuthenticationType::ScramSha512
         } else {

@@ -90,7 +90,9 @@ pub fn change(user: &KafkaUser, cached: &UserCache, snapshot: &UsersSnapshot) ->
         // The other mechanism still has the old password, which the Secret doesn't contain any more.
         Phase::Overlapping => {}
         Phase::Ending => want(other, PASSWORD),
-        Phase::Steady if own.rotation.generation > 1 => want(other, PASSWORD),
+        Phase::Steady if own.rotation.generation > 1 || user.spec.authentication.both_mechanisms => {
+            want(other, PASSWORD);
+        }
         Phase::Steady => {
             let left = actual.iter().filter(|credential| credential.mechanism == other);
             change.deletions.extend(left.map(|credential| ScramDeletion {
