@@ -67,6 +67,11 @@ pub struct Tls {
     /// CA for certificates of users with type `Mtls`. Default: the operator creates and renews one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub clients_authority: Option<GivenAuthority>,
+    /// Name of another Secret with the cluster CA as `ca.crt`, `ca.p12` and `ca.password`, for applications that mount the Secret of
+    /// a former cluster. The operator writes it once no Secret of somebody else has the name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 200), regex(pattern = r"^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$"))]
+    pub ca_secret_alias: Option<String>,
     /// How long certificates of users, and those that brokers show to clients, are valid.
     #[serde(default = "leaf_lifetime")]
     pub leaf_lifetime: DurationText,
@@ -104,6 +109,7 @@ impl Default for Tls {
             key_algorithm: KeyAlgorithm::default(),
             cluster_authority: None,
             clients_authority: None,
+            ca_secret_alias: None,
             leaf_lifetime: leaf_lifetime(),
             node_leaf_lifetime: node_leaf_lifetime(),
             ca_lifetime: ca_lifetime(),
@@ -152,6 +158,10 @@ pub struct GivenAuthority {
     /// `ca.crt` if another CA has signed it. The operator reads it every five minutes.
     #[schemars(length(min = 1, max = 253))]
     pub secret_name: String,
+    /// The operator renews its copy of the CA with the same name and key, because nothing else does. The CA must be self-signed,
+    /// with only an organisation and a common name, as those of Strimzi are.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub renew: bool,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]

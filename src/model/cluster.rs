@@ -121,6 +121,10 @@ impl SecuritySettings {
 /// Secrets with CAs that are managed outside the operator; `None`: the operator manages the CA.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ExternalCas {
+    /// Those of the two Secrets whose CA the operator renews.
+    pub renewed: Vec<String>,
+    /// `caSecretAlias`.
+    pub secret_alias: Option<String>,
     pub cluster: Option<String>,
     pub clients: Option<String>,
 }

@@ -6,6 +6,7 @@ use super::runbook::Runbook;
 use super::text::{brokers, count, number};
 use crate::api::{ConditionStatus, ConditionType, NodePhase, ProductionKafka, ProductionKafkaStatus};
 use crate::planner::cluster::cause::Cause;
+use crate::planner::cluster::certificates::external_ca::CA_EXPIRING;
 use crate::planner::cluster::shared_nodes;
 
 pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> Vec<Diagnosis> {
@@ -52,7 +53,8 @@ pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> V
             );
         }
         all.extend(evicted_pod(status));
-        all.extend(shared_kubernetes_node(status));
+        all.extend(warning(status, shared_nodes::REASON));
+        all.extend(warning(status, CA_EXPIRING).map(|warning| warning.see(Runbook::CertificateExpiry)));
         all.extend(filling_disk(resource, status));
         all.extend(load(resource, status));
         all.extend(lag(status));
@@ -89,10 +91,10 @@ fn evicted_pod(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
     Some(Diagnosis::new(Health::Warning, &evicted.reason, &evicted.message))
 }
 
-fn shared_kubernetes_node(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
-    let mut conditions = status.conditions.iter();
-    let shared = conditions.find(|condition| condition.reason == shared_nodes::REASON)?;
-    Some(Diagnosis::new(Health::Warning, &shared.reason, &shared.message))
+/// A condition that is true, but has a warning as its reason.
+fn warning(status: &ProductionKafkaStatus, reason: &str) -> Option<Diagnosis> {
+    let found = status.conditions.iter().find(|condition| condition.reason == reason)?;
+    Some(Diagnosis::new(Health::Warning, &found.reason, &found.message))
 }
 
 fn expired_exception(status: &ProductionKafkaStatus) -> Option<Diagnosis> {

@@ -10,7 +10,9 @@ use super::{KeyAlgorithm, keys, parse};
 use crate::secret::SecretPem;
 use rcgen::{BasicConstraints, CertificateParams, DistinguishedName, DnType, IsCa, Issuer, KeyPair, KeyUsagePurpose};
 use std::time::Duration;
+use x509_parser::asn1_rs::Tag;
 use x509_parser::certificate::X509Certificate;
+use x509_parser::extensions::ParsedExtension;
 
 /// Name, lifetime and key algorithm of a new CA.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -37,7 +39,7 @@ impl CertificateAuthority {
         if common_name.is_empty() {
             return Err(PkiError::EmptyCommonName);
         }
-        Self::certified(&keys::generate_key(request.algorithm)?, request, now)
+        Self::certified(&keys::generate_key(request.algorithm)?, None, request, now)
     }
 
     /// A new certificate for the same name and key that ends later. Clients that trust the former certificate trust
@@ -50,10 +52,45 @@ impl CertificateAuthority {
             algorithm: KeyAlgorithm::default(),
             lifetime,
         };
-        Self::certified(&parse::private_key(self.key_pem.expose())?, &request, now)
+
+        // OpenSSL finds the issuer of a certificate by this identifier, so clients with the former certificate need the same.
+        let key_id = self
+            .certificate()?
+            .iter_extensions()
+            .find_map(|extension| match extension.parsed_extension() {
+                ParsedExtension::SubjectKeyIdentifier(id) => Some(id.0.to_vec()),
+                _ => None,
+            });
+        Self::certified(&parse::private_key(self.key_pem.expose())?, key_id, &request, now)
     }
 
-    fn certified(key: &KeyPair, request: &AuthorityRequest, now: jiff::Timestamp) -> Result<Self, PkiError> {
+    /// Whether [`Self::renewed`] gives a certificate with the same name, issuer and constraints.
+    pub(crate) fn is_renewable(&self) -> bool {
+        let Ok(certificate) = self.certificate() else {
+            return false;
+        };
+        let subject = certificate.subject();
+        let organisation = self
+            .facts
+            .organisation
+            .as_ref()
+            .map(|name| format!("O={name}, "))
+            .unwrap_or_default();
+
+        subject == certificate.issuer()
+            && subject.to_string() == format!("{organisation}CN={}", self.facts.subject_cn)
+            && subject
+                .iter_attributes()
+                .all(|attribute| attribute.attr_value().tag() == Tag::Utf8String)
+            && !self.has_name_constraints()
+    }
+
+    fn certified(
+        key: &KeyPair,
+        key_id: Option<Vec<u8>>,
+        request: &AuthorityRequest,
+        now: jiff::Timestamp,
+    ) -> Result<Self, PkiError> {
         let common_name = &request.common_name;
         let mut params = CertificateParams::default();
         set_validity(&mut params, now, request.lifetime, None).map_err(|OutOfRange| PkiError::ValidityOutOfRange {
@@ -61,6 +98,9 @@ impl CertificateAuthority {
         })?;
         params.serial_number = Some(keys::random_serial()?);
         params.distinguished_name = distinguished_name(request.organisation.as_deref(), common_name);
+        if let Some(id) = key_id {
+            params.key_identifier_method = rcgen::KeyIdMethod::PreSpecified(id);
+        }
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
 

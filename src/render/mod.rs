@@ -62,6 +62,7 @@ pub use listener_properties::CONTROLLER as CONTROLLER_LISTENER;
 pub use network_policies::operator_namespace;
 pub use origin::{origin, template_of};
 pub use pod::revision_of;
+pub(crate) use secrets::ca_alias_secret;
 pub use secrets::{
     FORMER, SINCE, UserOwner, acl_sync_tls_secret, clients_ca_secret, cluster_ca_cert_secret, cluster_ca_secret,
     credentials_secret, credentials_secret_named, credentials_secret_with, delegation_secret, listener_files_secret,

@@ -112,6 +112,11 @@ fn owned(cluster: &Cluster, name: &str) -> ObjectMeta {
     labels::owned(cluster, name, labels::labels(&cluster.names, Component::Certificates))
 }
 
+/// The Secret that `caSecretAlias` names.
+pub(crate) fn ca_alias_secret(cluster: &Cluster, name: &str, files: BTreeMap<String, Vec<u8>>) -> DesiredObject {
+    secret_with(owned(cluster, name), &Texts::new(), files)
+}
+
 fn secret(metadata: ObjectMeta, texts: &Texts) -> DesiredObject {
     secret_with(metadata, texts, BTreeMap::new())
 }

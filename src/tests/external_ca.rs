@@ -339,7 +339,7 @@ fn no_plugin_gets_the_key_of_an_external_ca_and_no_config_map_that_of_a_bucket()
             let storage =
                 json!({"plugin": plugin, "className": "a.B", "secrets": ["for-clients"], "config": {key: "text"}});
             simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
-                cluster["spec"]["tieredStorage"] = storage
+                cluster["spec"]["tieredStorage"] = storage;
             });
 
             let finding = format!("{key}]: is a secret");
@@ -351,5 +351,53 @@ fn no_plugin_gets_the_key_of_an_external_ca_and_no_config_map_that_of_a_bucket()
             );
             assert!(says(&simulation, CLUSTER.0, CLUSTER.1, "has the key of a CA"));
         }
+    });
+}
+
+#[test]
+fn an_external_ca_gets_a_warning_a_month_before_its_end_and_is_renewed_on_request() {
+    on_one_thread(async {
+        let (mut simulation, _) = given().await;
+        let present = texts(&simulation, "for-nodes");
+        let ca = CertificateAuthority::from_pem(&present["tls.crt"], &present["tls.key"]).unwrap();
+        let ending = ca
+            .renewed(
+                Duration::from_hours(24 * 365),
+                clock::now() - Duration::from_hours(24 * 340),
+            )
+            .unwrap();
+
+        let mut file = simulation.file();
+        file["spec"]["security"]["tls"]["caSecretAlias"] = json!("old-cluster-ca-cert");
+        assert!(
+            simulation
+                .plan(file)
+                .await
+                .notes
+                .concat()
+                .contains("Secret old-cluster-ca-cert is created")
+        );
+
+        give(&simulation, "for-nodes", &ending, &ending);
+        Simulation::pass_time(600);
+        assert!(simulation.until(|simulation| reason(simulation) == "CaExpiring").await);
+
+        simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
+            let tls = json!({"clusterAuthority": {"renew": true}, "caSecretAlias": "old-cluster-ca-cert"});
+            json_patch::merge(&mut cluster["spec"]["security"]["tls"], &tls);
+        });
+        simulation.settle().await.unwrap();
+        Simulation::pass_time(30 * DAY);
+        simulation.settle().await.unwrap();
+
+        let renewed = &texts(&simulation, "orders-cluster-ca")["ca.crt"];
+        assert!(pki::inspect(renewed).unwrap().not_after > clock::now());
+        assert_eq!(pki::trusts(renewed), pki::trusts(ending.cert_pem()));
+        assert_eq!(
+            simulation.get("secrets", "old-cluster-ca-cert").unwrap()["data"]["ca.crt"],
+            secrets::encoded(renewed)
+        );
+        assert_eq!(reason(&simulation), "Current");
+        simulation.stay_quiet().await.unwrap();
     });
 }

@@ -16,6 +16,7 @@ use crate::model::names::cluster_key;
 use crate::model::{Cluster, ClusterState};
 use crate::planner::cluster::certificates::annotations::RotationRequests;
 use crate::planner::cluster::certificates::bundle::ClusterCertificates;
+use crate::planner::cluster::certificates::ca_rotation::expiring_cas;
 use crate::planner::cluster::hibernation;
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::listeners::public_trust;
@@ -84,6 +85,7 @@ pub fn cached(context: &Context, input: &mut ClusterInput, certs: Option<&Cluste
         rotations: certs.replacing.clone(),
         ca_problems: certs.ca_problems().into_iter().map(str::to_owned).collect(),
         external_ca_problems: certs.external_ca_problems.clone(),
+        expiring_cas: expiring_cas(certs, &input.cluster, input.now),
         are_stacked: certs.are_stacked,
     };
 }

@@ -4,9 +4,21 @@ use super::findings::Findings;
 use super::kubernetes_names::is_dns_label;
 use crate::api::{ExposureType, ProductionKafkaSpec};
 use crate::model::ClusterNames;
+use crate::model::names::is_reserved_secret;
 use std::collections::BTreeSet;
 
 pub fn check(spec: &ProductionKafkaSpec, names: &ClusterNames, findings: &mut Findings) {
+    if let Some(alias) = &spec.security.tls.ca_secret_alias
+        && alias.starts_with(&format!("{}-", names.cluster))
+        && is_reserved_secret(alias)
+        && (*alias == names.cluster_ca_cert() || !alias.ends_with("-cluster-ca-cert"))
+    {
+        findings.add(
+            "spec.security.tls.caSecretAlias",
+            "is the name of another Secret of this cluster: remove it",
+        );
+    }
+
     let mut listeners = spec.listeners.iter();
     let has_internal_listener = listeners.any(|listener| listener.exposure.kind == ExposureType::Internal);
 

@@ -97,6 +97,14 @@ fn authorities(tls: &Tls, findings: &mut Findings) -> ExternalCas {
     let given = ExternalCas {
         cluster: name(&tls.cluster_authority),
         clients: name(&tls.clients_authority),
+        renewed: tls
+            .cluster_authority
+            .iter()
+            .chain(&tls.clients_authority)
+            .filter(|ca| ca.renew)
+            .map(|ca| ca.secret_name.clone())
+            .collect(),
+        secret_alias: tls.ca_secret_alias.clone(),
     };
     if given.cluster.is_some() && given.cluster == given.clients {
         findings.add(

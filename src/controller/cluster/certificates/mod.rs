@@ -1,6 +1,7 @@
 //! Reads a cluster's certificates, generates the keys that the planner asks for, and writes the Secrets.
 
 mod ca;
+mod ca_alias;
 pub(crate) mod keys;
 pub mod served;
 
@@ -71,6 +72,7 @@ pub async fn ensure(
         ca::rotate(context, view, role, &mut certs, served).await?;
     }
     report_rotations(view, &mut certs);
+    Box::pin(ca_alias::keep(context, cluster, &mut certs)).await;
 
     let mut budget = KeyBudget::of(context);
     for wanted in wanted {
@@ -99,10 +101,21 @@ pub async fn observe(
     let wanted = desired_certificates(view.cluster, view.state, addresses);
     let stored = stored_leaves(context, view.cluster, &wanted, None).await?;
     let made_for = CertificateInputs::of(view.cluster, view.state, addresses.clone(), requests);
-    ask_planner(context, view.cluster, |live| {
+    let mut forecast = ask_planner(context, view.cluster, |live| {
         forecast_certificates(view, &made_for, &wanted, &stored, live)
     })
-    .await
+    .await?;
+
+    if let Some(name) = &view.cluster.security.authorities.secret_alias
+        && secrets::read(context, &view.cluster.names.namespace, name)
+            .await?
+            .is_none()
+    {
+        forecast
+            .notes
+            .push(format!("Secret {name} is created with the cluster CA"));
+    }
+    Ok(forecast)
 }
 
 /// The certificate of the pods of a mirror, backup or restore: `known`, the stored one, or a new one. `None` if it

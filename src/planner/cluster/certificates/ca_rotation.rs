@@ -13,6 +13,12 @@ use crate::planner::cluster::snapshot::pod::KafkaPod;
 use jiff::Timestamp;
 use std::time::Duration;
 
+/// Replacing a CA takes `trustOverlap`, by default a week, and a change of every application.
+const EXPIRY_WARNING: jiff::SignedDuration = jiff::SignedDuration::from_hours(30 * 24);
+
+const NOT_RENEWABLE: &str =
+    "has a CA that the operator can't renew with the same name and issuer: remove renew, and renew it yourself";
+
 pub enum RotationAction {
     Keep {
         until: Option<Timestamp>,
@@ -127,7 +133,18 @@ pub fn plan_rotation(
     };
 
     if let Some(secret) = external {
-        let followed = external_ca::read(secret, now, live)?.and_then(|ca| {
+        let renews = asks_for_renewal(role, view.cluster);
+        let followed = external_ca::read_at_any_age(secret, live)?.and_then(|ca| {
+            if renews && present.has_key_of(&ca) && ca.facts().not_after <= present.signer.facts().not_after {
+                // The Secret keeps the certificate that the operator has replaced.
+                return if ca.is_renewable() {
+                    Ok(None)
+                } else {
+                    Err(NOT_RENEWABLE.to_owned())
+                };
+            }
+            let ca = external_ca::unexpired(ca, now)?;
+
             // A CA that is in use already may be renewed. The condition `Secure` reports it.
             let is_allowed = present.has_key_of(&ca) || is_independent(&ca, role, certs);
             if is_allowed {
@@ -150,7 +167,7 @@ pub fn plan_rotation(
     let requests = certs.made_for.requests;
     let Overlap { before, after } = Overlap::of(role, view.cluster);
     let requested = role.choose(requests.cluster_ca, requests.clients_ca);
-    // The operator doesn't renew a CA that somebody else has created, and doesn't replace an external one.
+    // The operator doesn't replace an external CA.
     let input = RotationInput {
         now,
         asked: if external.is_none() { requested } else { None },
@@ -159,7 +176,7 @@ pub fn plan_rotation(
         // A node that is a step behind would reject the next CA's certificates, or be rejected with the former one's.
         // Between nodes, only the cluster CA is used.
         shown: served.to_clients && (role == CaRole::Clients || served.between_nodes),
-        own: external.is_none() && present.signer.facts().organisation.as_deref() == Some(ORGANISATION),
+        own: is_renewed(&present.signer, role, view.cluster),
     };
 
     plan.action = match present.step(&input) {
@@ -175,6 +192,45 @@ pub fn plan_rotation(
     };
 
     Ok(plan)
+}
+
+fn asks_for_renewal(role: CaRole, cluster: &Cluster) -> bool {
+    cluster
+        .security
+        .authorities
+        .renewed
+        .iter()
+        .any(|secret| role.external(cluster) == Some(secret))
+}
+
+/// The operator renews a CA that somebody else has created only on request.
+fn is_renewed(ca: &CertificateAuthority, role: CaRole, cluster: &Cluster) -> bool {
+    match role.external(cluster) {
+        Some(_) => asks_for_renewal(role, cluster) && ca.is_renewable(),
+        None => ca.facts().organisation.as_deref() == Some(ORGANISATION),
+    }
+}
+
+/// A warning for each CA that expires soon, and that the operator doesn't renew.
+pub(crate) fn expiring_cas(certs: &ClusterCertificates, cluster: &Cluster, now: Timestamp) -> Vec<String> {
+    let warning = |role: CaRole| {
+        let ca = certs.ca(role).signer()?;
+        let end = ca.facts().not_after;
+        if is_renewed(ca, role, cluster) || end.duration_since(now) > EXPIRY_WARNING {
+            return None;
+        }
+
+        let name = role.name();
+        let remedy = match role.external(cluster) {
+            Some(secret) => format!("renew it in Secret {secret}, or set renew: true beside its secretName"),
+            None => "replace it (docs/certificates.md)".to_owned(),
+        };
+        Some(format!(
+            "the {name} CA expires on {}, and the operator doesn't renew it: {remedy}",
+            end.strftime("%Y-%m-%d")
+        ))
+    };
+    CaRole::BOTH.into_iter().filter_map(warning).collect()
 }
 
 /// Whether `ca` is independent of the cluster's other CA.
@@ -214,7 +270,7 @@ pub fn report_rotations(view: KubernetesView<'_>, certs: &mut ClusterCertificate
         if let Some(sentence) = waits_for(certs.ca(role), role, view.cluster, view.now) {
             certs.replacing.push(sentence);
         }
-        if role.external(view.cluster).is_some() {
+        if role.external(view.cluster).is_some() || view.cluster.security.authorities.secret_alias.is_some() {
             certs.check_at(view.now.checked_add(external_ca::READ_INTERVAL).ok());
         }
     }

@@ -6,6 +6,9 @@ use crate::secret::SecretData;
 use jiff::Timestamp;
 use std::time::Duration;
 
+/// The reason of `CertificatesValid` shortly before the end of a CA that the operator doesn't renew.
+pub(crate) const CA_EXPIRING: &str = "CaExpiring";
+
 /// How often an external Secret is read. The operator may not watch Secrets.
 pub(crate) const READ_INTERVAL: Duration = Duration::from_mins(5);
 
@@ -20,15 +23,22 @@ pub fn read(
     now: Timestamp,
     live: &ObjectReads,
 ) -> Result<Result<CertificateAuthority, String>, Undecided> {
+    Ok(read_at_any_age(secret, live)?.and_then(|ca| unexpired(ca, now)))
+}
+
+pub(super) fn read_at_any_age(
+    secret: &str,
+    live: &ObjectReads,
+) -> Result<Result<CertificateAuthority, String>, Undecided> {
     Ok(match live.secret(secret)? {
-        Some(data) => parse(&data, now),
+        Some(data) => parse(&data),
         None => Err("is missing: create it with tls.crt and tls.key of a CA, or correct spec.security.tls".to_owned()),
     })
 }
 
 /// Parses a CA with its chain. `ca.crt` is appended unless the chain contains it: cert-manager also writes it for a
 /// self-signed CA.
-fn parse(data: &SecretData, now: Timestamp) -> Result<CertificateAuthority, String> {
+fn parse(data: &SecretData) -> Result<CertificateAuthority, String> {
     let text = |key: &str| data.0.get(key).map(|text| text.trim()).unwrap_or_default();
     let chain = text("tls.crt");
     let root = text("ca.crt");
@@ -37,9 +47,11 @@ fn parse(data: &SecretData, now: Timestamp) -> Result<CertificateAuthority, Stri
     } else {
         format!("{chain}\n{root}")
     };
-    let ca = CertificateAuthority::from_pem(&full_chain, text("tls.key"))
-        .map_err(|error| format!("has no usable CA in tls.crt and tls.key: {error}"))?;
+    CertificateAuthority::from_pem(&full_chain, text("tls.key"))
+        .map_err(|error| format!("has no usable CA in tls.crt and tls.key: {error}"))
+}
 
+pub(super) fn unexpired(ca: CertificateAuthority, now: Timestamp) -> Result<CertificateAuthority, String> {
     let end = ca.facts().not_after;
     if end <= now {
         return Err(format!("has a CA that expired at {end}: replace it"));
@@ -96,5 +108,9 @@ mod tests {
         assert!(problem_of("", "", 1).contains("tls.crt and tls.key"));
         assert!(problem_of(own.cert_pem(), other.key_pem().expose(), 1).contains("key"));
         assert!(problem_of(own.cert_pem(), key, 2_000).contains("expired at"));
+    }
+
+    fn parse(data: &SecretData, now: Timestamp) -> Result<CertificateAuthority, String> {
+        unexpired(super::parse(data)?, now)
     }
 }

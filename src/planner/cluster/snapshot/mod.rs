@@ -125,6 +125,8 @@ pub struct CertificateSnapshot {
     pub rotations: Vec<String>,
     pub ca_problems: Vec<String>,
     pub external_ca_problems: Vec<String>,
+    /// Warnings of CAs that expire soon, and that the operator doesn't renew.
+    pub expiring_cas: Vec<String>,
     /// One CA has signed the other, or they share a key.
     pub are_stacked: bool,
     /// Listeners whose clients trust the CAs of their system.

@@ -5,6 +5,7 @@ use crate::api::ReplicationStatus;
 use crate::api::conditions::bounded;
 use crate::model::encryption_at_rest::VolumeEncryption;
 use crate::planner::cluster::cause::Cause;
+use crate::planner::cluster::certificates::external_ca::CA_EXPIRING;
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::shared_nodes;
 use crate::planner::rolling_update::node_list;
@@ -59,6 +60,17 @@ pub fn certificates_valid(input: &ClusterInput) -> Verdict {
             "Expiring",
             format!("a certificate expires at {}", until.strftime("%Y-%m-%d %H:%M UTC")),
         );
+    }
+
+    if !certificates.expiring_cas.is_empty() {
+        let message = [
+            &certificates.expiring_cas[..],
+            &certificates.external_ca_problems,
+            &certificates.rotations,
+        ]
+        .concat()
+        .join("; ");
+        return Verdict::yes(CA_EXPIRING, bounded(&message));
     }
 
     if !certificates.external_ca_problems.is_empty() {
