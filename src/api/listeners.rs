@@ -41,6 +41,11 @@ pub struct Listener {
     /// A server certificate of your own. Default: the operator issues one with the cluster CA.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub certificate: Option<ListenerCertificate>,
+    /// More host names and IP addresses for the certificates that the operator issues to brokers, such as the bootstrap address of
+    /// a former cluster. A change needs no restart.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 100), inner(length(min = 1, max = 253)))]
+    pub alternative_names: Vec<String>,
 }
 
 impl Listener {

@@ -30,6 +30,8 @@ pub struct Cluster {
     pub listeners: Vec<ClientListener>,
     /// Names of more Services for the internal listeners.
     pub bootstrap_aliases: Vec<String>,
+    /// Those of all listeners, which share one certificate in each broker.
+    pub alternative_names: Vec<String>,
     /// More labels and annotations of all Services.
     pub service_metadata: ExtraMetadata,
     /// Quotas of users without quotas of their own. `None`: the operator leaves Kafka's default quotas alone.

@@ -1,7 +1,8 @@
-//! Validates `bootstrapAliases`.
+//! Validates the names that a cluster keeps from a former one.
 
 use super::findings::Findings;
 use super::kubernetes_names::is_dns_label;
+use crate::api::Listener;
 use crate::api::{ExposureType, ProductionKafkaSpec};
 use crate::model::ClusterNames;
 use crate::model::names::is_reserved_secret;
@@ -17,6 +18,10 @@ pub fn check(spec: &ProductionKafkaSpec, names: &ClusterNames, findings: &mut Fi
             "spec.security.tls.caSecretAlias",
             "is the name of another Secret of this cluster: remove it",
         );
+    }
+
+    for listener in &spec.listeners {
+        check_alternative_names(listener, findings);
     }
 
     let mut listeners = spec.listeners.iter();
@@ -48,4 +53,21 @@ fn is_own_service(name: &str, spec: &ProductionKafkaSpec, names: &ClusterNames) 
     name == names.nodes_service()
         || name == names.controllers_service()
         || spec.listeners.iter().any(|listener| is_of_listener(&listener.name))
+}
+
+fn check_alternative_names(listener: &Listener, findings: &mut Findings) {
+    let path = format!("spec.listeners[{}].alternativeNames", listener.name);
+    if !listener.alternative_names.is_empty() && (listener.certificate.is_some() || !listener.has_tls()) {
+        findings.add(&path, "does nothing without a certificate of the operator: remove it");
+    }
+
+    for name in &listener.alternative_names {
+        let is_host = name.strip_prefix("*.").unwrap_or(name).split('.').all(is_dns_label);
+        if !is_host && name.parse::<std::net::IpAddr>().is_err() {
+            findings.add(
+                &path,
+                format!("{name:?} isn't a host name or an IP address: write it in lower case, without a port"),
+            );
+        }
+    }
 }

@@ -161,6 +161,11 @@ fn build(resource: &ProductionKafka, facts: &ValidationFacts, parts: Parts) -> C
         security: parts.security,
         listeners: parts.listeners,
         bootstrap_aliases: spec.bootstrap_aliases.clone(),
+        alternative_names: spec
+            .listeners
+            .iter()
+            .flat_map(|listener| listener.alternative_names.clone())
+            .collect(),
         service_metadata: spec.services.clone(),
         default_user_quotas: spec.default_user_quotas.clone(),
         teams: spec.teams.clone(),

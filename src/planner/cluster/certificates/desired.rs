@@ -4,6 +4,7 @@ use super::keys::{CA, CLIENTS_CA, CLUSTER_CA, ORGANISATION, algorithm};
 use crate::model::{ClientListener, Cluster, ClusterState, Node, ObservedListeners};
 use crate::pki::{CertificateAuthority, LeafRequest, Usages};
 use crate::secret::SecretData;
+use std::collections::BTreeSet;
 
 /// Which keys the Secret of a certificate has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -162,7 +163,9 @@ fn of_listeners(cluster: &Cluster, node: &Node<'_>, addresses: &ObservedListener
         .flat_map(|host| names.short_names(host));
     let aliases = short_names.chain(service_names.iter().cloned()).collect();
 
-    for host in addresses.hosts(cluster, node.id) {
+    let mut hosts = BTreeSet::from_iter(addresses.hosts(cluster, node.id));
+    hosts.extend(cluster.alternative_names.iter().cloned());
+    for host in hosts {
         match host.parse() {
             Ok(address) => request.ip_addresses.push(address),
             Err(_) => request.dns_names.push(host),
