@@ -100,6 +100,7 @@ situations:
     lag: {laggingGroups: [{group: billing, moreThan: 100000}]}
     not-ready: {notReady: {topics: 1, users: 0, lockedOutUsers: 0, examples: ["KafkaTopic payments: InvalidSpec"]}}
     expired-exception: {exceptions: [{listener: plain, allows: NoTls, until: "2026-01-31", expired: true, connections: 4}]}
+    alias-lost: {lostAliases: [orders-kafka-bootstrap]}
     locked-out: {notReady: {topics: 0, users: 2, lockedOutUsers: 2, examples: ["KafkaUser shop/shop-app: NotAllowed"]}}
     certificate: {conditions: {CertificatesValid: ["False", Expiring, "a certificate expires at 2026-12-02 08:00 UTC"]}}
     ca-lost: {cause: AuthorityLost, nextAction: "wait: the Secret of the cluster CA is missing"}

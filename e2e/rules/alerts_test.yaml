@@ -683,3 +683,17 @@ tests:
         summary: ProductionKafka kafka/orders has reported LoadUnknown for 30 minutes
         description: kubectl productionkafka status -n kafka shows the message, and what to do.
         runbook_url: RUNBOOKS/operator-down.md
+- interval: 1m
+  input_series:
+  - series: 'productionkafka_resource_problem{namespace="kafka",resource="orders",reason="AliasLost"}'
+    values: 1x5
+  alert_rule_test:
+  - {eval_time: 0m, alertname: KafkaAliasLost, exp_alerts: []}
+  - eval_time: 2m
+    alertname: KafkaAliasLost
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: kafka, resource: orders, reason: AliasLost}
+      exp_annotations:
+        summary: A bootstrap alias of Kafka kafka/orders leads elsewhere
+        description: Its clients may write to another cluster. status.lostAliases names the Service.
+        runbook_url: RUNBOOKS/alias-lost.md

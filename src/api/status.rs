@@ -43,6 +43,9 @@ pub struct ProductionKafkaStatus {
     /// Names in `bootstrapAliases` that a Service of somebody else still has.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub pending_aliases: Vec<String>,
+    /// Those of `pendingAliases` that led to this cluster before. Their clients may now write to another cluster.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub lost_aliases: Vec<String>,
     /// Listeners without TLS or login, and `autoCreateTopics`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub exceptions: Vec<ExceptionStatus>,

@@ -51,6 +51,8 @@ pub struct ObservedListeners {
     pub bootstrap_hosts: BTreeMap<String, Vec<String>>,
     /// The bootstrap aliases that no Service of somebody else has. Only these are rendered.
     pub free_aliases: BTreeSet<String>,
+    /// The bootstrap aliases that somebody else has taken from this cluster.
+    pub lost_aliases: BTreeSet<String>,
     /// Addresses of the brokers' Kubernetes nodes that a pod can't read itself, by [`node_address_key`].
     pub node_addresses: BTreeMap<String, String>,
     /// Kubernetes has no TLSRoute API, or the operator may not list TLSRoutes.

@@ -31,6 +31,7 @@ pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> V
         }
         all.extend(next);
         all.extend(no_broker(status));
+        all.extend(lost_alias(status));
         all.extend(unavailable_partitions(status));
         if !is_explained {
             all.extend(unmet(
@@ -95,6 +96,15 @@ fn evicted_pod(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
 fn warning(status: &ProductionKafkaStatus, reason: &str) -> Option<Diagnosis> {
     let found = status.conditions.iter().find(|condition| condition.reason == reason)?;
     Some(Diagnosis::new(Health::Warning, &found.reason, &found.message))
+}
+
+fn lost_alias(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
+    let message = format!(
+        "somebody else has taken Service {}, so its clients may write to another cluster: stop that operator or \
+         chart, and delete the Service",
+        status.lost_aliases.first()?
+    );
+    Some(Diagnosis::new(Health::Critical, "AliasLost", message).see(Runbook::AliasLost))
 }
 
 fn expired_exception(status: &ProductionKafkaStatus) -> Option<Diagnosis> {

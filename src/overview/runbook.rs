@@ -25,6 +25,7 @@ pub enum Runbook {
     TopicsAndUsers,
     UnderReplicatedPartitions,
     Upgrade,
+    AliasLost,
 }
 
 #[derive(Clone, Debug, Default, clap::Args)]

@@ -107,3 +107,20 @@ async fn with_alias() -> Simulation {
     simulation.settle().await.unwrap();
     simulation
 }
+
+#[test]
+fn a_service_that_the_former_operator_takes_back_is_reported_as_lost() {
+    on_one_thread(async {
+        let mut simulation = with_alias().await;
+        let lost =
+            |simulation: &Simulation| simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"]["lostAliases"].take();
+
+        simulation.edit("services", OLD, |service| {
+            service["metadata"]["labels"]["app.kubernetes.io/managed-by"] = json!("strimzi-cluster-operator");
+        });
+        assert!(simulation.until(|simulation| lost(simulation) == json!([OLD])).await);
+
+        simulation.delete("services", OLD);
+        assert!(simulation.until(|simulation| lost(simulation).is_null()).await);
+    });
+}

@@ -296,12 +296,20 @@ groups:
       summary: "the operator hasn't seen {{ $labels.namespace }}/{{ $labels.name }} for {{ $value | humanizeDuration }}"
       description: "Without sight it restarts nothing; other alerts on this cluster may be out of date."
       runbook_url: RUNBOOKS/operator-down.md
+  - alert: KafkaAliasLost
+    expr: productionkafka_resource_problem{reason="AliasLost"}
+    for: 1m
+    labels: {severity: critical}
+    annotations:
+      summary: "A bootstrap alias of Kafka {{ $labels.namespace }}/{{ $labels.resource }} leads elsewhere"
+      description: "Its clients may write to another cluster. status.lostAliases names the Service."
+      runbook_url: RUNBOOKS/alias-lost.md
   # The reasons that are left out have an alert of their own, except ConsumersUnknown: it is normal for a group that never
   # commits, such as that of a schema registry.
   - alert: KafkaProblemLasts
     expr: >-
       productionkafka_resource_problem
-      unless productionkafka_resource_problem{kind="ProductionKafka", reason=~"QuorumLost|NoLeader|NoBroker|PartitionsOffline|UnderMinIsr|UnderReplicated|DataLost|VolumeFull|DiskFilling|WritesThrottled|WritesDenied|TieredStorageFailing|ConsumerLag|ConsumersUnknown|NetworkBusy|SlowRequests|SecurityExceptionExpired|UsersLockedOut|TopicsOrUsersNotReady|InvalidSpec|DeletionHeld|VolumeDeleted"}
+      unless productionkafka_resource_problem{kind="ProductionKafka", reason=~"AliasLost|QuorumLost|NoLeader|NoBroker|PartitionsOffline|UnderMinIsr|UnderReplicated|DataLost|VolumeFull|DiskFilling|WritesThrottled|WritesDenied|TieredStorageFailing|ConsumerLag|ConsumersUnknown|NetworkBusy|SlowRequests|SecurityExceptionExpired|UsersLockedOut|TopicsOrUsersNotReady|InvalidSpec|DeletionHeld|VolumeDeleted"}
     for: 30m
     labels: {severity: warning}
     annotations:

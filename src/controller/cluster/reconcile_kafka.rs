@@ -60,7 +60,7 @@ pub async fn reconcile(
     let again = next_interval(&executor.input, &plan, &status, executor.is_busy);
 
     let has_intent = plan.disruption.is_some();
-    if !write_status(executor, status, has_intent, &mut problems).await? {
+    if !Box::pin(write_status(executor, status, has_intent, &mut problems)).await? {
         plan.events.clear();
         plan.restart_events.clear();
     } else if let Some(disruption) = plan.disruption {

@@ -129,7 +129,18 @@ impl Operator {
         let news: Vec<Change> = self.api.state().log[self.seen..].iter().map(watched).collect();
         self.seen += news.len();
 
-        for change in news {
+        for mut change in news {
+            // A watch reports a Service that another operator has taken as deleted, because its selector no longer matches.
+            if change.key.plural == "services"
+                && let Some(manager) = change
+                    .object
+                    .pointer_mut("/metadata/labels/app.kubernetes.io~1managed-by")
+                && *manager != "productionkafka"
+            {
+                *manager = "productionkafka".into();
+                change.deleted = true;
+            }
+
             let event = if change.deleted {
                 Event::Delete(change.object)
             } else {

@@ -17,8 +17,10 @@ use crate::planner::cluster::listeners::files::plan_files;
 use crate::planner::cluster::listeners::secret_action::SecretAction;
 use crate::planner::cluster::snapshot::objects::KubernetesView;
 use crate::render;
+use crate::render::labels::{MANAGED_BY, OPERATOR};
 use crate::render::{DesiredObject, ObjectKind};
 use jiff::Timestamp;
+use kube::ResourceExt;
 use kube::core::DynamicObject;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -101,22 +103,42 @@ pub async fn observe(context: &Context, view: KubernetesView<'_>) -> Result<List
 }
 
 /// The watch has only the operator's Services, so one of somebody else is read in each reconciliation.
-async fn free_aliases(context: &Context, cluster: &Cluster) -> Result<BTreeSet<String>, ReconcileError> {
+async fn read_aliases(
+    context: &Context,
+    cluster: &Cluster,
+    snapshot: &mut ListenerSnapshot,
+) -> Result<(), ReconcileError> {
     let mut free = BTreeSet::new();
+    let mut lost = BTreeSet::new();
     for name in &cluster.bootstrap_aliases {
         let key = ObjectKey::new(ObjectKind::Service, &cluster.names.namespace, name);
-        let watched_owner = context.objects.child(&key).and_then(|child| child.owner_uid);
-
-        let is_free = watched_owner.as_ref() == Some(&cluster.uid)
-            || request::get(context, &key).await?.is_none_or(|live| {
-                let mut owners = live.metadata.owner_references.iter().flatten();
-                owners.any(|owner| owner.uid == cluster.uid)
-            });
-        if is_free {
+        let is_watched = context
+            .objects
+            .child(&key)
+            .is_some_and(|child| child.owner_uid.as_ref() == Some(&cluster.uid));
+        let live = if is_watched {
+            None
+        } else {
+            request::get(context, &key).await?
+        };
+        let Some(live) = live else {
             free.insert(name.clone());
+            continue;
+        };
+
+        // Strimzi leaves our owner reference when it takes its Service back.
+        let has_our_owner = live.owner_references().iter().any(|owner| owner.uid == cluster.uid);
+        let has_other_manager = live.labels().get(MANAGED_BY).is_some_and(|manager| manager != OPERATOR);
+        if has_our_owner && !has_other_manager {
+            free.insert(name.clone());
+        } else if has_our_owner || snapshot.free_aliases.contains(name) || snapshot.lost_aliases.contains(name) {
+            lost.insert(name.clone());
         }
     }
-    Ok(free)
+
+    snapshot.free_aliases = free;
+    snapshot.lost_aliases = lost;
+    Ok(())
 }
 
 impl ListenerCache {
@@ -146,8 +168,7 @@ impl ListenerCache {
             }
         }
         self.snapshot.services = services;
-        self.snapshot.free_aliases = free_aliases(context, cluster).await?;
-        Ok(())
+        read_aliases(context, cluster, &mut self.snapshot).await
     }
 
     async fn files(&mut self, context: &Context, view: KubernetesView<'_>) -> Result<SecretAction, ReconcileError> {

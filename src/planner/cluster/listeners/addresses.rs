@@ -21,6 +21,8 @@ const FIRST_BROKERS: usize = 5;
 pub struct ListenerSnapshot {
     pub services: BTreeMap<String, ServiceSnapshot>,
     pub free_aliases: BTreeSet<String>,
+    /// The bootstrap aliases that somebody else has taken from this cluster.
+    pub lost_aliases: BTreeSet<String>,
     /// Addresses of the brokers' Kubernetes nodes.
     pub node_addresses: BTreeMap<String, String>,
     /// TLSRoutes that the Gateway has accepted. `None` if Kubernetes doesn't have this kind.
@@ -103,6 +105,7 @@ fn by_services(view: KubernetesView<'_>, snapshot: &ListenerSnapshot) -> Observe
     let mut addresses = ObservedListeners {
         node_addresses: snapshot.node_addresses.clone(),
         free_aliases: snapshot.free_aliases.clone(),
+        lost_aliases: snapshot.lost_aliases.clone(),
         ..ObservedListeners::default()
     };
 

@@ -89,6 +89,10 @@ fn fields(input: &ClusterInput) -> ProductionKafkaStatus {
     let is_ready = |node: &&NodeStatus| node.is_broker() && node.phase == NodePhase::Running && !node.leaving;
     let features = input.features().into_iter().flat_map(|features| &features.finalized);
     let is_pending = |alias: &&String| !input.snapshot.addresses.free_aliases.contains(*alias);
+    let was_ours = |alias: &&String| {
+        input.snapshot.addresses.lost_aliases.contains(*alias)
+            || old.is_some_and(|old| old.lost_aliases.contains(alias))
+    };
     let loggers = report.log_levels.as_ref().map(|levels| &levels.set);
 
     ProductionKafkaStatus {
@@ -109,6 +113,13 @@ fn fields(input: &ClusterInput) -> ProductionKafkaStatus {
         nodes,
         listeners: listeners(input),
         pending_aliases: cluster.bootstrap_aliases.iter().filter(is_pending).cloned().collect(),
+        lost_aliases: cluster
+            .bootstrap_aliases
+            .iter()
+            .filter(is_pending)
+            .filter(was_ours)
+            .cloned()
+            .collect(),
         exceptions: exceptions::status(input),
         rollout: report.rollout.clone(),
         upgrade: report.upgrade.clone(),
