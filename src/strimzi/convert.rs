@@ -12,6 +12,23 @@ use std::collections::BTreeMap;
 
 pub const STRIMZI: &str = "kafka.strimzi.io";
 
+/// A resource of another operator that reads Strimzi's `Kafka`.
+pub(crate) struct AddOn {
+    pub group: &'static str,
+    pub kind: &'static str,
+}
+
+pub(crate) const ADD_ONS: [AddOn; 2] = [
+    AddOn {
+        group: "access.strimzi.io",
+        kind: "KafkaAccess",
+    },
+    AddOn {
+        group: "roundtable.lsst.codes",
+        kind: "StrimziSchemaRegistry",
+    },
+];
+
 struct Converter<'a> {
     rest: Vec<Source>,
     import: Import,
@@ -70,11 +87,16 @@ pub fn convert_with(objects: Vec<DynamicObject>, namespace: &str, options: &Opti
     for mut source in others {
         source.take("/spec");
         source.metadata = kube::core::ObjectMeta::default();
-        source.note(
-            Weight::Information,
-            "/apiVersion",
-            "isn't a resource of Strimzi, and is skipped",
-        );
+        if ADD_ONS.iter().any(|add_on| add_on.kind == source.kind) {
+            source.note(Weight::Breaks, "/kind", "needs Strimzi's Kafka, so its applications get no credentials once that is deleted: give them the Secret \
+                 of a KafkaUser first (docs/connect-an-application.md)");
+        } else {
+            source.note(
+                Weight::Information,
+                "/apiVersion",
+                "isn't a resource of Strimzi, and is skipped",
+            );
+        }
         converter.import.finish(Part::Cluster, source);
     }
 
@@ -131,6 +153,12 @@ impl Converter<'_> {
         );
         self.import.add(Part::Mirror, &mut kafka, mirror);
 
+        for operator in ["topicOperator", "userOperator"] {
+            let path = format!("/spec/entityOperator/{operator}/watchedNamespace");
+            if *kafka.get(&path) == self.import.namespace {
+                kafka.take(&path);
+            }
+        }
         self.prepare_members(&kafka);
 
         let mut pools = self.take("KafkaNodePool", Some(&kafka.name));
@@ -160,6 +188,20 @@ impl Converter<'_> {
             // Files have no status.
             let secret = format!("{}{}", secret_prefix(kafka), member.name);
             member.inherit("/status/secret", &secret.into());
+
+            let prefix = if member.get("/spec/authentication/type") == "scram-sha-512" {
+                ""
+            } else {
+                "CN="
+            };
+            let principal = Value::from(format!("{prefix}{}", member.name));
+            if kafka
+                .get("/spec/kafka/authorization/superUsers")
+                .as_array()
+                .is_some_and(|all| all.contains(&principal))
+            {
+                member.inherit(topics_and_users::IS_SUPER_USER, &true.into());
+            }
 
             let mut annotations = member.metadata.annotations.iter().flatten();
             let is_paused =
@@ -202,6 +244,19 @@ impl Converter<'_> {
             .ok_or_else(|| format!("it has no label {CLUSTER_LABEL}, so Strimzi ignores it, too: add the label"));
 
         let defaults = source.parent.as_ref().and_then(|parent| self.defaults.get(parent));
+        if let Ok(parent) = &parent
+            && matches!(source.kind.as_str(), "KafkaTopic" | "KafkaUser")
+            && defaults.is_none()
+            && !self.defaults.is_empty()
+        {
+            source.note(
+                Weight::Breaks,
+                "/metadata/labels",
+                format!(
+                    "its Kafka {parent} isn't in the input, so it never becomes Ready: correct the label, or remove it"
+                ),
+            );
+        }
         let defaults = defaults.copied().unwrap_or_default();
 
         let draft = match source.kind.as_str() {

@@ -89,6 +89,7 @@ fn convert_selectors(value: &mut Value, cluster: Renamed<'_>) {
 fn convert_selector(selector: &mut Value, cluster: Renamed<'_>) {
     let Some(fields) = selector.as_object_mut() else { return };
 
+    let mut has_pool_list = false;
     let mut converted = Vec::new();
     let mut take = |key: &str, value: &Value| {
         let label = value.as_str().and_then(|value| equivalent(key, value, cluster));
@@ -99,11 +100,14 @@ fn convert_selector(selector: &mut Value, cluster: Renamed<'_>) {
     }
     if let Some(Value::Array(expressions)) = fields.get_mut("matchExpressions") {
         expressions.retain(|expression| !single_value(expression).is_some_and(|(key, value)| take(key, value)));
+        for expression in expressions.iter_mut() {
+            has_pool_list |= convert_pool_list(expression);
+        }
         if expressions.is_empty() {
             fields.remove("matchExpressions");
         }
     }
-    if converted.is_empty() {
+    if converted.is_empty() && !has_pool_list {
         return;
     }
 
@@ -120,6 +124,24 @@ fn convert_selector(selector: &mut Value, cluster: Renamed<'_>) {
                 .map(|label| (label.key.to_owned(), label.value.into())),
         );
     }
+}
+
+/// Converts an expression about several pools, and returns whether it is one.
+fn convert_pool_list(expression: &mut Value) -> bool {
+    let Some(key) = expression.get_mut("key").filter(|key| **key == "strimzi.io/pool-name") else {
+        return false;
+    };
+    *key = labels::POOL.into();
+
+    for name in expression
+        .get_mut("values")
+        .and_then(Value::as_array_mut)
+        .into_iter()
+        .flatten()
+    {
+        *name = short_pool_name(name.as_str().unwrap_or_default()).into();
+    }
+    true
 }
 
 /// The key and the value of an expression `In` with one value.

@@ -343,3 +343,40 @@ fn an_exception_opens_nothing_that_was_closed_and_nothing_outside() {
     let text = printed_with(all, &unchanged_clients());
     assert_prints(&text, &["gets TLS"], &["type: None", "tls: Disabled"]);
 }
+
+#[test]
+fn a_rule_about_two_pools_is_kept() {
+    let pools = json!({"key": "strimzi.io/pool-name", "operator": "In", "values": ["nodes", "more"]});
+    let term = json!({"topologyKey": "kubernetes.io/hostname", "labelSelector": {"matchExpressions": [pools]}});
+    let affinity = json!({"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}});
+
+    let text = printed(patched(&[kafka(&json!({"template": {"pod": {"affinity": affinity}}}))]));
+
+    assert_prints(&text, &["key: productionkafka.dev/pool"], &["other pods of Strimzi"]);
+}
+
+#[test]
+fn a_topic_of_another_kafka_and_an_add_on_get_a_note() {
+    let stray = json!({"metadata": {"labels": {"strimzi.io/cluster": "other"}}});
+    let add_on = json!({"apiVersion": "access.strimzi.io/v1alpha1", "kind": "KafkaAccess"});
+
+    assert_prints(
+        &printed(patched(&[(2, stray), (3, add_on)])),
+        &["its Kafka other isn't in the input", "needs Strimzi's Kafka"],
+        &[],
+    );
+}
+
+#[test]
+fn the_own_namespace_and_a_super_user_break_nothing() {
+    let text = printed(patched(&[
+        kafka(&json!({"authorization": {"superUsers": ["billing"]}})),
+        (
+            0,
+            json!({"spec": {"entityOperator": {"userOperator": {"watchedNamespace": "kafka"}}}}),
+        ),
+        (3, json!({"spec": {"authorization": null}})),
+    ]));
+
+    assert_prints(&text, &[], &["aren't imported", "has no ACLs"]);
+}

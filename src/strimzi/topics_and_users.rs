@@ -15,6 +15,9 @@ pub const QUOTAS: [&str; 4] = [
     "controllerMutationRate",
 ];
 
+/// Where the converter notes that the `Kafka` lists a user in `superUsers`.
+pub const IS_SUPER_USER: &str = "/status/isSuperUser";
+
 /// What topics and users get from their cluster.
 #[derive(Clone, Copy)]
 pub struct ClusterDefaults {
@@ -161,7 +164,7 @@ pub fn user(source: &mut Source, cluster: &str, defaults: ClusterDefaults, optio
             "may use all topics and groups, as before: replace its roles by what `access --suggest` prints \
              (docs/harden-a-cluster.md)",
         );
-    } else if acls.is_empty() {
+    } else if acls.is_empty() && !source.has(IS_SUPER_USER) {
         source.note(
             Weight::Breaks,
             "/spec/authorization",

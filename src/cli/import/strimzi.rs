@@ -6,8 +6,10 @@ use crate::cli::error::{CommandError, CommandResult, exit_code};
 use crate::cli::flags::{self, KubeFlags, ManifestFlag};
 use crate::cli::terminal::plain;
 use crate::cli::{output, resource_file};
+use crate::k8s::request::allowed;
 use crate::k8s::request::bounded;
 use crate::runtime::telemetry::with_causes;
+use crate::strimzi::convert::ADD_ONS;
 use crate::strimzi::convert::{STRIMZI, convert_with};
 use crate::strimzi::options::Options;
 use crate::strimzi::output::{Origin, Part, SecretCopy};
@@ -208,6 +210,41 @@ async fn live(client: &Client) -> Result<Vec<DynamicObject>, CommandError> {
             .await?,
         );
     }
+    all.extend(add_ons(client).await?);
+    Ok(all)
+}
+
+/// A `KafkaAccess` is in the namespace of its application, so all namespaces are searched.
+async fn add_ons(client: &Client) -> Result<Vec<DynamicObject>, CommandError> {
+    let namespace = client.default_namespace();
+    let params = ListParams::default();
+    let mut all = Vec::new();
+
+    for add_on in ADD_ONS {
+        let find = async {
+            match kube::discovery::group(client, add_on.group).await {
+                Err(kube::Error::Discovery(_)) => Ok(None),
+                found => found.map(|group| group.recommended_kind(add_on.kind)),
+            }
+        };
+        let Some((resource, _)) = bounded("find", "the API group", add_on.group, "*", find).await? else {
+            continue;
+        };
+
+        let api = Api::<DynamicObject>::all_with(client.clone(), &resource);
+        match allowed(bounded("list", add_on.kind, "*", "*", api.list(&params)).await)? {
+            Some(found) => all.extend(found),
+            None => output::note(format_args!(
+                "note: you may not list each {}: check that none uses this Kafka",
+                add_on.kind
+            )),
+        }
+    }
+
+    all.retain(|object| {
+        let of_kafka = object.data.pointer("/spec/kafka/namespace").and_then(Value::as_str);
+        of_kafka.or(object.metadata.namespace.as_deref()) == Some(namespace)
+    });
     Ok(all)
 }
 
