@@ -4,6 +4,7 @@ use super::fields::{Source, merged};
 use super::options::Options;
 use super::weight::Weight;
 use serde_json::{Value, json};
+use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 pub const LISTENERS: &str = "/spec/kafka/listeners";
@@ -75,6 +76,7 @@ fn listener(kafka: &mut Source, path: &str, free_ports: &mut impl Iterator<Item 
     let exception = exception(kafka, path, options);
     let is_internal = kafka.get(&at("type")) == "internal";
 
+    let names = (!is_internal && options.keeps_client_config).then(|| bootstrap_hosts(kafka, path));
     let mut name = kafka.text(&at("name")).unwrap_or_default();
     if crate::model::validate::listeners::TAKEN.contains(&name.as_str()) {
         name.push('2');
@@ -102,12 +104,8 @@ fn listener(kafka: &mut Source, path: &str, free_ports: &mut impl Iterator<Item 
         None => with_tls_and_login(kafka, path, &name),
     };
     let exposure = exposure(kafka, path, &name);
-    if !is_internal && options.keeps_client_config {
-        kafka.note(
-            Weight::Breaks,
-            &at("type"),
-            format!("only internal listeners keep their address: give the applications of listener {name} the new one"),
-        );
+    if names.as_ref().is_some_and(BTreeSet::is_empty) {
+        kafka.note(Weight::Breaks, &at("type"), format!("the input has no address of listener {name}: add the hosts that its clients use to its alternativeNames"));
     }
 
     // Strimzi opens a listener without peers to all namespaces.
@@ -128,8 +126,29 @@ fn listener(kafka: &mut Source, path: &str, free_ports: &mut impl Iterator<Item 
         }
     }
 
-    let common = json!({"name": name, "port": port, "exposure": exposure, "allowedPeers": peers});
+    let common =
+        json!({"name": name, "port": port, "exposure": exposure, "allowedPeers": peers, "alternativeNames": names});
     merged(common, security)
+}
+
+/// The hosts of an external listener's bootstrap address. Its Service passes to the new cluster, with its node port.
+fn bootstrap_hosts(kafka: &mut Source, path: &str) -> BTreeSet<String> {
+    let bootstrap = format!("{path}/configuration/bootstrap");
+    kafka.take(&format!("{bootstrap}/nodePort"));
+
+    let mut fields = kafka.items(&format!("{bootstrap}/alternativeNames"));
+    fields.extend(["host", "loadBalancerIP"].map(|field| format!("{bootstrap}/{field}")));
+    for status in kafka.items("/status/listeners") {
+        if kafka.get(&format!("{status}/name")) == kafka.get(&format!("{path}/name")) {
+            fields.extend(
+                kafka
+                    .items(&format!("{status}/addresses"))
+                    .iter()
+                    .map(|address| format!("{address}/host")),
+            );
+        }
+    }
+    fields.iter().filter_map(|field| kafka.text(field)).collect()
 }
 
 fn with_exception(kafka: &mut Source, path: &str, name: &str, exception: &Value) -> Value {

@@ -2,6 +2,7 @@
 
 use super::fields::{CLUSTER_LABEL, Source};
 use super::listeners::LISTENERS;
+use super::options::MIRROR_USER_SUFFIX;
 use super::output::{CopiedKey, Draft, Origin, SecretCopy};
 use super::weight::Weight;
 use crate::api::CREDENTIALS_OF;
@@ -56,7 +57,7 @@ impl Connection {
 }
 
 pub fn user_name(kafka: &str) -> String {
-    format!("{kafka}-productionkafka-mirror")
+    format!("{kafka}{MIRROR_USER_SUFFIX}")
 }
 
 /// The safest listener of the old cluster that the mirror can use.

@@ -3,6 +3,9 @@
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
+/// The mirror's user on the old cluster has the name of the `Kafka`, and then this.
+pub(crate) const MIRROR_USER_SUFFIX: &str = "-productionkafka-mirror";
+
 #[derive(Clone, Debug, Default)]
 pub struct Options {
     /// Names of clusters, by their names in Strimzi.

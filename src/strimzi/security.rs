@@ -10,6 +10,7 @@ use crate::model::text::short_list;
 use serde_json::{Value, json};
 
 const AUTHORIZATION: &str = "/spec/kafka/authorization";
+const STRIMZI_VALIDITY_DAYS: i64 = 365;
 const MAX_LISTED_TOPICS: usize = 20;
 
 pub struct Security {
@@ -64,12 +65,21 @@ pub fn convert(kafka: &mut Source, name: &str, members: &[&Source], options: &Op
         );
     }
 
+    let ca_alias = (keeps_tls && is_generated(kafka, CLUSTER_CA)).then(|| format!("{}-cluster-ca-cert", kafka.name));
+    let leaf_lifetime = if has_certificates && options.keeps_client_config {
+        leaf_lifetime(kafka)
+    } else {
+        None
+    };
+
     let spec = json!({
         "authorization": {"superUsers": super_users(kafka, members), "anonymous": anonymous},
         "autoCreateTopics": auto_create(kafka, name, members, options),
         "tls": {
-            "clusterAuthority": {"secretName": cluster_ca.as_ref().map(|ca| &ca.name)},
-            "clientsAuthority": {"secretName": clients_ca.as_ref().map(|ca| &ca.name)},
+            "clusterAuthority": cluster_ca.as_ref().map(|copy| ca_spec(kafka, CLUSTER_CA, copy)),
+            "clientsAuthority": clients_ca.as_ref().map(|copy| ca_spec(kafka, CLIENTS_CA, copy)),
+            "caSecretAlias": ca_alias,
+            "leafLifetime": leaf_lifetime,
             "minimumVersion": keeps_tls.then_some("TLSv1.2"),
         },
     });
@@ -168,17 +178,39 @@ fn super_users(kafka: &mut Source, members: &[&Source]) -> Vec<String> {
     super_users
 }
 
+/// Whether Strimzi has created the CA, and so would renew it.
+fn is_generated(kafka: &Source, ca: Ca) -> bool {
+    *kafka.get(&format!("{}/generateCertificateAuthority", ca.field)) != false
+}
+
+fn ca_spec(kafka: &Source, ca: Ca, copy: &SecretCopy) -> Value {
+    json!({"secretName": copy.name, "renew": is_generated(kafka, ca).then_some(true)})
+}
+
+/// An application that reads its key store once would fail with the shorter default of 90 days.
+fn leaf_lifetime(kafka: &mut Source) -> Option<String> {
+    let path = format!("{}/validityDays", CLIENTS_CA.field);
+    let days = kafka.number(&path).unwrap_or(STRIMZI_VALIDITY_DAYS);
+    if days > STRIMZI_VALIDITY_DAYS {
+        kafka.note(
+            Weight::Breaks,
+            &path,
+            "users' certificates last a year: restart applications in that time, or raise leafLifetime and caLifetime",
+        );
+    }
+    (days > 90).then(|| format!("{}d", days.min(STRIMZI_VALIDITY_DAYS)))
+}
+
 fn copy_ca(kafka: &mut Source, cluster: &str, ca: Ca) -> SecretCopy {
     let old = format!("{}-{}", kafka.name, ca.suffix);
     let name = format!("{cluster}-imported-{}", ca.suffix);
-    kafka.note(
-        Weight::Lost,
-        ca.field,
-        format!(
-            "the CA stays valid, but nobody renews its copy in Secret {name}: replace it before it expires \
-             (docs/certificates.md)"
-        ),
-    );
+    if !is_generated(kafka, ca) {
+        kafka.note(
+            Weight::Lost,
+            ca.field,
+            format!("the CA is your own: put each renewed certificate into Secret {name}, too (docs/certificates.md)"),
+        );
+    }
 
     SecretCopy {
         name,

@@ -380,3 +380,27 @@ fn the_own_namespace_and_a_super_user_break_nothing() {
 
     assert_prints(&text, &[], &["aren't imported", "has no ACLs"]);
 }
+
+#[test]
+fn unchanged_clients_keep_a_renewed_ca_a_year_of_validity_and_their_external_hosts() {
+    let bootstrap = json!({"bootstrap": {"alternativeNames": ["kafka.example.com"]}});
+    let listener = json!({"name": "far", "port": 9094, "type": "loadbalancer", "tls": true, "authentication": {"type": "tls"}, "configuration": bootstrap});
+    let status = json!({"status": {"listeners": [{"name": "far", "addresses": [{"host": "192.0.2.7"}]}]}});
+
+    let text = printed_with(
+        patched(&[kafka(&json!({"listeners": [listener]})), (0, status)]),
+        &unchanged_clients(),
+    );
+
+    assert_prints(
+        &text,
+        &[
+            "renew: true",
+            "caSecretAlias: orders-cluster-ca-cert",
+            "leafLifetime: 365d",
+            "192.0.2.7",
+            "- kafka.example.com",
+        ],
+        &["not converted: Kafka orders: spec"],
+    );
+}

@@ -11,6 +11,7 @@ use crate::k8s::request::bounded;
 use crate::runtime::telemetry::with_causes;
 use crate::strimzi::convert::ADD_ONS;
 use crate::strimzi::convert::{STRIMZI, convert_with};
+use crate::strimzi::options::MIRROR_USER_SUFFIX;
 use crate::strimzi::options::Options;
 use crate::strimzi::output::{Origin, Part, SecretCopy};
 use k8s_openapi::ByteString;
@@ -21,6 +22,9 @@ use kube::{Client, ResourceExt as _};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+const NEW_USER_TIMEOUT: Duration = Duration::from_mins(1);
 
 #[derive(Debug, clap::Args)]
 #[command(
@@ -39,7 +43,7 @@ pub struct Args {
     /// Name of the new cluster for a Kafka. By default, OLD-pk.
     #[arg(long, value_name = "OLD=NEW", value_parser = rename)]
     rename: Vec<(String, String)>,
-    /// Keep the bootstrap address of internal listeners, the cluster CA, and the names of users' Secrets.
+    /// Keep the bootstrap addresses, the cluster CA, and the names of users' Secrets.
     #[arg(long)]
     keep_client_config: bool,
     /// Keep internal listeners without TLS or login, and topics that are created by writing, as exceptions up to this day.
@@ -69,6 +73,12 @@ pub async fn run(args: Args) -> CommandResult {
     } else {
         None
     };
+    if let Some(client) = &client
+        && args.part.contains(&Part::Secrets)
+    {
+        wait_for_new_users(client).await?;
+    }
+
     let mut objects = match &client {
         Some(client) => live(client).await?,
         None => args
@@ -185,6 +195,21 @@ fn file(path: &Path) -> Result<Vec<DynamicObject>, CommandError> {
         .collect()
 }
 
+/// Strimzi takes some seconds to create the Secret of the mirror's user. One that stays missing is reported later.
+async fn wait_for_new_users(client: &Client) -> Result<(), CommandError> {
+    let is_new = |object: &DynamicObject| {
+        let is_recent = object
+            .creation_timestamp()
+            .is_some_and(|time| time.0.duration_until(jiff::Timestamp::now()).unsigned_abs() < NEW_USER_TIMEOUT);
+        object.name_any().ends_with(MIRROR_USER_SUFFIX) && is_recent && object.data.get("status").is_none()
+    };
+
+    while live(client).await?.iter().any(is_new) {
+        tokio::time::sleep(Duration::from_secs(2)).await;
+    }
+    Ok(())
+}
+
 async fn live(client: &Client) -> Result<Vec<DynamicObject>, CommandError> {
     let namespace = client.default_namespace();
     let group = bounded(
@@ -288,6 +313,16 @@ async fn secret(
                 })?
             }
         };
+
+        if copied.to == "tls.crt"
+            && let Ok(ca) = crate::pki::inspect(&String::from_utf8_lossy(&value))
+        {
+            output::note(format_args!(
+                "for information: the CA in Secret {} is valid until {}",
+                copy.name,
+                ca.not_after.strftime("%Y-%m-%d")
+            ));
+        }
 
         // Several CAs go into one file.
         data.entry(copied.to)
