@@ -278,6 +278,10 @@ pub struct Promotion {
     /// Whether records may be lost.
     #[serde(default)]
     pub loss: PromotionLoss,
+    /// For a source without a mirror of its own: take over as soon as all its topics have `max.message.bytes=0`, and not before.
+    /// By default, ten seconds without a new record are enough.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub source_must_reject_writes: bool,
     /// Any text. An accepted loss counts for one takeover: change this text to accept another one.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     #[schemars(length(max = 63))]

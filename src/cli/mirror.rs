@@ -199,6 +199,7 @@ async fn follow(
     begun: Instant,
 ) -> Result<(), MirrorError> {
     let mut last_action = String::new();
+    let mut reported = std::collections::BTreeSet::new();
     loop {
         let mirror = read_with_role(api, &place.name, MirrorRole::Primary).await?;
         let generation = mirror.metadata.generation;
@@ -217,6 +218,14 @@ async fn follow(
                 .output
                 .progress(format_args!("{:>4} s  {next}\n", begun.elapsed().as_secs()));
             last_action = next;
+        }
+
+        for problem in status
+            .problems
+            .iter()
+            .filter(|problem| reported.insert((*problem).clone()))
+        {
+            output::note(format_args!("warning: {problem}"));
         }
 
         if accepts_writes {

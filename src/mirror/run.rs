@@ -233,6 +233,8 @@ impl Mirror {
         let mirrors = source.mirrors.as_ref()?;
         if mirrors.peer.is_some() {
             self.source_closed_at.map(Drain::Closed)
+        } else if self.clients.settings.spec.promotion.source_must_reject_writes {
+            Some(Drain::RejectsWrites)
         } else {
             Some(Drain::Quiet)
         }
@@ -500,6 +502,9 @@ impl Mirror {
         let is_blocked = notice == Notice::Draining || (notice == Notice::SourceGone && is_wrong_source);
         report.next = match &report.blocks_switch {
             Some(problem) if is_blocked => format!("fix: {problem}"),
+            _ if notice == Notice::Draining && self.clients.settings.spec.promotion.source_must_reject_writes => {
+                "wait: the other cluster has to reject writes, and then its last records are copied".to_owned()
+            }
             _ => next.to_owned(),
         };
     }

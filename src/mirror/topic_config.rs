@@ -8,6 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 const CLEANUP_POLICY: &str = "cleanup.policy";
 const MAX_MESSAGE_BYTES: &str = "max.message.bytes";
+/// The size of the batch that ends a transaction. A `max.message.bytes` of at most this is meant to reject writes.
+pub(crate) const MARKER_BYTES: usize = 78;
 const SEGMENT_BYTES: &str = "segment.bytes";
 const TIMESTAMP_TYPE: &str = "message.timestamp.type";
 const RETENTION: [&str; 2] = ["retention.ms", "retention.bytes"];
@@ -124,6 +126,14 @@ impl Config {
 
     pub fn largest_batch(&self) -> Option<usize> {
         self.get(MAX_MESSAGE_BYTES)?.parse().ok()
+    }
+
+    /// Forgets a size limit that closes the source for a move, so that the copy keeps its own.
+    pub(crate) fn ignore_write_block(&mut self) {
+        if self.largest_batch().is_some_and(|limit| limit <= MARKER_BYTES) {
+            self.values.remove(MAX_MESSAGE_BYTES);
+            self.own.remove(MAX_MESSAGE_BYTES);
+        }
     }
 
     pub fn min_in_sync(&self) -> Option<usize> {

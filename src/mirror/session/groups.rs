@@ -5,6 +5,7 @@ use super::discovery::{PROBE, name_to_check};
 use super::epochs::{self, Ends, Epoch};
 use super::partition::Partition;
 use super::search::{SearchPartition, Searcher};
+use super::state::Drain;
 use super::state::{GroupProgress, Part, SessionContext, pause};
 use super::translation::{self, PartitionOffsets, SearchResult, Translation};
 use crate::kafka::coordinators::Coordinator;
@@ -186,6 +187,10 @@ impl Groups {
             };
 
             for group in groups.into_iter().filter(|group| settings.has_group(&group.name)) {
+                if group.has_members && matches!(self.shared.state().drain, Some((Drain::Quiet, _))) {
+                    round.problems.push(still_running(&group.name));
+                }
+
                 if group.is_share {
                     let text = format!(
                         "share group {} isn't copied: only consumer groups have positions; leave it out of spec.groups",
@@ -455,6 +460,14 @@ fn superseded_epoch(id: &TopicPartition, partition: &Partition, position: &Commi
         serial: partition.serial,
         number,
     })
+}
+
+/// An application that still reads there may also write there, too rarely for the quiet time to show it.
+fn still_running(group: &str) -> Problem {
+    let text = format!(
+        "group {group} still has members on the other cluster: stop that application, or what it writes there later is lost"
+    );
+    Problem::new(Severity::Difference, format!("members of group {group}"), text)
 }
 
 fn not_moved(group: &str, error: &KafkaError) -> Problem {

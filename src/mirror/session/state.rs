@@ -33,6 +33,8 @@ pub struct Terms {
 pub enum Drain {
     /// Its mirror has said so, at this time.
     Closed(Timestamp),
+    /// It has no mirror, and the settings of its topics must show it.
+    RejectsWrites,
     /// It has no mirror, so only logs that stop growing show it.
     Quiet,
 }
@@ -204,6 +206,8 @@ pub struct State {
     pub followed: Option<GroupProgress>,
     /// When the last complete check of the settings began.
     pub settings_at: Option<Timestamp>,
+    /// Since when each such check has found that all topics of the source reject writes.
+    pub rejects_writes_since: Option<Timestamp>,
     /// When a log of the source has last grown.
     pub last_growth: Timestamp,
     /// A takeover waits for this, since this time.

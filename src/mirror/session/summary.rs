@@ -176,6 +176,9 @@ fn is_drained(state: &State, lag: &Lag) -> bool {
                 && is_after(followed.exact_at, quiet_since, QUIET)
                 && followed.exact_at > Some(since)
         }
+        Drain::RejectsWrites => state.rejects_writes_since.is_some_and(|closed| {
+            lag.complete_until > Some(closed) && followed.exact_at > Some(closed.max(state.last_growth))
+        }),
         Drain::Closed(closed) => {
             let wait = if followed.unread == 0 {
                 SignedDuration::ZERO

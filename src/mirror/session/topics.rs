@@ -1,5 +1,6 @@
 //! Creates the copies of topics, and lets their settings and their numbers of partitions follow.
 
+use super::state::Drain;
 use super::state::{Copies, CopyLimits, Part, SessionContext, SourceTopic, SourceTopics, State, pause};
 use crate::kafka::views::{NewPartitions, NewTopic};
 use crate::kafka::{
@@ -21,6 +22,8 @@ const INTERVAL_PER_TOPIC: Duration = Duration::from_millis(10);
 /// Time between two rounds, which check only the topics that are due: at most, and at least.
 const ROUND_INTERVAL: Duration = Duration::from_secs(2);
 const MIN_ROUND_INTERVAL: Duration = Duration::from_millis(100);
+/// The same while a takeover waits for the source to reject writes, because that time adds to the pause of producers.
+const AWAITED_ROUND_INTERVAL: Duration = Duration::from_millis(500);
 /// A limit stays lifted for this time after it has last rejected a record.
 const LIFT_DURATION: Duration = Duration::from_secs(30);
 /// Topics whose settings are in memory at the same time.
@@ -38,6 +41,8 @@ struct Topics {
     problems: BTreeMap<String, Vec<Problem>>,
     /// Settings that this cluster doesn't have, and that were logged.
     unknown: BTreeSet<String>,
+    /// The topics whose originals rejected all writes at their last check.
+    closed: BTreeSet<String>,
 }
 
 /// A topic that exists on both sides.
@@ -57,6 +62,7 @@ pub async fn run(shared: Arc<SessionContext>) {
         checked_at: None,
         problems: BTreeMap::new(),
         unknown: BTreeSet::new(),
+        closed: BTreeSet::new(),
     };
 
     loop {
@@ -68,8 +74,17 @@ pub async fn run(shared: Arc<SessionContext>) {
             topics.round(&listing, &copies).await;
         }
 
-        pause(&shared.wake.topics, MIN_ROUND_INTERVAL, ROUND_INTERVAL).await;
+        let interval = if awaits_write_block(&shared.state()) {
+            AWAITED_ROUND_INTERVAL
+        } else {
+            ROUND_INTERVAL
+        };
+        pause(&shared.wake.topics, MIN_ROUND_INTERVAL, interval).await;
     }
+}
+
+fn awaits_write_block(state: &State) -> bool {
+    matches!(state.drain, Some((Drain::RejectsWrites, _)))
 }
 
 impl Topics {
@@ -86,6 +101,7 @@ impl Topics {
                 break;
             }
         }
+        self.closed.retain(|name| listing.topics.contains_key(name));
         self.problems.retain(|name, _| listing.topics.contains_key(name));
 
         let mut state = self.shared.state();
@@ -93,6 +109,7 @@ impl Topics {
             self.checked_at = Some(Instant::now());
             state.settings_at = Some(begun);
         }
+        self.note_write_block(&mut state, listing);
         state.limits.retain(|name, _| copies.0.contains_key(name));
 
         problems.extend(self.problems.values().flatten().cloned());
@@ -102,13 +119,36 @@ impl Topics {
         }
     }
 
+    fn note_write_block(&self, state: &mut State, listing: &SourceTopics) {
+        // A source without topics would accept writes to a new one.
+        if self.closed.is_empty() || self.closed.len() < listing.topics.len() {
+            state.rejects_writes_since = None;
+        } else if state.rejects_writes_since.is_none() {
+            state.rejects_writes_since = Some(Timestamp::now());
+            self.shared.wake.source.notify_one();
+            self.shared.wake.groups.notify_one();
+        }
+    }
+
+    /// Notes whether the original rejects writes, and returns the settings that its copy follows.
+    fn source_config(&mut self, name: &str, described: Option<Result<Config, KafkaError>>) -> Option<Config> {
+        self.closed.remove(name);
+        let mut config = self.readable(name, described, "on the other cluster")?;
+        if config.largest_batch() == Some(0) {
+            self.closed.insert(name.to_owned());
+        }
+
+        config.ignore_write_block();
+        Some(config)
+    }
+
     fn is_full_check_due(&self, listing: &SourceTopics) -> bool {
         let interval = FULL_CHECK_INTERVAL + INTERVAL_PER_TOPIC * u32::try_from(listing.topics.len()).unwrap_or(0);
 
         // A takeover needs settings that were compared after it began to wait.
         let state = self.shared.state();
         let is_awaited = state.drain.is_some_and(|(_, since)| state.settings_at < Some(since));
-        is_awaited || self.checked_at.is_none_or(|last| last.elapsed() >= interval)
+        is_awaited || awaits_write_block(&state) || self.checked_at.is_none_or(|last| last.elapsed() >= interval)
     }
 
     /// The topics to check now.
@@ -168,7 +208,7 @@ impl Topics {
         let mut pairs = Vec::new();
         for (name, topic) in topics {
             self.problems.remove(name);
-            let source_config = self.readable(name, source_configs.remove(&topic.name), "on the other cluster");
+            let source_config = self.source_config(name, source_configs.remove(&topic.name));
             let count = i32::try_from(topic.layout.partitions.len()).unwrap_or(i32::MAX);
 
             let Some(copy) = copies.0.get(name) else {
