@@ -47,6 +47,8 @@ const EXAMPLES: &[&str] = &[
     "connector offsets reset shop -n kafka",
     "import --bootstrap broker:9091 --tls certificates --cluster orders --namespace kafka > resources.yaml",
     "import strimzi -n kafka --part cluster > cluster.yaml",
+    "switch-from-strimzi orders -n kafka",
+    "switch-from-strimzi orders -n kafka --yes",
     "mirror status east -n kafka",
     "mirror promote east -n kafka --context west",
     "mirror switch east -n kafka --from-context east --to-context west",

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
 /// Flux removes the fields of every manager whose name begins with `kubectl`.
-const FIELD_MANAGER: &str = "productionkafka-cli";
+pub const FIELD_MANAGER: &str = "productionkafka-cli";
 const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
 
 /// The parameters of every patch that a command sends.
@@ -139,6 +139,22 @@ pub fn lasting_edits(live: &DynamicObject) -> BTreeMap<Vec<&str>, &Value> {
         .filter(is_lasting)
         .map(|edit| (edit.path, edit.value))
         .collect()
+}
+
+/// The name of the GitOps tool that applies a resource.
+pub fn managing_tool(resource: &impl Resource) -> Option<&'static str> {
+    resource
+        .managed_fields()
+        .iter()
+        .find_map(|entry| Tool::of(entry.manager.as_ref()?))
+        .map(Tool::name)
+}
+
+/// Whether the manifest of a GitOps tool has all fields of this merge patch.
+pub fn is_in_git(resource: &impl Resource, patch: &Value) -> bool {
+    Edit::all(patch, Vec::new())
+        .iter()
+        .all(|edit| edit.reverting_tool(resource).is_some())
 }
 
 /// Prints a warning for each field of the merge patch that a GitOps tool will set back. The edit is still sent: a

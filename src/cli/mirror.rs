@@ -2,7 +2,7 @@
 //! mirrors of both clusters do the rest, and refuse what would lose records.
 
 mod summary;
-mod switch_checks;
+pub(super) mod switch_checks;
 
 use self::summary::summary;
 use super::flags::{KubeFlags, OutputFlag};

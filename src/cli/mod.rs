@@ -14,6 +14,7 @@ pub(crate) mod command_reference;
 pub(crate) mod completion;
 mod connector;
 pub(crate) mod crd;
+mod discovery;
 mod error;
 pub(crate) mod examples;
 mod field_managers;
@@ -108,6 +109,8 @@ enum Command {
     Connector(connector::Args),
     /// Write resources for the existing topics and users of a Kafka cluster, or convert those of Strimzi.
     Import(import::Sources),
+    /// Let a cluster take over the writes and the addresses of the Strimzi cluster that it mirrors.
+    SwitchFromStrimzi(cluster::switch::Args),
     /// Show a KafkaMirror, or let its cluster take over from the other one.
     Mirror(mirror::Args),
     /// Explain the state of the controller quorum, and what to do if there is no active controller.
@@ -224,6 +227,7 @@ fn dispatch(chosen: Command) -> ExitCode {
             (None, Some(kafka)) => block_on(false, import::run(kafka, args.output)),
             (None, None) => unparsed(&clap::Error::new(clap::error::ErrorKind::MissingRequiredArgument)),
         },
+        Command::SwitchFromStrimzi(args) => finish(cluster::switch::run(args)),
         Command::Mirror(args) => block_on(false, mirror::run(args)),
         Command::Quorum(args) => block_on(false, quorum::run(args)),
         Command::Verify(args) => block_on(false, verify::run(args)),

@@ -10,6 +10,7 @@ use super::partition::TopicPartition;
 use super::wire::groups::ListGroups;
 pub use super::wire::groups::ListedGroup;
 use super::wire::positions::{ReadPositions, SetPositions};
+use super::wire::transactions::NextProducerId;
 use super::wire::transactions::{
     CommitInTransaction, CoordinatorType, EndTransaction, FindCoordinators, StartProducer,
 };
@@ -65,6 +66,11 @@ impl Transactional {
 pub type GroupPositions = BTreeMap<String, Result<Positions, KafkaError>>;
 
 impl KafkaClient {
+    /// Uses up the producer id that this broker would give to its next client.
+    pub(crate) async fn next_producer_id(&self, broker: i32) -> Result<i64, KafkaError> {
+        self.caller.call(Target::Node(broker), NextProducerId).await
+    }
+
     /// Becomes the only producer with this transactional id. Its predecessor can't write any more, and its open
     /// transaction is aborted.
     pub async fn start_producer(&self, id: &str) -> Result<Transactional, KafkaError> {

@@ -54,6 +54,11 @@ impl EpochSearch {
 }
 
 impl KafkaClient {
+    /// The ends of a broker's logs, with the records that aren't replicated yet.
+    pub(crate) async fn log_ends(&self, broker: i32, partitions: &[TopicPartition]) -> Result<LogEnds, KafkaError> {
+        self.list_ends(broker, OffsetQuery::LogEnd, partitions).await
+    }
+
     /// Asks every replica that isn't offline. Also returns why brokers haven't answered.
     pub async fn replica_logs(&self, partitions: &[PartitionState]) -> (ReplicaLogs, BTreeMap<i32, KafkaError>) {
         let brokers: BTreeSet<i32> = partitions

@@ -7,6 +7,10 @@ use crate::api::{CopiedCounts, MirrorPhase, Pattern, PromotionEffect, TopicBehin
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
+/// What a pod says that follows `sourceMustRejectWrites`, and has no problem that blocks a takeover. Commands wait for it.
+pub(crate) const AWAITS_WRITE_BLOCK: &str =
+    "wait: the other cluster has to reject writes, and then its last records are copied";
+
 /// Entries of each list in the status.
 pub const LISTED: usize = 10;
 

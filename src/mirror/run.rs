@@ -503,7 +503,7 @@ impl Mirror {
         report.next = match &report.blocks_switch {
             Some(problem) if is_blocked => format!("fix: {problem}"),
             _ if notice == Notice::Draining && self.clients.settings.spec.promotion.source_must_reject_writes => {
-                "wait: the other cluster has to reject writes, and then its last records are copied".to_owned()
+                super::report::AWAITS_WRITE_BLOCK.to_owned()
             }
             _ => next.to_owned(),
         };

@@ -250,7 +250,7 @@ pub fn keep_record_times(source: &mut Source, path: &str) {
         source.note(
             Weight::Breaks,
             path,
-            "is left out, because copied records would lose their times: add it again right after `mirror promote`",
+            "is left out, because copied records would lose their times: add it again right after the switch",
         );
     }
 }

@@ -13,4 +13,5 @@ pub mod restore;
 mod selected;
 mod session;
 pub mod shell;
+pub mod switch;
 pub mod topic;

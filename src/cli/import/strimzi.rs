@@ -246,13 +246,7 @@ async fn add_ons(client: &Client) -> Result<Vec<DynamicObject>, CommandError> {
     let mut all = Vec::new();
 
     for add_on in ADD_ONS {
-        let find = async {
-            match kube::discovery::group(client, add_on.group).await {
-                Err(kube::Error::Discovery(_)) => Ok(None),
-                found => found.map(|group| group.recommended_kind(add_on.kind)),
-            }
-        };
-        let Some((resource, _)) = bounded("find", "the API group", add_on.group, "*", find).await? else {
+        let Some(resource) = crate::cli::discovery::kind(client, add_on.group, add_on.kind).await? else {
             continue;
         };
 

@@ -147,6 +147,29 @@ impl Api for StartProducer {
     }
 }
 
+/// Takes the next id for an idempotent producer.
+pub(crate) struct NextProducerId;
+
+impl Api for NextProducerId {
+    const NAME: &'static str = "InitProducerId";
+    const REPEAT: Repeat = Repeat::Safe;
+    type Request = InitProducerIdRequest;
+    type Output = i64;
+
+    fn request(&self, _version: i16) -> Result<InitProducerIdRequest, ProtocolFault> {
+        Ok(InitProducerIdRequest::default().with_transactional_id(None))
+    }
+
+    fn read(&self, response: InitProducerIdResponse) -> Result<i64, Refusal> {
+        verdict(response.error_code, None)?;
+        Ok(response.producer_id.0)
+    }
+
+    fn throttle_ms(response: &InitProducerIdResponse) -> i32 {
+        response.throttle_time_ms
+    }
+}
+
 impl Api for CommitInTransaction {
     const NAME: &'static str = "TxnOffsetCommit";
     const REPEAT: Repeat = Repeat::Safe;

@@ -1,0 +1,268 @@
+//! Makes the old cluster reject writes, with a size limit that no record fits. Unlike an ACL, that needs no authorizer and also
+//! stops super users. Unlike a NetworkPolicy, it stops open connections. Replication and reads ignore the limit.
+
+use super::objects::wait;
+use super::old_cluster::{Brokers, OldCluster};
+use super::record::{FormerLimits, Record};
+use crate::cli::error::CommandError;
+use crate::kafka::log_client::{Edge, by_leader};
+use crate::kafka::{
+    ConfigChange, ConfigEntry, ConfigQuery, ConfigResource, ConfigSource, ErrorCode, KafkaAdmin, TopicPartition,
+    internal_topics,
+};
+use crate::mirror::topic_config::{MARKER_BYTES, change};
+use std::collections::BTreeMap;
+
+const BROKER_LIMIT: &str = "message.max.bytes";
+const TOPIC_LIMIT: &str = "max.message.bytes";
+const KAFKA_DEFAULT_LIMIT: usize = 1_048_588;
+const TRANSACTIONS: &str = "__transaction_state";
+
+/// Afterwards, every acknowledged record is replicated and outside of an open transaction, so the mirror can read it.
+pub async fn close(old: &OldCluster, record: &mut Record) -> Result<(), CommandError> {
+    let brokers = old.brokers().await?;
+
+    wait(async || {
+        // The limit also rejects the marker that ends a transaction, so at first it leaves room for that.
+        set_limit(old, record, MARKER_BYTES).await?;
+        wait(async || unfinished_write(brokers).await).await?;
+
+        // A broker reports a setting just before its logs have it. It applies settings in order, so the second proves the first.
+        set_limit(old, record, 2).await?;
+        set_limit(old, record, 1).await?;
+
+        // A record of a few bytes is no larger than a marker, and may have begun another transaction.
+        let unfinished = unfinished_write(brokers).await?;
+        if unfinished.is_some() {
+            set_limit(old, record, MARKER_BYTES).await?;
+            reload_transactions(brokers).await?;
+        }
+        Ok(unfinished)
+    })
+    .await
+}
+
+/// The limit 0 tells the mirror to take over.
+pub async fn confirm(old: &OldCluster, record: &mut Record) -> Result<(), CommandError> {
+    set_limit(old, record, 0).await
+}
+
+pub async fn reopen(brokers: &Brokers, former: &FormerLimits) -> Result<(), CommandError> {
+    alter(
+        brokers,
+        former
+            .brokers
+            .iter()
+            .map(|(id, value)| limit_change(ConfigResource::Broker(*id), value.clone()))
+            .collect(),
+    )
+    .await?;
+    alter(
+        brokers,
+        former
+            .topics
+            .iter()
+            .map(|(name, value)| limit_change(ConfigResource::Topic(name.clone()), value.clone()))
+            .collect(),
+    )
+    .await?;
+    reload_transactions(brokers).await
+}
+
+/// A coordinator gives up on a transaction whose end the limit has rejected, which blocks that transactional id. Only a
+/// new coordinator tries again, so each partition of the transaction log gets another leader for a moment.
+async fn reload_transactions(Brokers { kafka, .. }: &Brokers) -> Result<(), CommandError> {
+    let mut reordered = BTreeMap::new();
+    let mut original = BTreeMap::new();
+    for partition in kafka
+        .partitions()
+        .await?
+        .partitions
+        .iter()
+        .filter(|partition| partition.topic == TRANSACTIONS)
+    {
+        let mut replicas = partition.replicas.clone();
+        replicas.sort_by_key(|id| Some(*id) == partition.leader || !partition.isr.contains(id));
+        reordered.insert(partition.id(), Some(replicas));
+        original.insert(partition.id(), Some(partition.replicas.clone()));
+    }
+    if original.is_empty() {
+        return Ok(());
+    }
+
+    let mut has_reloaded = original.values().flatten().all(|replicas| replicas.len() > 1);
+    for order in [reordered, original] {
+        let ids = order.keys().cloned().collect();
+        let assigned = kafka.alter_partition_reassignments(order, true).await?;
+        let elected = kafka.elect_preferred_leaders(Some(ids)).await?;
+        has_reloaded &= assigned.values().chain(elected.values()).all(Result::is_ok);
+    }
+
+    if !has_reloaded {
+        crate::cli::output::note(format_args!(
+            "warning: a partition of {TRANSACTIONS} couldn't change its leader: if a transactional producer stays blocked, \
+             restart the old brokers"
+        ));
+    }
+    Ok(())
+}
+
+/// The brokers' limit also covers topics that are created later.
+async fn set_limit(old: &OldCluster, record: &mut Record, limit: usize) -> Result<(), CommandError> {
+    let brokers = old.brokers().await?;
+    let all_brokers = || brokers.ids.iter().copied().map(ConfigResource::Broker);
+    let topics = brokers
+        .kafka
+        .layout(None)
+        .await?
+        .topics
+        .into_keys()
+        .map(ConfigResource::Topic);
+
+    let mut topic_changes = Vec::new();
+    for (resource, entry) in describe(brokers, topics.chain(all_brokers()).collect()).await? {
+        let own_value = |source| {
+            if entry.source == source {
+                entry.value.clone()
+            } else {
+                None
+            }
+        };
+        match &resource {
+            ConfigResource::Broker(id) => {
+                record
+                    .limits
+                    .brokers
+                    .entry(*id)
+                    .or_insert(own_value(ConfigSource::DynamicBroker));
+            }
+            ConfigResource::Topic(name) => {
+                if let Some(value) = topic_limit(name, &entry, limit) {
+                    record
+                        .limits
+                        .topics
+                        .entry(name.clone())
+                        .or_insert(own_value(ConfigSource::DynamicTopic));
+                    topic_changes.push(limit_change(resource, Some(value.to_string())));
+                }
+            }
+            ConfigResource::ClusterDefault | ConfigResource::Loggers(_) => {}
+        }
+    }
+    record.save(old).await?;
+
+    let value = Some(limit.to_string());
+    alter(brokers, topic_changes).await?;
+    alter(
+        brokers,
+        all_brokers()
+            .map(|broker| limit_change(broker, value.clone()))
+            .collect(),
+    )
+    .await?;
+
+    wait(async || {
+        let reported = describe(brokers, all_brokers().collect()).await?;
+        let behind = all_brokers().find(|broker| reported.get(broker).is_none_or(|entry| entry.value != value));
+        Ok(behind.map(|broker| format!("{broker} of the old cluster hasn't applied {BROKER_LIMIT}={limit}")))
+    })
+    .await
+}
+
+/// The limit that a topic needs as its own setting, if any.
+fn topic_limit(name: &str, present: &ConfigEntry, limit: usize) -> Option<usize> {
+    // No transaction may begin that no marker could end. Kafka's other topics stay open, so that consumers can commit.
+    if name == TRANSACTIONS && limit < MARKER_BYTES {
+        return Some(limit);
+    }
+    if internal_topics::is_internal(name) {
+        let value = present.value.as_ref().and_then(|value| value.parse().ok());
+        return value.max(Some(KAFKA_DEFAULT_LIMIT));
+    }
+
+    (present.source == ConfigSource::DynamicTopic).then_some(limit)
+}
+
+fn limit_change(resource: ConfigResource, value: Option<String>) -> ConfigChange {
+    let name = if matches!(resource, ConfigResource::Topic(_)) {
+        TOPIC_LIMIT
+    } else {
+        BROKER_LIMIT
+    };
+    ConfigChange {
+        resource,
+        ops: vec![change(name.to_owned(), value)],
+    }
+}
+
+async fn describe(
+    brokers: &Brokers,
+    resources: Vec<ConfigResource>,
+) -> Result<BTreeMap<ConfigResource, ConfigEntry>, CommandError> {
+    let query = ConfigQuery {
+        keys: Some(vec![BROKER_LIMIT.to_owned(), TOPIC_LIMIT.to_owned()]),
+        synonyms: false,
+    };
+
+    let mut limits = BTreeMap::new();
+    for (resource, entries) in brokers.kafka.query_configs(resources, query).await? {
+        let entries = entries.map_err(|error| {
+            CommandError::Failed(format!("read the size limit of {resource} of the old cluster: {error}"))
+        })?;
+        limits.extend(
+            entries
+                .into_iter()
+                .find(|entry| entry.value.is_some())
+                .map(|entry| (resource, entry)),
+        );
+    }
+    Ok(limits)
+}
+
+async fn alter(brokers: &Brokers, changes: Vec<ConfigChange>) -> Result<(), CommandError> {
+    for (resource, outcome) in brokers.kafka.incremental_alter_configs(changes, false).await? {
+        if let Err(error) = outcome
+            && error.code != ErrorCode::UNKNOWN_TOPIC_OR_PARTITION
+        {
+            return Err(CommandError::Failed(format!(
+                "change the size limit of {resource} of the old cluster: {error}"
+            )));
+        }
+    }
+    Ok(())
+}
+
+/// Names a partition whose last stable offset is before the end of its leader's log.
+async fn unfinished_write(Brokers { kafka, .. }: &Brokers) -> Result<Option<String>, CommandError> {
+    let metadata = kafka.layout(None).await?;
+    let mut logs = Vec::new();
+    for (topic, layout) in &metadata.topics {
+        for id in layout
+            .partitions
+            .keys()
+            .map(|number| TopicPartition::new(topic, *number))
+        {
+            let Some(log) = metadata.log(&id) else {
+                return Ok(Some(format!("partition {id} of the old cluster has no leader")));
+            };
+            logs.push(log);
+        }
+    }
+
+    // The ends are read first, so that commits of running consumers don't look unfinished for ever.
+    let leaders = by_leader(&logs);
+    let mut ends = BTreeMap::new();
+    for (leader, partitions) in &leaders {
+        ends.extend(kafka.log_ends(*leader, partitions).await?);
+    }
+    let stable = kafka.log_offsets(Edge::Stable, &leaders).await;
+
+    let is_finished =
+        |id| matches!((stable.get(id), ends.get(id)), (Some(Ok(stable)), Some(end)) if *stable >= end.offset);
+    Ok(logs.iter().find(|log| !is_finished(&log.partition)).map(|log| {
+        format!(
+            "partition {} of the old cluster has an open transaction, or records that aren't replicated",
+            log.partition
+        )
+    }))
+}
