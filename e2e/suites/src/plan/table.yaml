@@ -293,9 +293,9 @@ suites:
       e2e/suites/src/harness]
 
   strimzi:
-    minutes: 4
-    code: [strimzi]
-    sources: [src/cli/import, src/strimzi, e2e/strimzi, docs/move-from-strimzi.md]
+    minutes: 10
+    code: [strimzi, neighbours/fixture.rs]
+    sources: [src/cli/import, src/cli/cluster/switch, src/strimzi, e2e/strimzi, docs/move-from-strimzi.md]
 
   teams:
     minutes: 7

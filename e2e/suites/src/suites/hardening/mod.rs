@@ -7,13 +7,12 @@ mod logging;
 mod shop;
 
 use super::strimzi::{self, old_cluster};
-use crate::harness::client_pod::{BIN, Client};
+use crate::harness::client_pod::Client;
 use crate::harness::plugin::Plugin;
 use crate::harness::suite::Suite;
 use crate::harness::{Context, Report, diagnosis, documented, install};
 use anyhow::{Result, ensure};
 use fixture::{CLUSTER, NAMESPACE, READY, edit_file, exceptions};
-use local_cluster::paths;
 use serde_json::{Value, json};
 use shop::Shop;
 use std::collections::BTreeSet;
@@ -55,7 +54,7 @@ fn tests(context: &Context, report: &mut Report) -> Result<()> {
     context.restricted_namespace(NAMESPACE)?;
     let plugin = &Plugin::install(context, NAMESPACE)?;
     let shop = &Shop::new(context);
-    let old = start_old_cluster(plugin)?;
+    let _old = old_cluster::start_stand_in(plugin, "open.yaml", "open.properties")?;
     let tools = &Client::start(context, NAMESPACE, "tools", &[])?;
 
     follow(plugin, GUIDE, "## Move with exceptions")?;
@@ -71,7 +70,7 @@ fn tests(context: &Context, report: &mut Report) -> Result<()> {
         || limits::on_a_standby(tools),
     );
     if !report.setup("the applications move with their configuration unchanged", || {
-        switch(plugin, shop, &old)
+        switch(plugin, shop)
     }) {
         return Ok(());
     }
@@ -114,7 +113,7 @@ fn tests(context: &Context, report: &mut Report) -> Result<()> {
 fn follow(plugin: &Plugin<'_>, guide: &str, heading: &str) -> Result<String> {
     // The guide for the move says to skip these for such a cluster.
     let is_skipped = |line: &str| {
-        let parts = ["--keep-client-config --part", "source-user", "secret/"];
+        let parts = ["--keep-client-config --part cluster", "source-user"];
         parts.iter().any(|part| line.contains(part))
     };
 
@@ -125,39 +124,12 @@ fn follow(plugin: &Plugin<'_>, guide: &str, heading: &str) -> Result<String> {
         }
 
         println!("          $ {line}");
-        let line = line.replace("24h", "4m").replace("--duration 10m", "--duration 25s");
+        let line = line.replace("--duration 10m", "--duration 25s");
         // `plan` ends with 2 if something would change.
         let accepted = if line.contains(" plan ") { " || [ $? = 2 ]" } else { "" };
         printed += &plugin.sh(&format!("{line}{accepted}"))?;
     }
     Ok(printed)
-}
-
-fn start_old_cluster<'a>(plugin: &Plugin<'a>) -> Result<Client<'a>> {
-    let files = paths::repository().join("e2e/strimzi");
-    old_cluster::define_kinds(plugin.context)?;
-    plugin.sh(&format!(
-        "kubectl -n {NAMESPACE} apply -f '{}/open.yaml'",
-        files.display()
-    ))?;
-
-    let pod = Client::start(plugin.context, NAMESPACE, "old", &[])?;
-    pod.put(
-        &files.join("open.properties").display().to_string(),
-        "/tmp/server.properties",
-    )?;
-    plugin.sh(&format!(
-        "kubectl -n {NAMESPACE} expose pod old --name=orders-kafka-bootstrap --port=9092"
-    ))?;
-    pod.run(
-        150,
-        &format!(
-            "set -e; cd {BIN}; ./kafka-storage.sh format -t b2xkLWNsdXN0ZXItaWQtMQ -c /tmp/server.properties
-        KAFKA_HEAP_OPTS=-Xmx256m ./kafka-server-start.sh /tmp/server.properties > /tmp/server.log 2>&1 < /dev/null &
-        ./kafka-topics.sh --bootstrap-server localhost:9092 --list"
-        ),
-    )?;
-    Ok(pod)
 }
 
 fn copy(plugin: &Plugin<'_>, shop: &Shop<'_>) -> Result<()> {
@@ -176,15 +148,15 @@ fn copy(plugin: &Plugin<'_>, shop: &Shop<'_>) -> Result<()> {
             listeners.push(with_one_exception("tls", 9097, "Enabled", "None"));
         }
     })?;
-    follow(plugin, strimzi::GUIDE, "## Copy the cluster").map(drop)
+    follow(plugin, strimzi::guide::GUIDE, "## Copy the cluster")?;
+    strimzi::guide::wait_for_checks(plugin)
 }
 
-fn switch(plugin: &Plugin<'_>, shop: &Shop<'_>, old: &Client<'_>) -> Result<()> {
+fn switch(plugin: &Plugin<'_>, shop: &Shop<'_>) -> Result<()> {
     for name in shop::NAMES {
         shop.stop(name)?;
     }
-    follow(plugin, strimzi::GUIDE, "## Switch")?;
-    old.delete()?;
+    strimzi::guide::switch(plugin)?;
     shop.start()
 }
 
