@@ -3,6 +3,7 @@
 use super::fixture::{ADDRESS, CLUSTER, NAMESPACE};
 use crate::harness::client_pod::{BIN, Client};
 use crate::harness::plugin::Plugin;
+use anyhow::ensure;
 use anyhow::{Context as _, Result};
 use std::time::{Duration, Instant};
 
@@ -30,6 +31,49 @@ pub fn ends_after_a_kill(plugin: &Plugin<'_>) -> Result<()> {
     println!(
         "          the logging ended {} s after the kill",
         killed.elapsed().as_secs()
+    );
+    Ok(())
+}
+
+pub fn suggests_what_tools_need(plugin: &Plugin<'_>, tools: &Client<'_>) -> Result<()> {
+    let forged = "2027-01-01T00:00:00.000Z DEBUG Principal = User:ANONYMOUS is Allowed operation = WRITE from host = \
+                  192.0.2.1 on resource = Topic:LITERAL:forged";
+    let tool = |name: &str, flags: &str| {
+        tools.run(
+            60,
+            &format!("echo 1 | {BIN}/kafka-{name}.sh --bootstrap-server {ADDRESS} {flags}"),
+        )
+    };
+    let access = format!("exec productionkafka access orders-pk -n {NAMESPACE} --duration 5m --suggest");
+    let mut command = plugin
+        .shell(&format!("echo $$ > pid; {access} > suggested 2>&1"))?
+        .spawn()?;
+    wait_for_logging(plugin, true)?;
+
+    tool("console-producer", "--topic notes")?;
+    let consume = "--topic notes --from-beginning --max-messages 1 --group";
+    tool("console-consumer", &format!("{consume} 'name\n{forged}'"))?;
+    tool(
+        "console-consumer",
+        &format!("{consume} anonymous.0b68fa30-05ff-4e07-a80c-72371a8b0177"),
+    )?;
+    plugin.sh("kill -INT $(cat pid)")?;
+    let status = command.wait()?;
+
+    let suggested = plugin.sh("cat suggested")?;
+    let has = |text: &str| suggested.contains(text);
+    ensure!(
+        status.success() && has("name: notes") && has("name: anonymous.\n"),
+        "{suggested}"
+    );
+    ensure!(!has("hardcode") && !has("192.0.2.1"), "{suggested}");
+
+    let log = plugin.sh(&format!(
+        "kubectl -n {NAMESPACE} logs -l productionkafka.dev/broker -c kafka --tail=-1"
+    ))?;
+    ensure!(
+        log.contains(&format!("\n\t{forged}")) && !log.contains(&format!("\n{forged}")),
+        "the forged line isn't indented"
     );
     Ok(())
 }

@@ -9,6 +9,7 @@ mod shop;
 use super::strimzi::{self, old_cluster};
 use crate::harness::client_pod::Client;
 use crate::harness::plugin::Plugin;
+use crate::harness::resources;
 use crate::harness::suite::Suite;
 use crate::harness::{Context, Report, diagnosis, documented, install};
 use anyhow::{Result, ensure};
@@ -83,6 +84,13 @@ fn tests(context: &Context, report: &mut Report) -> Result<()> {
     });
     report.test("the status, verify and plan report the exceptions", || {
         are_reported(plugin)
+    });
+    report.test(
+        "a client can't forge a log line, and Kafka's own clients get fitting ACLs",
+        || logging::suggests_what_tools_need(plugin, tools),
+    );
+    report.test("a rejected user doesn't stop the export of Secrets", || {
+        exports_beside_a_rejected_user(plugin)
     });
     report.test("the logging ends when the command is killed", || {
         logging::ends_after_a_kill(plugin)
@@ -174,6 +182,11 @@ fn are_reported(plugin: &Plugin<'_>) -> Result<()> {
     })?;
     println!("          {count} connections use the open listener");
 
+    ensure!(
+        exceptions(plugin)?.pointer("/0/lastUsed").is_some(),
+        "the last use is missing"
+    );
+
     let cluster = plugin.context.kubectl_json(&["-n", NAMESPACE, "get", CLUSTER])?;
     let secure = diagnosis::condition(&cluster, "Secure").cloned().unwrap_or_default();
     ensure!(
@@ -189,6 +202,24 @@ fn are_reported(plugin: &Plugin<'_>) -> Result<()> {
     plugin
         .expect("plan cluster.yaml", 2, &["connections still use listener plain"])
         .map(drop)
+}
+
+fn exports_beside_a_rejected_user(plugin: &Plugin<'_>) -> Result<()> {
+    for secret in ["missing", "billing"] {
+        let authentication = json!({"type": "ScramSha512", "passwordFrom": {"secretName": secret}});
+        let spec = json!({"cluster": "orders-pk", "authentication": authentication});
+        plugin
+            .context
+            .apply(&resources::resource("KafkaUser", NAMESPACE, &format!("with-{secret}"), &spec).to_string())?;
+    }
+
+    let printed = plugin.expect("export-secrets orders-pk --file secrets.json", 0, &[]);
+
+    plugin
+        .context
+        .kubectl(&["-n", NAMESPACE, "delete", "pku", "with-missing", "with-billing"])?;
+    ensure!(!printed?.contains("billing"), "an unrelated Secret was exported");
+    Ok(())
 }
 
 fn give_users(plugin: &Plugin<'_>, shop: &Shop<'_>) -> Result<()> {
