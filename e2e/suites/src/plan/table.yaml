@@ -41,6 +41,11 @@ suites:
     code: [balance.rs]
     sources: [src/planner/reassignment, e2e/balance]
 
+  bitnami:
+    minutes: 4
+    code: [bitnami.rs, strimzi/old_cluster.rs]
+    sources: [src/controller/user/scram.rs, e2e/strimzi/bitnami.properties, docs/move-from-bitnami.md]
+
   capacity:
     # Six tests on two clusters. They fill volumes, move data, and wait five minutes for a measurement of the load.
     minutes: 35

@@ -4,6 +4,7 @@ mod access;
 mod applications;
 mod backup;
 mod balance;
+mod bitnami;
 mod capacity;
 mod certificates;
 mod chaos;
@@ -131,6 +132,7 @@ pub const ALL: &[Suite] = &[
     neighbours::SUITE,
     teams::SUITE,
     strimzi::SUITE,
+    bitnami::SUITE,
     hardening::SUITE,
     applications::SUITE,
     connect::SUITE,
