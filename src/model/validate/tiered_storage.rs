@@ -147,6 +147,12 @@ fn setting_problem(key: &str, value: &str) -> Option<&'static str> {
         return Some("begins with rsm.config., which the operator adds: remove that prefix");
     }
 
+    if has_kafka_logs(value) {
+        return Some(
+            "is a directory with Kafka's logs, and a plugin may empty it: use an emptyDir of the pool's template",
+        );
+    }
+
     let references = SecretReference::all(value).count();
     if value.matches("${").count() > references {
         return Some("names a config provider that the brokers don't have: use ${secret:NAME:KEY}");
@@ -166,6 +172,29 @@ fn setting_problem(key: &str, value: &str) -> Option<&'static str> {
     let is_harmless = references > 0 || value.starts_with('/') || value.parse::<bool>().is_ok();
     (is_secret && !is_harmless)
         .then_some("is a secret, and everyone who can read ConfigMaps would see it: use ${secret:NAME:KEY}")
+}
+
+/// Whether a path is a log directory, is in one, or contains one. Aiven's plugin empties its cache directory at each start.
+fn has_kafka_logs(value: &str) -> bool {
+    let mut parts = Vec::new();
+    for part in value.trim().split('/') {
+        match part {
+            "" | "." => {}
+            ".." => {
+                parts.pop();
+            }
+            name => parts.push(name),
+        }
+    }
+
+    value.trim().starts_with('/')
+        && match parts.as_slice() {
+            ["var"] | ["var", "lib"] | ["var", "lib", "kafka"] => true,
+            ["var", "lib", "kafka", volume] | ["var", "lib", "kafka", volume, "kafka-log", ..] => {
+                volume.starts_with("data-")
+            }
+            _ => false,
+        }
 }
 
 fn reference_problem(
@@ -204,6 +233,25 @@ mod tests {
             let problem = setting_problem(key, value).unwrap_or_default();
             assert!(problem.contains(expected), "{key}: {problem}");
             assert_eq!(problem.is_empty(), expected.is_empty(), "{key}: {problem}");
+        }
+    }
+
+    #[test]
+    fn no_setting_names_a_directory_with_logs() {
+        for (path, is_rejected) in [
+            ("/var/lib/kafka/data-0", true),
+            ("/var/lib/kafka//data-1/kafka-log/", true),
+            ("/var/lib/kafka/data-0/cache/..", true),
+            ("/var/lib/kafka", true),
+            ("/var/lib/kafka/data-0/cache", false),
+            ("/cache", false),
+            ("var", false),
+        ] {
+            assert_eq!(
+                super::setting_problem("fetch.chunk.cache.path", path).is_some(),
+                is_rejected,
+                "{path}"
+            );
         }
     }
 }
