@@ -8,6 +8,8 @@ metadata:
   name: orders
   namespace: kafka
 spec:
+  # Version 1.1.1 of the plugin doesn't load on Kafka 4.4, and a cluster that was created with 4.4 can't go back.
+  version: 4.3.2
   nodePools:
   - name: controllers
     roles: [Controller]
