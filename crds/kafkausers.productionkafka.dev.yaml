@@ -118,6 +118,11 @@ spec:
               authentication:
                 description: How the user authenticates.
                 properties:
+                  bothMechanisms:
+                    description: >-
+                      The first password also works with SCRAM-SHA-256, for applications that have
+                      that mechanism in their own settings.
+                    type: boolean
                   passwordFrom:
                     description: |-
                       A password of your own. Its Secret needs the annotation `productionkafka.dev/password-of: <metadata.name>`. Default:
@@ -182,6 +187,8 @@ spec:
                 - type
                 type: object
                 x-kubernetes-validations:
+                - message: "bothMechanisms needs type: ScramSha512"
+                  rule: "!has(self.bothMechanisms) || !self.bothMechanisms || self.type == 'ScramSha512'"
                 - message: "passwordFrom needs type: ScramSha512"
                   rule: "!has(self.passwordFrom) || self.type == 'ScramSha512'"
                 - message: "principalName isn't possible with type: Mtls: the certificate has the name of the KafkaUser"

@@ -413,6 +413,16 @@ spec:
                         type: object
                       maxItems: 32
                       type: array
+                    alternativeNames:
+                      description: |-
+                        More host names and IP addresses for the certificates that the operator issues to brokers, such as the bootstrap address of
+                        a former cluster. A change needs no restart.
+                      items:
+                        maxLength: 253
+                        minLength: 1
+                        type: string
+                      maxItems: 100
+                      type: array
                     authentication:
                       description: How clients authenticate.
                       properties:
@@ -2838,10 +2848,24 @@ spec:
                         maxLength: 12
                         pattern: ^[1-9][0-9]{0,9}(s|m|h|d|y)$
                         type: string
+                      caSecretAlias:
+                        description: |-
+                          Name of another Secret with the cluster CA as `ca.crt`, `ca.p12` and `ca.password`, for applications that mount the Secret of
+                          a former cluster. The operator writes it once no Secret of somebody else has the name.
+                        maxLength: 200
+                        minLength: 1
+                        nullable: true
+                        pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
+                        type: string
                       clientsAuthority:
                         description: "CA for certificates of users with type `Mtls`. Default: the operator creates and renews one."
                         nullable: true
                         properties:
+                          renew:
+                            description: |-
+                              The operator renews its copy of the CA with the same name and key, because nothing else does. The CA must be self-signed,
+                              with only an organisation and a common name, as those of Strimzi are.
+                            type: boolean
                           secretName:
                             description: |-
                               Secret in the same namespace, as cert-manager writes it for a `Certificate` with `isCA`: `tls.crt`, `tls.key`, and
@@ -2856,6 +2880,11 @@ spec:
                         description: "CA for certificates of nodes and listeners. Default: the operator creates and renews one."
                         nullable: true
                         properties:
+                          renew:
+                            description: |-
+                              The operator renews its copy of the CA with the same name and key, because nothing else does. The CA must be self-signed,
+                              with only an organisation and a common name, as those of Strimzi are.
+                            type: boolean
                           secretName:
                             description: |-
                               Secret in the same namespace, as cert-manager writes it for a `Certificate` with `isCA`: `tls.crt`, `tls.key`, and
@@ -3602,6 +3631,12 @@ spec:
                     expired:
                       description: That day has passed.
                       type: boolean
+                    lastUsed:
+                      description: >-
+                        The last day, in UTC, on which a client may have been connected to the
+                        listener, however briefly.
+                      nullable: true
+                      type: string
                     listener:
                       description: Name of the listener. Absent for `autoCreateTopics`.
                       nullable: true
@@ -3671,6 +3706,13 @@ spec:
                 type: array
               loggers:
                 description: Loggers whose levels the operator has set.
+                items:
+                  type: string
+                type: array
+              lostAliases:
+                description: >-
+                  Those of `pendingAliases` that led to this cluster before. Their clients may
+                  now write to another cluster.
                 items:
                   type: string
                 type: array

@@ -1476,6 +1476,11 @@ spec:
                     description: "Any text. An accepted loss counts for one takeover: change this text to accept another one."
                     maxLength: 63
                     type: string
+                  sourceMustRejectWrites:
+                    description: |-
+                      For a source without a mirror of its own: take over as soon as all its topics have `max.message.bytes=0`, and not before.
+                      By default, ten seconds without a new record are enough.
+                    type: boolean
                 type: object
               resources:
                 description: |-
