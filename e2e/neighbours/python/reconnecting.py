@@ -26,7 +26,7 @@ def write(producer: Producer, value: str) -> None:
 
     producer.produce("payouts", value.encode(), on_delivery=lambda error, _: errors.append(error))
     producer.flush(TIMEOUT_SECONDS)
-    if errors != [None]:
+    if not errors or errors[0] is not None:
         raise RuntimeError(errors)
 
     if is_transactional:
