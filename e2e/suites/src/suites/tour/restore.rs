@@ -20,9 +20,11 @@ pub fn unbound_claims(context: &Context, application: &Application<'_>) -> Resul
         diagnosis::condition(resource, "Ready").and_then(|ready| ready.get("reason")) == Some(&json!("Hibernated"))
     })?;
     context.kubectl(&["-n", NAMESPACE, "delete", "pk", CLUSTER, "--cascade=foreground"])?;
+
+    // With a provisioner, the scheduler could choose another Kubernetes node, where the PVC would get an empty volume.
     let class = json!({
         "apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": CLASS},
-        "provisioner": "productionkafka.dev/directory", "volumeBindingMode": "WaitForFirstConsumer",
+        "provisioner": "kubernetes.io/no-provisioner", "volumeBindingMode": "WaitForFirstConsumer",
     });
     context.apply(&class.to_string())?;
     claims.iter().try_for_each(|claim| restore(context, claim))?;
