@@ -401,3 +401,31 @@ fn an_external_ca_gets_a_warning_a_month_before_its_end_and_is_renewed_on_reques
         simulation.stay_quiet().await.unwrap();
     });
 }
+
+#[test]
+fn workers_that_mount_the_secret_of_an_external_ca_already_keep_it() {
+    on_one_thread(async {
+        let (mut simulation, _) = given().await;
+        let replicas =
+            |simulation: &Simulation| simulation.get("statefulsets", "connect-pipes")?["spec"]["replicas"].as_i64();
+        simulation.put_spec("KafkaConnect", "pipes", &json!({"cluster": "orders", "replicas": 1}));
+        assert!(simulation.until(|now| replicas(now) == Some(1)).await);
+
+        // As version 0.3.0 has left them.
+        simulation.edit("statefulsets", "connect-pipes", |set| {
+            let volumes = set["spec"]["template"]["spec"]["volumes"].as_array_mut().unwrap();
+            volumes.push(json!({"name": "ca", "secret": {"secretName": "for-nodes"}}));
+        });
+        simulation.kill();
+
+        for wanted in [2, 3] {
+            simulation.put_spec(
+                "KafkaConnect",
+                "pipes",
+                &json!({"cluster": "orders", "replicas": wanted, "secrets": ["for-nodes"]}),
+            );
+            Simulation::pass_time(60);
+            assert!(simulation.until(|now| replicas(now) == Some(wanted)).await);
+        }
+    });
+}

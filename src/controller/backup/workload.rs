@@ -217,11 +217,7 @@ impl<'a> Workload<'a> {
         self.accepted.clone()?;
         cache
             .secrets
-            .refresh(
-                context,
-                &group.namespace,
-                validate::secrets(storage, self.pods).collect(),
-            )
+            .refresh(context, group, validate::secrets(storage, self.pods).collect())
             .await?;
         ReadyState::check(&validate::pods(storage, self.pods, &cache.secrets.facts))?;
 

@@ -173,7 +173,7 @@ impl Reconciliation<'_> {
             .chain(validate::template_secrets(spec.pods.template.as_ref()))
             .chain([&credentials])
             .collect();
-        let secrets_read = cache.secrets.refresh(context, &group.namespace, mounted).await;
+        let secrets_read = cache.secrets.refresh(context, group, mounted).await;
 
         let variables = spec.pods.template.iter().flat_map(|template| &template.env);
         let references = variables.filter_map(|variable| {

@@ -123,7 +123,7 @@ async fn run(
         .mounted
         .refresh(
             context,
-            &group.namespace,
+            group,
             validate::template_secrets(spec.pods.template.as_ref()).collect(),
         )
         .await?;

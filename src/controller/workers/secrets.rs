@@ -4,16 +4,20 @@ use crate::connect::Config;
 use crate::controller::context::Context;
 use crate::controller::resource::is_older;
 use crate::error::ReconcileError;
+use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::request;
 use crate::k8s::secrets::secret_key;
 use crate::model::connect::{SECRETS, SecretReference};
 use crate::model::validate::facts::ValidationFacts;
+use crate::render::ObjectKind;
 use crate::render::hash_of;
 use crate::render::labels::{COMPONENT, Component, MANAGED_BY, OPERATOR};
+use crate::render::workers::Group;
 use crate::secret::{Redacted, SecretData};
 use jiff::Timestamp;
 use kube::ResourceExt;
 use kube::core::DynamicObject;
+use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -48,7 +52,7 @@ impl Secrets {
     pub async fn refresh(
         &mut self,
         context: &Context,
-        namespace: &str,
+        group: &Group,
         names: BTreeSet<&String>,
     ) -> Result<(), ReconcileError> {
         let known: BTreeSet<&String> = self.values.keys().chain(&self.facts.own_secrets).collect();
@@ -62,13 +66,8 @@ impl Secrets {
         };
         new.facts.secrets = Some(BTreeMap::new());
         for name in names {
-            let has_ca = !context
-                .stores
-                .clusters
-                .select(namespace, |cluster| cluster.spec.security.tls.has_ca_in(name))
-                .objects
-                .is_empty();
-            match request::get(context, &secret_key(namespace, name)).await? {
+            let has_ca = self.is_forbidden_ca(context, group, name).await?;
+            match request::get(context, &secret_key(&group.namespace, name)).await? {
                 Some(secret) if has_ca || is_privileged(&secret) => drop(new.facts.own_secrets.insert(name.clone())),
                 Some(secret) => new.add(&secret)?,
                 None => {}
@@ -83,6 +82,33 @@ impl Secrets {
         new.former = std::mem::take(former);
         *self = new;
         Ok(())
+    }
+
+    /// Version 0.3.0 allowed the Secret of an external CA, so pods that mount one already keep it.
+    async fn is_forbidden_ca(&self, context: &Context, group: &Group, name: &str) -> Result<bool, ReconcileError> {
+        let clusters = context
+            .stores
+            .clusters
+            .select(&group.namespace, |cluster| cluster.spec.security.tls.has_ca_in(name));
+        if clusters.objects.is_empty() {
+            return Ok(false);
+        }
+
+        let key = ObjectKey {
+            kind: ObjectKind::StatefulSet,
+            namespace: group.namespace.clone(),
+            name: group.name.clone(),
+        };
+        let is_mounted = request::get(context, &key).await?.is_some_and(|set| mounts(&set, name));
+        if is_mounted && !self.values.contains_key(name) {
+            tracing::warn!(
+                namespace = group.namespace,
+                stateful_set = group.name,
+                secret = name,
+                "the pods mount the key of a CA: give them a Secret with only its certificate"
+            );
+        }
+        Ok(!is_mounted)
     }
 
     fn add(&mut self, secret: &DynamicObject) -> Result<(), ReconcileError> {
@@ -146,6 +172,17 @@ impl Secrets {
         values.sort_by_key(|(value, _)| std::cmp::Reverse(value.len()));
         replace(text, &values)
     }
+}
+
+fn mounts(stateful_set: &DynamicObject, secret: &str) -> bool {
+    let volumes = stateful_set
+        .data
+        .pointer("/spec/template/spec/volumes")
+        .and_then(Value::as_array);
+    volumes
+        .into_iter()
+        .flatten()
+        .any(|volume| volume.pointer("/secret/secretName").is_some_and(|name| name == secret))
 }
 
 fn replace(text: &str, values: &[(&str, SecretReference<'_>)]) -> String {
