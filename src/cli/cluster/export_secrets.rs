@@ -2,7 +2,7 @@
 //! the resources, and the backup has the records. A file with a gap would only show on that day, so none is written then.
 
 use super::selected::ClusterArgs;
-use crate::api::{ConditionStatus, ConditionType, PasswordFrom};
+use crate::api::{ConditionType, PASSWORD_OF, PasswordFrom, conditions};
 use crate::api::{KafkaBackup, KafkaConnect, KafkaMirror, KafkaUser, ProductionKafka, UserAuthenticationType};
 use crate::cli::error::{CommandError, CommandResult};
 use crate::k8s::request::bounded;
@@ -202,7 +202,7 @@ async fn wanted_secrets(client: &Client, names: &ClusterNames) -> Result<WantedS
 
             // A user that was always rejected has no credentials that an application could have.
             let has_credentials = user.status.as_ref().is_some_and(|status| status.secret.is_some());
-            if has_credentials && let Some(source) = password_source(&user) {
+            if has_credentials && let Some(source) = password_source(client, &user).await? {
                 // A team that deletes this Secret must not stop the export of the whole cluster.
                 let needed_by = (*namespace == names.namespace).then(|| described(&user));
                 wanted.add(namespace, source.secret_name.clone(), needed_by);
@@ -216,19 +216,23 @@ async fn wanted_secrets(client: &Client, names: &ClusterNames) -> Result<WantedS
     Ok(wanted)
 }
 
-/// The Secret that the operator has accepted. A rejected spec can name any other one.
-fn password_source(user: &KafkaUser) -> Option<&PasswordFrom> {
-    let status = user.status.as_ref()?;
-    let is_rejected = status
-        .conditions
-        .iter()
-        .any(|condition| condition.is(ConditionType::Stalled) && condition.status == ConditionStatus::True);
-
-    if is_rejected {
-        None
-    } else {
-        user.spec.authentication.password_from.as_ref()
+/// A rejected spec can name any Secret, so that one counts only if it names the user, too.
+async fn password_source<'a>(client: &Client, user: &'a KafkaUser) -> Result<Option<&'a PasswordFrom>, CommandError> {
+    let Some(source) = &user.spec.authentication.password_from else {
+        return Ok(None);
+    };
+    let is_rejected = user
+        .status
+        .as_ref()
+        .is_some_and(|status| conditions::is_true(&status.conditions, ConditionType::Stalled));
+    if !is_rejected {
+        return Ok(Some(source));
     }
+
+    let secret = read::<Secret>(client, &user.namespace().unwrap_or_default(), &source.secret_name).await?;
+    let users = secret.as_ref().and_then(|secret| secret.annotations().get(PASSWORD_OF));
+    let names_user = users.is_some_and(|users| users.split(',').any(|name| name.trim() == user.name_any()));
+    Ok(names_user.then_some(source))
 }
 
 async fn list<K>(client: &Client, namespace: &str) -> Result<Vec<K>, CommandError>
