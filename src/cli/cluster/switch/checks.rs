@@ -5,6 +5,7 @@ use super::findings::{Check, Findings};
 use super::old_cluster::{OldCluster, PAUSE, pause_patch};
 use super::record::Record;
 use super::{logins, peers};
+use crate::api::conditions;
 use crate::api::{ConditionStatus, ConditionType, KafkaMirror, MirrorPhase, MirrorRole};
 use crate::cli::error::CommandError;
 use crate::cli::field_managers;
@@ -37,12 +38,7 @@ async fn health(clusters: &Clusters, findings: &mut Findings) -> Result<(), Comm
     let mut problems = Vec::new();
     let name = &clusters.new.key.name;
     let status = clusters.new.resource.status.clone().unwrap_or_default();
-    let holds = |kind| {
-        status
-            .conditions
-            .iter()
-            .any(|condition| condition.is(kind) && condition.status == ConditionStatus::True)
-    };
+    let holds = |kind| conditions::is_true(&status.conditions, kind);
     if !holds(ConditionType::Ready) || status.observed_generation != clusters.new.resource.metadata.generation {
         problems.push(format!(
             "ProductionKafka {name} isn't Ready with its present spec: see its status"

@@ -3,7 +3,7 @@
 use super::clusters::Clusters;
 use super::findings::{Check, Findings};
 use super::old_cluster::{OldCluster, bytes, discover, text};
-use crate::api::{AuthenticationType, ConditionStatus, ConditionType, KafkaUser};
+use crate::api::{AuthenticationType, ConditionType, KafkaUser, conditions};
 use crate::cli::error::CommandError;
 use crate::cli::port_forward::client_options;
 use crate::kafka::tls::{self, Trust};
@@ -105,9 +105,8 @@ async fn ready_users(Clusters { old, new }: &Clusters) -> Result<BTreeSet<String
         for user in old.objects_in::<KafkaUser>(namespace, "KafkaUser").list("").await? {
             let is_ready = user
                 .status
-                .iter()
-                .flat_map(|status| &status.conditions)
-                .any(|condition| condition.is(ConditionType::Ready) && condition.status == ConditionStatus::True);
+                .as_ref()
+                .is_some_and(|status| conditions::is_true(&status.conditions, ConditionType::Ready));
             if is_ready && ClusterKey::named_by(&user) == new.key {
                 names.extend(user.spec.authentication.principal_name.or(user.metadata.name));
             }
