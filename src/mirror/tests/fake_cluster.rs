@@ -13,6 +13,7 @@ use kafka_protocol::messages::delete_records_response::{DeleteRecordsPartitionRe
 use kafka_protocol::messages::describe_configs_response::{DescribeConfigsResourceResult, DescribeConfigsResult};
 use kafka_protocol::messages::fetch_response::{FetchableTopicResponse, PartitionData};
 use kafka_protocol::messages::find_coordinator_response::Coordinator;
+use kafka_protocol::messages::list_groups_response::ListedGroup;
 use kafka_protocol::messages::list_offsets_response::{ListOffsetsPartitionResponse, ListOffsetsTopicResponse};
 use kafka_protocol::messages::metadata_response::{
     MetadataResponseBroker, MetadataResponsePartition, MetadataResponseTopic,
@@ -28,10 +29,10 @@ use kafka_protocol::messages::txn_offset_commit_response::{
 use kafka_protocol::messages::{
     BrokerId, CreateTopicsRequest, CreateTopicsResponse, DeleteRecordsRequest, DeleteRecordsResponse,
     DescribeConfigsRequest, DescribeConfigsResponse, EndTxnRequest, EndTxnResponse, FetchRequest, FetchResponse,
-    FindCoordinatorRequest, FindCoordinatorResponse, InitProducerIdRequest, InitProducerIdResponse, ListOffsetsRequest,
-    ListOffsetsResponse, MetadataRequest, MetadataResponse, OffsetCommitRequest, OffsetCommitResponse,
-    OffsetFetchRequest, OffsetFetchResponse, ProduceRequest, ProduceResponse, ProducerId, TxnOffsetCommitRequest,
-    TxnOffsetCommitResponse,
+    FindCoordinatorRequest, FindCoordinatorResponse, InitProducerIdRequest, InitProducerIdResponse, ListGroupsRequest,
+    ListGroupsResponse, ListOffsetsRequest, ListOffsetsResponse, MetadataRequest, MetadataResponse,
+    OffsetCommitRequest, OffsetCommitResponse, OffsetFetchRequest, OffsetFetchResponse, ProduceRequest,
+    ProduceResponse, ProducerId, TxnOffsetCommitRequest, TxnOffsetCommitResponse,
 };
 use kafka_protocol::protocol::StrBytes;
 use kafka_protocol::records::{Compression, Record, RecordBatchEncoder, RecordEncodeOptions, TimestampType};
@@ -81,6 +82,7 @@ pub struct State {
     pub hidden: Vec<String>,
     /// Topics whose records are only in tiered storage, and can't be read from there.
     pub remote: BTreeMap<String, RemoteFault>,
+    pub groups_with_members: Vec<String>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -353,6 +355,7 @@ fn script(state: &Arc<Mutex<State>>) -> Script {
         .on::<EndTxnRequest>(with_state(state, |state, request: EndTxnRequest| {
             end_txn(state, request.committed)
         }))
+        .on::<ListGroupsRequest>(with_state(state, |state, _: ListGroupsRequest| list_groups(state)))
         .on::<OffsetFetchRequest>(with_state(state, offset_fetch))
         .on::<OffsetCommitRequest>(with_state(state, offset_commit))
         .on::<TxnOffsetCommitRequest>(with_state(state, txn_offset_commit))
@@ -537,6 +540,16 @@ fn delete_records(state: &mut State, request: DeleteRecordsRequest) -> Step<Dele
     }
 
     Step::Reply(DeleteRecordsResponse::default().with_topics(topics))
+}
+
+fn list_groups(state: &State) -> Step<ListGroupsResponse> {
+    let groups = state.groups_with_members.iter().map(|name| {
+        ListedGroup::default()
+            .with_group_id(text(name).into())
+            .with_protocol_type(text("consumer"))
+            .with_group_state(text("Stable"))
+    });
+    Step::Reply(ListGroupsResponse::default().with_groups(groups.collect()))
 }
 
 fn find_coordinator(request: FindCoordinatorRequest) -> Step<FindCoordinatorResponse> {

@@ -25,6 +25,7 @@ struct Sites {
     west_credentials: TempDir,
     role: MirrorRole,
     promotion: Promotion,
+    copies_groups: bool,
     /// Where the mirror looks for east.
     source: String,
 }
@@ -39,6 +40,7 @@ impl Sites {
         Self {
             role: MirrorRole::Standby,
             promotion: Promotion::default(),
+            copies_groups: false,
             source: east.address(),
             east,
             west,
@@ -58,6 +60,7 @@ impl Sites {
                 "authentication": {"type": "Mtls", "secretName": "east"},
             },
             "topics": [{"name": "*"}],
+            "groups": Vec::from_iter(self.copies_groups.then(|| serde_json::json!({"name": "*"}))),
         });
         let settings = Settings {
             mirror_maker: None,
@@ -407,6 +410,24 @@ async fn a_copy_that_somebody_deletes_is_made_again() {
 
         sites.east.state().write("orders", &["3"]);
         sites.until_copied("orders", &["1", "2", "3"]).await;
+    };
+    Box::pin(sites.mirror(steps)).await;
+}
+
+#[tokio::test]
+async fn a_move_from_another_kafka_names_a_group_that_still_runs_there() {
+    let mut sites = Sites::start().await;
+    sites.east.state().create("orders");
+    sites.east.state().write("orders", &["1"]);
+    sites.mirror(sites.until_copied("orders", &["1"])).await;
+
+    sites.east.state().groups_with_members.push("billing".into());
+    sites.copies_groups = true;
+    sites.role = MirrorRole::Primary;
+
+    let names_group = |report: &Report| report.problems.concat().contains("group billing still has members");
+    let steps = async {
+        sites.until_reported("the group", names_group).await;
     };
     Box::pin(sites.mirror(steps)).await;
 }

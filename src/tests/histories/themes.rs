@@ -342,6 +342,7 @@ fn certificates() -> Events {
     prop_oneof![
         4 => select(vec![30, 150, 190]).prop_map(Event::PassDays),
         2 => trouble(Just(Trouble::DenyBrokerEvictions)),
+        1 => edits("security/tls/caSecretAlias", [json!("old-cluster-ca-cert"), json!("other-ca")]),
         1 => one_of(&[Event::Request("renew-certificates"), Event::Request("renew-node-certificates")]),
     ]
     .boxed()

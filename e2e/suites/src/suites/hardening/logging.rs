@@ -53,11 +53,14 @@ pub fn suggests_what_tools_need(plugin: &Plugin<'_>, tools: &Client<'_>) -> Resu
     tool("console-producer", "--topic notes")?;
     let consume = "--topic notes --from-beginning --max-messages 1 --group";
     tool("console-consumer", &format!("{consume} 'name\n{forged}'"))?;
+
+    // As over a slow connection, the last lines aren't read yet when the observation ends.
+    plugin.sh("kill -STOP $(cat pid)")?;
     tool(
         "console-consumer",
         &format!("{consume} anonymous.0b68fa30-05ff-4e07-a80c-72371a8b0177"),
     )?;
-    plugin.sh("kill -INT $(cat pid)")?;
+    plugin.sh("kill -INT $(cat pid); kill -CONT $(cat pid)")?;
     let status = command.wait()?;
 
     let suggested = plugin.sh("cat suggested")?;
