@@ -37,7 +37,7 @@ pub fn run(args: &Args) -> Result<(), PluginError> {
     let mut installation = Installation::new(&args.to).map_err(PluginError::of(args.to.display()))?;
 
     if let Some(directory) = &args.directory {
-        unpack::directory(directory, Path::new(""), &mut installation).map_err(PluginError::of(directory.display()))?;
+        copy(directory, &mut installation).map_err(PluginError::of(directory.display()))?;
     }
     for archive in &args.archives {
         install(args, archive, &mut installation).map_err(PluginError::of(archive.file_name()))?;
@@ -48,6 +48,15 @@ pub fn run(args: &Args) -> Result<(), PluginError> {
         cache::keep_only(directory, &args.archives);
     }
     Ok(())
+}
+
+fn copy(directory: &Path, installation: &mut Installation<'_>) -> Result<(), Problem> {
+    // The root of a container also has /proc, and the volume that the plugin is copied to.
+    if directory.canonicalize()?.parent().is_none() {
+        unpack::jars(directory, installation)
+    } else {
+        unpack::directory(directory, Path::new(""), installation)
+    }
 }
 
 fn install(args: &Args, archive: &Archive, installation: &mut Installation<'_>) -> Result<(), Problem> {

@@ -92,3 +92,15 @@ pub fn directory(root: &Path, inner: &Path, installation: &mut Installation<'_>)
     }
     Ok(())
 }
+
+/// Copies only the jars that are directly in the directory.
+pub fn jars(directory: &Path, installation: &mut Installation<'_>) -> Result<(), Problem> {
+    for entry in fs::read_dir(directory)? {
+        let entry = entry?;
+        let path = entry.path();
+        if path.extension().is_some_and(|extension| extension == "jar") && path.is_file() {
+            installation.add(Path::new(&entry.file_name()), Kind::File, File::open(path)?)?;
+        }
+    }
+    Ok(())
+}
