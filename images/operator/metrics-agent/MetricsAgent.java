@@ -26,6 +26,7 @@ public final class MetricsAgent {
         new BuildInfoMetrics().register(registry);
         JvmMetrics.builder().register(registry);
         registry.register(new MBeanCollector(Configuration.read(file), registry));
+        registry.register(new SegmentCollector(new File("/var/lib/kafka")));
 
         new HTTPServerFactory().createHTTPServer(InetAddress.getByName("0.0.0.0"), port, registry, file);
     }
