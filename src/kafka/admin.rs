@@ -9,11 +9,11 @@ use super::configs::{ConfigChange, ConfigEntry, ConfigOp, ConfigQuery, ConfigRes
 use super::endpoint::Target;
 use super::errors::{BrokerError, ErrorCode, KafkaError, Outcomes, ResourceConfigs};
 use super::features::FeatureChange;
-use super::log::Leader;
+use super::log::{Leader, ReadFrom};
 use super::metadata_log::ElectionPage;
 use super::partition::{LogDir, LogEnds, Reassignment, TopicPartition};
 use super::quotas::{QuotaChange, QuotaEntity, QuotaFilter, QuotaValues};
-use super::tiered_topics::{RemoteRead, TieredTopics, Uploads};
+use super::tiered_topics::{RemoteRead, TieredLog, TieredTopics, Uploads};
 use super::topic_id::TopicId;
 use super::views::{
     ClusterView, CommittedOffsets, ControllerRegistration, FeaturesView, NewPartitions, NewTopic, PartitionState,
@@ -148,6 +148,16 @@ pub trait KafkaAdmin: Send + Sync {
 
     /// Whether a broker serves the remote records of these tiered partitions, of which it has replicas.
     fn remote_read(&self, broker: i32, _partitions: Vec<PartitionState>) -> AdminFuture<'_, RemoteRead> {
+        no_endpoint(broker)
+    }
+
+    /// The offsets of a broker's replicas of these tiered partitions. Those with an error are left out.
+    fn tiered_logs(&self, broker: i32, _partitions: Vec<PartitionState>) -> AdminFuture<'_, Vec<TieredLog>> {
+        no_endpoint(broker)
+    }
+
+    /// Whether a broker serves this record, which is only in the bucket.
+    fn read_remote_record(&self, broker: i32, _from: ReadFrom) -> AdminFuture<'_, RemoteRead> {
         no_endpoint(broker)
     }
 

@@ -12,12 +12,12 @@ use super::connection_pool::{Pool, Transport};
 use super::endpoint::{Endpoints, Target};
 use super::errors::{KafkaError, Outcomes, ResourceConfigs};
 use super::features::FeatureChange;
-use super::log::{ClusterMetadata, Leader};
+use super::log::{ClusterMetadata, Leader, ReadFrom};
 use super::metadata_log::{ElectionPage, election_page};
 use super::partition::{LogDir, LogEnds, Reassignment, TopicPartition};
 use super::quotas::{QuotaChange, QuotaEntity, QuotaFilter, QuotaValues};
 use super::response_memory::ResponseBudget;
-use super::tiered_topics::RemoteRead;
+use super::tiered_topics::{RemoteRead, TieredLog};
 use super::topic_id::TopicId;
 use super::views::{
     ClusterView, CommittedOffsets, ControllerRegistration, FeaturesView, NewPartitions, NewTopic, PartitionState,
@@ -179,6 +179,14 @@ impl KafkaAdmin for KafkaClient {
 
     fn remote_read(&self, broker: i32, partitions: Vec<PartitionState>) -> AdminFuture<'_, RemoteRead> {
         async move { self.try_remote_read(broker, &partitions).await }.boxed()
+    }
+
+    fn tiered_logs(&self, broker: i32, partitions: Vec<PartitionState>) -> AdminFuture<'_, Vec<TieredLog>> {
+        async move { self.read_tiered_logs(broker, &partitions).await }.boxed()
+    }
+
+    fn read_remote_record(&self, broker: i32, from: ReadFrom) -> AdminFuture<'_, RemoteRead> {
+        self.try_remote_record(broker, from).boxed()
     }
 
     fn delete_all_records(

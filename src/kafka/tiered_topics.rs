@@ -1,7 +1,9 @@
 //! The settings of tiered topics (KIP-405), and what a broker can read of them. This module does no I/O.
 
 use super::configs::ConfigEntry;
+use super::log::{LogPosition, ReadFrom};
 use super::partition::TopicPartition;
+use super::topic_id::TopicId;
 use std::collections::BTreeMap;
 
 pub const ENABLE: &str = "remote.storage.enable";
@@ -52,6 +54,42 @@ impl Uploads {
         } else {
             Self::AtOnce
         })
+    }
+}
+
+/// The offsets of one replica of a tiered partition.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct TieredLog {
+    pub partition: TopicPartition,
+    pub topic: TopicId,
+    pub start: i64,
+    /// The records before it are only in the bucket.
+    pub local_start: i64,
+    /// The offset after the last uploaded record.
+    pub uploaded_end: i64,
+    pub end: i64,
+}
+
+impl TieredLog {
+    pub(crate) const fn has_remote_records(&self) -> bool {
+        self.start < self.local_start
+    }
+
+    pub(crate) fn record_at(&self, offset: i64) -> ReadFrom {
+        ReadFrom {
+            partition: self.partition.clone(),
+            topic: self.topic,
+            leader_epoch: None,
+            position: LogPosition::at(offset),
+        }
+    }
+
+    /// A record that is only in the bucket. Round 0 has the oldest. Each later one is far from those before it, so that
+    /// a plugin's cache doesn't have it: at a half, a quarter, three quarters, and so on.
+    pub(crate) fn remote_record(&self, round: u32) -> ReadFrom {
+        let count = i128::from(self.local_start) - i128::from(self.start);
+        let distance = (count * i128::from(round.reverse_bits())) >> u32::BITS;
+        self.record_at(self.start.saturating_add(i64::try_from(distance).unwrap_or_default()))
     }
 }
 

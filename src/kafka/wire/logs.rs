@@ -22,6 +22,7 @@ use crate::kafka::partition::TopicPartition;
 
 /// Leaves out records of transactions that aren't committed.
 pub(super) const READ_COMMITTED: i8 = 1;
+const READ_UNCOMMITTED: i8 = 0;
 /// All in-sync replicas must have the records.
 const ALL_REPLICAS: i16 = -1;
 
@@ -33,6 +34,9 @@ pub(crate) struct Fetch {
     /// Largest response, in bytes. A single batch may be larger.
     pub most: i32,
 }
+
+/// The same without the list of aborted transactions, for which Kafka may download the indexes of many remote segments.
+pub(crate) struct FetchUncommitted(pub Fetch);
 
 /// Writes one batch to each of these partitions. The broker must be their leader.
 pub(crate) struct Produce {
@@ -111,6 +115,25 @@ impl Api for Fetch {
             parts.map(move |part| (TopicPartition::new(name.clone(), part.partition_index), log_part(part)))
         });
         Ok(parts.collect())
+    }
+
+    fn throttle_ms(response: &FetchResponse) -> i32 {
+        response.throttle_time_ms
+    }
+}
+
+impl Api for FetchUncommitted {
+    const NAME: &'static str = Fetch::NAME;
+    const REPEAT: Repeat = Repeat::Safe;
+    type Request = FetchRequest;
+    type Output = <Fetch as Api>::Output;
+
+    fn request(&self, version: i16) -> Result<FetchRequest, ProtocolFault> {
+        Ok(self.0.request(version)?.with_isolation_level(READ_UNCOMMITTED))
+    }
+
+    fn read(&self, response: FetchResponse) -> Result<Self::Output, Refusal> {
+        self.0.read(response)
     }
 
     fn throttle_ms(response: &FetchResponse) -> i32 {
