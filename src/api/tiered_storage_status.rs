@@ -10,7 +10,7 @@ pub struct TieredStorageStatus {
     /// Number of topics with `remote.storage.enable`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub topics: Option<i32>,
-    /// Uploads and reads that fail, at most 10.
+    /// Uploads, reads and deletions that fail or hang, at most 10.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub problems: Vec<String>,
     /// While there are problems: the whole hours until the first volume is full, at the present rate.

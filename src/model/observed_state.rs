@@ -110,6 +110,19 @@ pub struct TieredStorageState {
     /// that isn't known, as in the state of version 0.3.0.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub inheriting: Option<BTreeMap<String, String>>,
+    /// `None` if that isn't known, as in the state of version 0.3.0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub uploaded: Option<UploadedSegments>,
+}
+
+/// What the bucket of tiered storage has.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum UploadedSegments {
+    Nothing,
+    /// The volumes have all of them, too. Kafka then never reads the bucket, so no read can test it.
+    AlsoLocal,
+    /// At least one of them is only in the bucket.
+    OnlyRemote,
 }
 
 /// Writes that are rejected because volumes are nearly full.

@@ -70,11 +70,16 @@ pub(crate) fn values(text: &str, name: &str, matches: impl Fn(&str) -> bool) -> 
 
 /// The series of a metric whose only label is `topic`.
 pub fn by_topic<'a>(text: &'a str, name: &str) -> impl Iterator<Item = (&'a str, f64)> {
+    by_label(text, name, "topic")
+}
+
+/// The series of a metric that has only this label, with the label's value.
+pub(crate) fn by_label<'a>(text: &'a str, name: &str, label: &str) -> impl Iterator<Item = (&'a str, f64)> {
+    let start = format!(r#"{name}{{{label}=""#);
     text.lines().filter_map(move |line| {
-        let labelled = line.strip_prefix(name)?.strip_prefix(r#"{topic=""#)?;
-        let (topic, value) = labelled.split_once(r#""} "#)?;
+        let (label, value) = line.strip_prefix(&start)?.split_once(r#""} "#)?;
         let value: f64 = value.parse().ok()?;
-        value.is_finite().then_some((topic, value))
+        value.is_finite().then_some((label, value))
     })
 }
 

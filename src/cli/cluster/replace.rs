@@ -114,7 +114,7 @@ async fn obstacles(cluster: &SelectedCluster, node: i32) -> Result<Vec<String>, 
     let topics: Vec<String> = topics.into_iter().collect();
     let minima = kafka.min_in_sync_replicas(topics.clone()).await?;
     let bucket_problem = match cluster.resource.spec.tiered_storage {
-        Some(_) => bucket_problem(&kafka, topics, node).await?,
+        Some(_) => bucket_problem(&kafka, cluster, topics, node).await?,
         None => None,
     };
     let features = kafka.describe_features(Target::Brokers).await?;
@@ -164,7 +164,12 @@ async fn obstacles(cluster: &SelectedCluster, node: i32) -> Result<Vec<String>, 
 }
 
 /// An empty replica of a tiered partition needs the bucket. The node itself may be down, so other replicas are asked.
-async fn bucket_problem(kafka: &KafkaClient, topics: Vec<String>, node: i32) -> Result<Option<String>, KafkaError> {
+async fn bucket_problem(
+    kafka: &KafkaClient,
+    cluster: &SelectedCluster,
+    topics: Vec<String>,
+    node: i32,
+) -> Result<Option<String>, KafkaError> {
     let tiered = kafka.tiered_topics(topics).await?;
 
     let mut by_broker: BTreeMap<i32, Vec<PartitionState>> = BTreeMap::new();
@@ -173,6 +178,21 @@ async fn bucket_problem(kafka: &KafkaClient, topics: Vec<String>, node: i32) -> 
         if let Some(other) = partition.isr.iter().copied().find(|id| is_affected && *id != node) {
             by_broker.entry(other).or_default().push(partition);
         }
+    }
+
+    // The reads below may come from the plugin's cache. The node's own problems count too, unless it is down: the status
+    // has only those of ready brokers.
+    let status = cluster
+        .resource
+        .status
+        .as_ref()
+        .and_then(|status| status.tiered_storage.as_ref());
+    if let Some(problem) = status.and_then(|status| status.problems.first())
+        && !by_broker.is_empty()
+    {
+        return Ok(Some(format!(
+            "empty replicas of tiered topics need the bucket, and {problem}"
+        )));
     }
 
     for (broker, partitions) in by_broker {

@@ -5,6 +5,7 @@ use super::automatic_rebalance;
 use super::input::ClusterInput;
 use super::report::Report;
 use super::snapshot::live::ReplicaSnapshot;
+use super::tiered_storage_guards::known_problem;
 use super::{reassignment_throttle, spread};
 use crate::api::RebalanceGoal;
 use crate::model::Node;
@@ -199,7 +200,7 @@ fn begin(input: &ClusterInput, planned: &Plan, placement: &PlannerInput, moves: 
     let bucket_problem = |next: &Move| {
         let is_tiered = tiered.is_tiered(&next.id.topic);
         let mut added = next.adding().filter(|_| is_tiered);
-        added.find_map(|id| tiered.obstacle_for_new_replica(id))
+        added.find_map(|id| tiered.obstacle_for_new_replica(id).or_else(|| known_problem(input)))
     };
     let problem = planned.moves.iter().find_map(bucket_problem);
     moves

@@ -7,7 +7,7 @@ use super::snapshot::tiered_storage::MetadataTopic;
 use super::state_change::StateChange;
 use crate::kafka::{AclBinding, AclOperation, AclPatternType, AclPermission, AclResourceType, ConfigOp, ConfigSource};
 use crate::model::Node;
-use crate::model::observed_state::TieredStorageState;
+use crate::model::observed_state::{TieredStorageState, UploadedSegments};
 use crate::model::principals::EVERYONE;
 use crate::model::tiered_storage::METADATA_TOPIC;
 use std::collections::BTreeSet;
@@ -38,8 +38,23 @@ fn next_state(input: &ClusterInput) -> Option<TieredStorageState> {
         Some(topics) if is_in_force => Some(TieredStorageState {
             topic: topics.keys().next().cloned(),
             inheriting: input.snapshot.tiered_storage.inheriting.clone(),
+            uploaded: if topics.is_empty() {
+                Some(UploadedSegments::Nothing)
+            } else {
+                uploaded(input, before.as_ref().and_then(|before| before.uploaded))
+            },
         }),
         _ => before.clone(),
+    }
+}
+
+fn uploaded(input: &ClusterInput, before: Option<UploadedSegments>) -> Option<UploadedSegments> {
+    match input.snapshot.tiered_storage.uploaded() {
+        // A broker that has just started doesn't know its uploads yet.
+        Some(UploadedSegments::Nothing) if before > Some(UploadedSegments::Nothing) => {
+            Some(UploadedSegments::AlsoLocal)
+        }
+        observed => observed.or(before),
     }
 }
 

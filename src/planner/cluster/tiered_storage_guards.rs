@@ -103,10 +103,26 @@ fn not_checked(answer: Option<&Result<RemoteReadCheck, String>>) -> String {
     }
 }
 
+/// Something that the plugin fails at. A read that works doesn't outweigh it, because it may come from the plugin's cache.
+pub fn known_problem(input: &ClusterInput) -> Option<String> {
+    // The status keeps the problems while a new process of the operator repeats its checks.
+    let reported = || input.status()?.tiered_storage.as_ref()?.problems.first().cloned();
+    input
+        .snapshot
+        .tiered_storage
+        .problems()
+        .into_iter()
+        .next()
+        .or_else(reported)
+}
+
 /// With empty volumes, a broker gets in sync only if it can read from the bucket.
 pub fn ensure_bucket_is_readable(input: &ClusterInput, broker: i32, plan: &mut Plan) -> Result<(), String> {
     if !input.cluster.has_tiered_storage(&input.state) {
         return Ok(());
+    }
+    if let Some(problem) = known_problem(input) {
+        return Err(problem);
     }
 
     plan.reads.insert(Read::RemoteReads(vec![broker]));

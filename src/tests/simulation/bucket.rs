@@ -1,12 +1,15 @@
 //! The bucket of tiered storage, as the brokers show it. Each tiered topic has remote segments until it is emptied.
 
 use super::kafka::KafkaState;
-use crate::kafka::tiered_topics::{COPY_DISABLE, ENABLE, RemoteRead, is_true};
-use crate::kafka::{PartitionState, TopicId};
+use crate::kafka::tiered_topics::{COPY_DISABLE, ENABLE, RemoteRead, TieredLog, is_true};
+use crate::kafka::{PartitionState, TopicId, TopicPartition};
 use crate::model::tiered_storage::METADATA_TOPIC;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
+
+/// Where the active segment of each partition begins.
+const CLOSED_END: i64 = 900;
 
 #[derive(Default)]
 pub struct Bucket {
@@ -15,6 +18,12 @@ pub struct Bucket {
     pub loading: BTreeSet<i32>,
     /// Brokers whose keys the bucket rejects.
     pub rejected: BTreeSet<i32>,
+    /// Numbers of the partitions whose upload never returns.
+    pub hanging: BTreeSet<i32>,
+    /// Numbers of the partitions whose objects are gone.
+    pub unreadable: BTreeSet<i32>,
+    /// The volumes still have all uploaded segments.
+    pub is_all_local: bool,
     /// Brokers whose process has loaded the plugin.
     with_plugin: BTreeSet<i32>,
     /// Topics whose log start is past all remote segments.
@@ -34,6 +43,21 @@ impl Bucket {
         self.is_down = false;
         self.loading.clear();
         self.rejected.clear();
+        self.hanging.clear();
+        self.unreadable.clear();
+    }
+
+    pub(super) fn read(&self, broker: i32, partition: &TopicPartition) -> RemoteRead {
+        if self.loading.contains(&broker) {
+            RemoteRead::Loading(partition.clone())
+        } else if self.serves(broker) && !self.unreadable.contains(&partition.partition) {
+            RemoteRead::Succeeded
+        } else {
+            RemoteRead::Failed {
+                partition: partition.clone(),
+                cause: "access denied".to_owned(),
+            }
+        }
     }
 
     pub(super) fn start_broker(&mut self, id: i32, pod: &Value) {
@@ -72,18 +96,35 @@ impl KafkaState {
     }
 
     pub(super) fn remote_read(&self, broker: i32, partitions: &[PartitionState]) -> RemoteRead {
-        let mut remote = partitions
-            .iter()
-            .filter(|partition| !self.bucket.truncated.contains(&partition.topic_id));
-        match remote.next().map(PartitionState::id) {
-            None => RemoteRead::NothingRemote,
-            Some(partition) if self.bucket.loading.contains(&broker) => RemoteRead::Loading(partition),
-            Some(_) if self.bucket.serves(broker) => RemoteRead::Succeeded,
-            Some(partition) => RemoteRead::Failed {
-                partition,
-                cause: "access denied".to_owned(),
-            },
-        }
+        let first = self
+            .tiered_logs(broker, partitions)
+            .into_iter()
+            .find(TieredLog::has_remote_records);
+        first.map_or(RemoteRead::NothingRemote, |log| {
+            self.bucket.read(broker, &log.partition)
+        })
+    }
+
+    pub(super) fn tiered_logs(&self, broker: i32, partitions: &[PartitionState]) -> Vec<TieredLog> {
+        let bucket = &self.bucket;
+        let logs = partitions.iter().map(|partition| {
+            let start = if bucket.truncated.contains(&partition.topic_id) {
+                CLOSED_END
+            } else {
+                0
+            };
+            let keeps_up = bucket.serves(broker) && !bucket.hanging.contains(&partition.partition);
+
+            TieredLog {
+                partition: partition.id(),
+                topic: partition.topic_id,
+                start,
+                local_start: if bucket.is_all_local { start } else { start.max(500) },
+                uploaded_end: if keeps_up { CLOSED_END } else { 800 },
+                end: 1_000,
+            }
+        });
+        logs.collect()
     }
 
     pub(super) fn delete_all_records(&mut self, topic: &str) {
@@ -109,13 +150,20 @@ impl KafkaState {
         counters.errors += u64::from(!works);
         let Counters { uploads, errors } = *counters;
 
-        let mut text = String::new();
+        let mut text = "kafka_log_partitions_with_closed_segments 3.0\n".to_owned();
         for name in self.tiered_names() {
             let id = self.topics[&name].id;
             if works && self.bucket.truncated.contains(&id) && self.has_setting(&name, COPY_DISABLE) {
                 self.bucket.emptied.insert(id);
             }
 
+            for partition in 0..3 {
+                writeln!(
+                    text,
+                    "kafka_log_active_segment_offset{{partition=\"{name}-{partition}\"}} {CLOSED_END}.0"
+                )
+                .unwrap();
+            }
             for (metric, value) in [
                 ("remotecopybytes_total", uploads),
                 ("remotecopyerrors_total", errors),

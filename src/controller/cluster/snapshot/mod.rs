@@ -19,6 +19,8 @@ pub(crate) mod pending_resizes;
 pub(crate) mod replicas;
 pub(crate) mod restart_requests;
 mod retentions;
+mod tiered_broker;
+mod tiered_metrics;
 pub mod tiered_storage;
 pub(crate) mod unclean_elections;
 pub(crate) mod validation_facts;

@@ -1,5 +1,6 @@
 //! Finds the tiered topics, and checks once a minute that each broker uploads to the bucket and reads from it.
 
+use super::tiered_broker::BrokerCheck;
 use crate::controller::context::Context;
 use crate::controller::internal_acls;
 use crate::error::{ReconcileError, in_kafka};
@@ -8,29 +9,20 @@ use crate::kafka::{
     ConfigEntry, ConfigQuery, ConfigResource, ConfigSource, KafkaAdmin, KafkaError, PartitionState, PartitionsView,
 };
 use crate::model::age::is_recent;
-use crate::model::ports;
 use crate::model::principals::EVERYONE;
 use crate::model::tiered_storage::{METADATA_TOPIC, RETENTION_SETTINGS};
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::snapshot::live::RemoteReadCheck;
-use crate::planner::cluster::snapshot::tiered_storage::{
-    BrokerTiering, MetadataTopic, TieredStorageSnapshot, UploadSample,
-};
-use crate::runtime::scrape::{ReadingQueue, by_topic};
-use futures::future::{join, join_all};
+use crate::planner::cluster::snapshot::tiered_storage::{BrokerTiering, MetadataTopic, TieredStorageSnapshot};
+use crate::runtime::scrape::ReadingQueue;
+use futures::future::join_all;
 use jiff::{SignedDuration, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::time::Duration;
 
 const INTERVAL: SignedDuration = SignedDuration::from_secs(55);
 /// Brokers that one reconciliation checks. The metrics of each may take 1 MiB.
 const MAX_CONCURRENT_CHECKS: usize = 8;
-const METRICS_TIMEOUT: Duration = Duration::from_secs(5);
-
-const UPLOADED: &str = "kafka_server_brokertopicmetrics_remotecopybytes";
-const ERRORS: &str = "kafka_server_brokertopicmetrics_remotecopyerrors";
-const DUE_SEGMENTS: &str = "kafka_server_brokertopicmetrics_remotecopylagsegments";
 
 #[derive(Clone, Default)]
 pub struct TieredStorageCache {
@@ -112,27 +104,15 @@ impl TieredStorageCache {
         let queue = &ReadingQueue::default();
         let mut running = Vec::new();
         for (id, checks) in due.into_iter().take(MAX_CONCURRENT_CHECKS) {
-            let topics = &topics;
-            running.push(async move {
-                let read = admin.remote_read(*id, in_sync_on(*id, view, topics));
-                let (read, samples) = join(read, queue.run(upload_samples(context, input, *id))).await;
-
-                checks.checked_at = Some(now);
-                checks.unanswered = if read.is_ok() && samples.is_some() {
-                    0
-                } else {
-                    checks.unanswered.saturating_add(1)
-                };
-                match read {
-                    Ok(read) => checks.record_read(read),
-                    Err(error) => {
-                        tracing::warn!(broker = id, error = error.explain(), "can't try a read from the bucket");
-                    }
-                }
-                if let Some(samples) = samples {
-                    checks.record_uploads(samples, topics, now);
-                }
-            });
+            checks.checked_at = Some(now);
+            let check = BrokerCheck {
+                context,
+                admin,
+                input,
+                topics: &topics,
+                broker: *id,
+            };
+            running.push(check.run(view, queue, checks));
         }
         join_all(running).await;
     }
@@ -237,24 +217,4 @@ async fn metadata_topic(admin: &dyn KafkaAdmin) -> Result<Option<MetadataTopic>,
         config,
         acls_of_everyone: acls.into_iter().collect(),
     }))
-}
-
-async fn upload_samples(context: &Context, input: &ClusterInput, id: i32) -> Option<BTreeMap<String, UploadSample>> {
-    let address = format!("{}:{}", input.pod(&input.node(id)?)?.host()?, ports::METRICS);
-    // The exporter selects a counter by its name without `_total`.
-    let path = format!("/metrics?name[]={UPLOADED}&name[]={ERRORS}&name[]={DUE_SEGMENTS}");
-    let text = context.connections.metrics(address, path, METRICS_TIMEOUT).await?;
-
-    // Kafka creates each counter when it first has something to count.
-    let mut samples: BTreeMap<String, UploadSample> = BTreeMap::new();
-    for (topic, value) in by_topic(&text, &format!("{UPLOADED}_total")) {
-        samples.entry(topic.to_owned()).or_default().bytes = value;
-    }
-    for (topic, value) in by_topic(&text, &format!("{ERRORS}_total")) {
-        samples.entry(topic.to_owned()).or_default().errors = value;
-    }
-    for (topic, value) in by_topic(&text, DUE_SEGMENTS) {
-        samples.entry(topic.to_owned()).or_default().due_segments = value;
-    }
-    Some(samples)
 }

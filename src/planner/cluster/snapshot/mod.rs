@@ -6,6 +6,8 @@ pub mod live;
 pub mod objects;
 pub mod pod;
 pub mod pod_phase;
+pub(crate) mod remote_read_turns;
+pub(crate) mod tiered_operations;
 pub mod tiered_storage;
 pub mod users;
 

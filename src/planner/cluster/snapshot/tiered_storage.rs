@@ -1,17 +1,19 @@
 //! What is known of uploads to the bucket, and of reads from it.
 
+use super::remote_read_turns::ReadTurns;
+use super::tiered_operations::{Operation, PendingWork, STALL_TIMEOUT, listed};
 use crate::kafka::tiered_topics::{RemoteRead, TieredTopics, Uploads};
 use crate::kafka::{AclBinding, ConfigEntry};
-use crate::model::text::short_list;
-use jiff::{SignedDuration, Timestamp};
+use crate::model::observed_state::UploadedSegments;
+use jiff::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// A transaction keeps its segments local, and may be open for as long (`transaction.max.timeout.ms`).
-const STALL_TIMEOUT: SignedDuration = SignedDuration::from_mins(15);
 /// One read may time out, and a broker may just have started.
 const FAILED_READS_TO_REPORT: u8 = 2;
 const LOADING_CHECKS_TO_REPORT: u8 = 5;
+/// Consumers repeat a read that has failed, so single errors do no harm.
+const CHECKS_WITH_FETCH_ERRORS_TO_REPORT: u8 = 3;
 
 #[derive(Clone, Default)]
 pub struct TieredStorageSnapshot {
@@ -42,7 +44,21 @@ pub struct BrokerTiering {
     pub read: Option<RemoteRead>,
     /// Checks in a row in which it couldn't read.
     failed_reads: u8,
+    /// By topic. They also cover delayed uploads, and brokers that don't report their segments.
     uploads: BTreeMap<String, TopicUploads>,
+    fetch_errors: BTreeMap<String, FetchErrors>,
+    pub(crate) turns: ReadTurns,
+    pub(crate) pending: PendingWork,
+    pub(crate) uploaded: Option<UploadedSegments>,
+    /// Its pod was started by version 0.3.0, whose exporter doesn't report segments.
+    pub(crate) has_old_exporter: bool,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct FetchErrors {
+    count: i64,
+    /// Checks in a row in which the count has risen.
+    rises: u8,
 }
 
 /// A broker's metrics of one topic.
@@ -73,6 +89,20 @@ enum UploadState {
 impl TieredStorageSnapshot {
     pub fn is_tiered(&self, topic: &str) -> bool {
         self.topics.as_ref().is_some_and(|topics| topics.contains_key(topic))
+    }
+
+    /// What fails or hangs on any broker.
+    pub(crate) fn problems(&self) -> Vec<String> {
+        let mut all = Vec::new();
+        for (id, checks) in &self.brokers {
+            all.extend(checks.problems().iter().map(|problem| format!("broker {id} {problem}")));
+        }
+        all
+    }
+
+    /// `None` until a broker has been checked.
+    pub(crate) fn uploaded(&self) -> Option<UploadedSegments> {
+        self.brokers.values().filter_map(|checks| checks.uploaded).max()
     }
 
     /// Why an empty replica of a tiered partition may not get in sync on this broker: it has to load the leader epochs
@@ -121,10 +151,22 @@ impl BrokerTiering {
         }
     }
 
+    /// `counts`: Kafka's failed remote reads by topic, which include those of consumers.
+    pub(crate) fn record_fetch_errors(&mut self, counts: BTreeMap<String, i64>) {
+        let before = std::mem::take(&mut self.fetch_errors);
+        for (topic, count) in counts {
+            let rises = match before.get(&topic) {
+                Some(old) if count > old.count => old.rises.saturating_add(1),
+                _ => 0,
+            };
+            self.fetch_errors.insert(topic, FetchErrors { count, rises });
+        }
+    }
+
     /// Whether the last checks say that it works, or that it doesn't.
     pub fn is_decided(&self) -> bool {
         let is_read_decided = self.read.is_some() && (self.failed_reads == 0 || self.read_problem().is_some());
-        is_read_decided && self.topics_in(UploadState::Undecided).is_empty()
+        is_read_decided && self.pending.is_decided() && self.topics_in(UploadState::Undecided).is_empty()
     }
 
     pub fn has_reached_bucket(&self) -> bool {
@@ -133,20 +175,38 @@ impl BrokerTiering {
 
     /// Each is the rest of a sentence that begins with the broker.
     pub fn problems(&self) -> Vec<String> {
-        let listed = |state| {
-            let topics = self.topics_in(state);
-            (!topics.is_empty()).then(|| short_list(topics.into_iter(), 3).join(", "))
+        let other_topics = |state| {
+            let mut topics = self.topics_in(state);
+            topics.retain(|topic| !self.pending.reports_uploads_of(topic));
+            (!topics.is_empty()).then_some(topics)
         };
 
-        let failing =
-            listed(UploadState::Failing).map(|topics| format!("can't upload {topics}, and its log has the cause"));
-        let stalled = listed(UploadState::Stalled).map(|topics| {
+        let mut problems = self.pending.problems();
+        problems.extend(other_topics(UploadState::Failing).map(|topics| Operation::Upload.failing(topics)));
+        problems.extend(other_topics(UploadState::Stalled).map(|topics| Operation::Upload.stalled(topics)));
+        problems.extend(self.read_problem());
+        problems.extend(self.fetch_problem());
+        problems
+    }
+
+    fn fetch_problem(&self) -> Option<String> {
+        let tried = self
+            .read
+            .as_ref()
+            .and_then(RemoteRead::partition)
+            .map(|partition| &partition.topic);
+        let failing = self
+            .fetch_errors
+            .iter()
+            .filter(|(topic, errors)| errors.rises >= CHECKS_WITH_FETCH_ERRORS_TO_REPORT && tried != Some(topic));
+        let topics: Vec<String> = failing.map(|(topic, _)| topic.clone()).collect();
+
+        (!topics.is_empty()).then(|| {
             format!(
-                "has uploaded nothing of {topics} for {} minutes, without an error: restart it",
-                STALL_TIMEOUT.as_mins()
+                "can't read {} from the bucket for consumers, and its log has the cause",
+                listed(topics)
             )
-        });
-        [failing, stalled, self.read_problem()].into_iter().flatten().collect()
+        })
     }
 
     fn read_problem(&self) -> Option<String> {
@@ -239,10 +299,30 @@ mod tests {
     #[test]
     fn uploads_stall_only_if_segments_are_due_for_a_quarter_of_an_hour() {
         assert_eq!(problems(Uploads::AtOnce, &[[5, 0, 2]; 3]), "");
-        assert!(problems(Uploads::AtOnce, &[[5, 0, 2]; 4]).contains("restart it"));
+        assert!(problems(Uploads::AtOnce, &[[5, 0, 2]; 4]).contains("has uploaded nothing"));
         assert_eq!(problems(Uploads::AtOnce, &[[5, 0, 0]; 9]), "");
         assert_eq!(problems(Uploads::Delayed, &[[5, 0, 2]; 9]), "");
         assert_eq!(problems(Uploads::Disabled, &[[5, 0, 2]; 9]), "");
+    }
+
+    #[test]
+    fn failed_reads_of_consumers_are_reported_if_they_go_on() {
+        for (counts, is_reported) in [
+            (&[1, 2, 3, 4][..], true),
+            (&[1, 2, 3], false),
+            (&[1, 2, 3, 4, 4], false),
+        ] {
+            let mut broker = BrokerTiering::default();
+            for count in counts {
+                broker.record_fetch_errors([("clicks".to_owned(), *count)].into());
+            }
+
+            assert_eq!(
+                broker.problems().concat().contains("can't read clicks"),
+                is_reported,
+                "{counts:?}"
+            );
+        }
     }
 
     #[test]

@@ -3,10 +3,11 @@
 
 use super::verdict::Verdict;
 use crate::api::{ConditionStatus, ConditionType, ProductionKafkaStatus, TieredStorageStatus};
+use crate::model::observed_state::UploadedSegments;
 use crate::model::text::short_list;
 use crate::planner::cluster::cause::{Cause, Notice};
 use crate::planner::cluster::input::ClusterInput;
-use crate::planner::cluster::snapshot::tiered_storage::BrokerTiering;
+use crate::planner::cluster::snapshot::tiered_storage::{BrokerTiering, TieredStorageSnapshot};
 use crate::planner::cluster::volume_growth;
 
 const CONDITION: ConditionType = ConditionType::TieredStorageHealthy;
@@ -25,7 +26,7 @@ pub fn set(input: &ClusterInput, status: &mut ProductionKafkaStatus) -> Option<N
         ..TieredStorageStatus::default()
     };
 
-    let problems = problems(input);
+    let problems = snapshot.problems();
     let silent = snapshot.brokers.iter().find(|(_, checks)| checks.unanswered > 1);
     let verdict = if topics.is_none() {
         Verdict::not_observed("Kafka doesn't say which topics are tiered")
@@ -40,13 +41,8 @@ pub fn set(input: &ClusterInput, status: &mut ProductionKafkaStatus) -> Option<N
         Verdict::not_observed(format!("broker {id} or its JMX exporter doesn't answer"))
     } else if !snapshot.brokers.values().all(BrokerTiering::is_decided) {
         return keep_last(input, tiered, status);
-    } else if snapshot.brokers.values().any(BrokerTiering::has_reached_bucket) {
-        Verdict::yes(
-            "BucketWorks",
-            "the brokers reach the bucket, and no upload or read fails",
-        )
     } else {
-        not_used("no segment has been uploaded yet, so the bucket and its keys are untested")
+        without_problems(snapshot)
     };
 
     verdict.set(status, CONDITION);
@@ -54,11 +50,36 @@ pub fn set(input: &ClusterInput, status: &mut ProductionKafkaStatus) -> Option<N
     (verdict.status == ConditionStatus::False).then(|| Cause::TieredStorageFailing.with(verdict.message))
 }
 
+fn without_problems(snapshot: &TieredStorageSnapshot) -> Verdict {
+    if let Some((id, _)) = snapshot.brokers.iter().find(|(_, checks)| checks.has_old_exporter) {
+        return Verdict::not_observed(format!(
+            "broker {id} was started by an earlier operator, and doesn't show whether each partition is uploaded: restart it"
+        ));
+    }
+
+    let has_reached_bucket = snapshot.brokers.values().any(BrokerTiering::has_reached_bucket);
+    let untested =
+        "reads and edits of tieredStorage are untested, because all uploaded segments are still on the volumes";
+    match snapshot.uploaded() {
+        Some(UploadedSegments::AlsoLocal) if has_reached_bucket => {
+            Verdict::yes("BucketWorks", format!("no upload fails; {untested}"))
+        }
+        Some(UploadedSegments::AlsoLocal) => {
+            not_used(&format!("no upload was due since the brokers' start; {untested}"))
+        }
+        _ if has_reached_bucket => Verdict::yes(
+            "BucketWorks",
+            "the brokers reach the bucket, and no upload or read fails",
+        ),
+        _ => not_used("no segment has been uploaded yet, so the bucket and its keys are untested"),
+    }
+}
+
 fn not_used(message: &str) -> Verdict {
     Verdict::new(ConditionStatus::Unknown, "NotUsed", message)
 }
 
-/// A new process of the operator or of a broker needs up to two checks. Meanwhile an alert neither ends nor begins.
+/// A new process of the operator or of a broker needs several checks. Meanwhile an alert neither ends nor begins.
 fn keep_last(input: &ClusterInput, tiered: TieredStorageStatus, status: &mut ProductionKafkaStatus) -> Option<Notice> {
     let old = input.status();
     let Some(mut condition) = old
@@ -79,14 +100,6 @@ fn keep_last(input: &ClusterInput, tiered: TieredStorageStatus, status: &mut Pro
         ..old.and_then(|old| old.tiered_storage.clone()).unwrap_or_default()
     });
     notice
-}
-
-fn problems(input: &ClusterInput) -> Vec<String> {
-    let mut all = Vec::new();
-    for (id, checks) in &input.snapshot.tiered_storage.brokers {
-        all.extend(checks.problems().iter().map(|problem| format!("broker {id} {problem}")));
-    }
-    all
 }
 
 fn failing(problems: &[String], hours: Option<i32>) -> Verdict {

@@ -1,0 +1,203 @@
+//! One check of a broker with tiered storage: what its plugin has to do, and whether it reads from the bucket.
+
+use super::tiered_metrics::{self, Counts, TieredMetrics};
+use crate::controller::context::Context;
+use crate::kafka::tiered_topics::{RemoteRead, TieredLog, TieredTopics, Uploads};
+use crate::kafka::{KafkaAdmin, KafkaError, PartitionState, PartitionsView};
+use crate::model::observed_state::UploadedSegments;
+use crate::model::ports;
+use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::snapshot::tiered_operations::{Operation, Work, WorkSample};
+use crate::planner::cluster::snapshot::tiered_storage::BrokerTiering;
+use crate::runtime::scrape::ReadingQueue;
+use futures::future::join_all;
+use std::collections::BTreeMap;
+
+pub struct BrokerCheck<'a> {
+    pub context: &'a Context,
+    pub admin: &'a dyn KafkaAdmin,
+    pub input: &'a ClusterInput,
+    pub topics: &'a TieredTopics,
+    pub broker: i32,
+}
+
+/// The broker's replicas of tiered partitions.
+#[derive(Default)]
+struct Replicas {
+    leaders: Vec<TieredLog>,
+    followers: Vec<TieredLog>,
+    out_of_sync: Vec<TieredLog>,
+    /// The broker hasn't reported a partition that it leads.
+    lacks_leader: bool,
+}
+
+impl BrokerCheck<'_> {
+    pub async fn run(self, view: &PartitionsView, queue: &ReadingQueue, checks: &mut BrokerTiering) {
+        // The metrics come first, so that an upload between the two readings doesn't count as due.
+        let metrics = queue.run(self.metrics()).await;
+
+        let is_complete = self.record(view, metrics, checks).await.unwrap_or_else(|error| {
+            tracing::warn!(
+                broker = self.broker,
+                error = error.explain(),
+                "can't try a read from the bucket"
+            );
+            false
+        });
+        checks.unanswered = if is_complete {
+            0
+        } else {
+            checks.unanswered.saturating_add(1)
+        };
+    }
+
+    /// Returns whether the broker and its exporter have reported everything.
+    async fn record(
+        &self,
+        view: &PartitionsView,
+        metrics: Option<TieredMetrics>,
+        checks: &mut BrokerTiering,
+    ) -> Result<bool, KafkaError> {
+        let replicas = self.replicas(view).await?;
+        let is_complete = metrics.is_some() && !replicas.lacks_leader;
+
+        let in_sync = replicas.leaders.iter().chain(&replicas.followers);
+        checks.uploaded = Some(in_sync.map(uploaded).max().unwrap_or(UploadedSegments::Nothing));
+
+        if let Some(metrics) = metrics {
+            let now = self.context.now();
+            checks.has_old_exporter = metrics.active_segments.is_none();
+            checks.pending.record(self.due_work(&replicas, &metrics), now);
+            checks.record_uploads(metrics.uploads, self.topics, now);
+            checks.record_fetch_errors(metrics.fetch_errors);
+        }
+
+        let read = self.read(&replicas, checks).await?;
+        checks.record_read(read);
+        Ok(is_complete)
+    }
+
+    async fn metrics(&self) -> Option<TieredMetrics> {
+        let pod = self.input.pod(&self.input.node(self.broker)?)?;
+        tiered_metrics::read(self.context, &format!("{}:{}", pod.host()?, ports::METRICS)).await
+    }
+
+    async fn replicas(&self, view: &PartitionsView) -> Result<Replicas, KafkaError> {
+        let is_own = |partition: &&PartitionState| {
+            self.topics.contains_key(&partition.topic) && partition.replicas.contains(&self.broker)
+        };
+        let mut partitions: BTreeMap<_, _> = view
+            .partitions
+            .iter()
+            .filter(is_own)
+            .map(|partition| (partition.id(), partition))
+            .collect();
+        let asked = partitions.values().copied().cloned().collect();
+
+        let mut replicas = Replicas::default();
+        for log in self.admin.tiered_logs(self.broker, asked).await? {
+            match partitions.remove(&log.partition) {
+                Some(partition) if partition.leader == Some(self.broker) => replicas.leaders.push(log),
+                Some(partition) if partition.isr.contains(&self.broker) => replicas.followers.push(log),
+                // Without a leader, a replica stands still for another reason.
+                Some(partition) if partition.leader.is_some() => replicas.out_of_sync.push(log),
+                _ => {}
+            }
+        }
+
+        replicas.lacks_leader = partitions
+            .values()
+            .any(|partition| partition.leader == Some(self.broker));
+        Ok(replicas)
+    }
+
+    fn due_work(&self, replicas: &Replicas, metrics: &TieredMetrics) -> BTreeMap<Work, WorkSample> {
+        let count = |counts: &Counts, name: &str| counts.get(name).copied().unwrap_or(0);
+        let mut due = BTreeMap::new();
+        let mut add = |operation, name, position, errors| {
+            due.insert(Work { operation, name }, WorkSample { position, errors });
+        };
+
+        for log in &replicas.leaders {
+            let name = log.partition.to_string();
+            let topic = &log.partition.topic;
+            let closed_end = metrics
+                .active_segments
+                .as_ref()
+                .map_or(0, |offsets| count(offsets, &name));
+
+            if log.uploaded_end.max(log.start) < closed_end && self.topics.get(topic) == Some(&Uploads::AtOnce) {
+                add(
+                    Operation::Upload,
+                    name,
+                    log.uploaded_end,
+                    count(&metrics.upload_errors, topic),
+                );
+            }
+        }
+
+        for log in &replicas.out_of_sync {
+            let topic = &log.partition.topic;
+            if metrics.state_loads.contains_key(topic) {
+                add(
+                    Operation::LoadState,
+                    log.partition.to_string(),
+                    log.end,
+                    count(&metrics.state_errors, topic),
+                );
+            }
+        }
+
+        // While one partition is stuck, the topic's backlog reaches no new low, whatever the others delete.
+        for (topic, segments) in &metrics.segments_to_delete {
+            if self.topics.contains_key(topic) {
+                add(
+                    Operation::Delete,
+                    topic.clone(),
+                    -segments,
+                    count(&metrics.delete_errors, topic),
+                );
+            }
+        }
+        due
+    }
+
+    /// Each partition is read from its leader. A broker that leads none with remote records reads those that it follows.
+    async fn read(&self, replicas: &Replicas, checks: &mut BrokerTiering) -> Result<RemoteRead, KafkaError> {
+        let leads_any = replicas.leaders.iter().any(TieredLog::has_remote_records);
+        let logs = if leads_any {
+            &replicas.leaders
+        } else {
+            &replicas.followers
+        };
+        let remote: Vec<&TieredLog> = logs.iter().filter(|log| log.has_remote_records()).collect();
+
+        let records = checks.turns.next_records(&remote);
+        let requests: Vec<_> = records
+            .iter()
+            .map(|from| self.admin.read_remote_record(self.broker, from.clone()))
+            .collect();
+
+        let mut outcome = RemoteRead::NothingRemote;
+        for (from, read) in records.into_iter().zip(join_all(requests).await) {
+            outcome = read?;
+            if outcome != RemoteRead::Succeeded {
+                checks.turns.failed = Some(from);
+                return Ok(outcome);
+            }
+        }
+
+        checks.turns.failed = None;
+        Ok(outcome)
+    }
+}
+
+const fn uploaded(log: &TieredLog) -> UploadedSegments {
+    if log.has_remote_records() {
+        UploadedSegments::OnlyRemote
+    } else if log.uploaded_end > log.start {
+        UploadedSegments::AlsoLocal
+    } else {
+        UploadedSegments::Nothing
+    }
+}

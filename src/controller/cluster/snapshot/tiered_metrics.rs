@@ -1,0 +1,97 @@
+//! Reads a broker's metrics of tiered storage.
+
+use crate::controller::context::Context;
+use crate::planner::cluster::snapshot::tiered_storage::UploadSample;
+use crate::runtime::scrape::{by_label, by_topic, sum};
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+const TIMEOUT: Duration = Duration::from_secs(5);
+
+const UPLOADED: &str = "kafka_server_brokertopicmetrics_remotecopybytes_total";
+const UPLOAD_ERRORS: &str = "kafka_server_brokertopicmetrics_remotecopyerrors_total";
+const SEGMENTS_TO_UPLOAD: &str = "kafka_server_brokertopicmetrics_remotecopylagsegments";
+const FETCH_ERRORS: &str = "kafka_server_brokertopicmetrics_remotefetcherrors_total";
+const DELETE_ERRORS: &str = "kafka_server_brokertopicmetrics_remotedeleteerrors_total";
+const SEGMENTS_TO_DELETE: &str = "kafka_server_brokertopicmetrics_remotedeletelagsegments";
+const STATE_LOADS: &str = "kafka_server_brokertopicmetrics_buildremotelogauxstaterequests_total";
+const STATE_ERRORS: &str = "kafka_server_brokertopicmetrics_buildremotelogauxstateerrors_total";
+
+/// These two come from `SegmentCollector.java` of the metrics agent.
+const ACTIVE_SEGMENTS: &str = "kafka_log_active_segment_offset";
+const PARTITIONS: &str = "kafka_log_partitions_with_closed_segments";
+
+/// Values above 0, by topic or partition. Kafka creates each counter when it first has something to count.
+pub type Counts = BTreeMap<String, i64>;
+
+pub struct TieredMetrics {
+    pub uploads: BTreeMap<String, UploadSample>,
+    pub upload_errors: Counts,
+    pub fetch_errors: Counts,
+    pub delete_errors: Counts,
+    pub segments_to_delete: Counts,
+    pub state_loads: Counts,
+    pub state_errors: Counts,
+    /// The first offset of the active segment of each partition that also has closed ones. `None` with the exporter of
+    /// version 0.3.0.
+    pub active_segments: Option<Counts>,
+}
+
+/// It takes three requests, because the size of each answer is limited.
+pub async fn read(context: &Context, address: &str) -> Option<TieredMetrics> {
+    let uploads = request(context, address, &[UPLOADED, UPLOAD_ERRORS, SEGMENTS_TO_UPLOAD]).await?;
+    let others = request(
+        context,
+        address,
+        &[
+            FETCH_ERRORS,
+            DELETE_ERRORS,
+            SEGMENTS_TO_DELETE,
+            STATE_LOADS,
+            STATE_ERRORS,
+        ],
+    )
+    .await?;
+    let segments = request(context, address, &[ACTIVE_SEGMENTS, PARTITIONS]).await?;
+    let has_segments = sum(&segments, PARTITIONS, |_| true).is_some();
+
+    Some(TieredMetrics {
+        uploads: upload_samples(&uploads),
+        upload_errors: counts(by_topic(&uploads, UPLOAD_ERRORS)),
+        fetch_errors: counts(by_topic(&others, FETCH_ERRORS)),
+        delete_errors: counts(by_topic(&others, DELETE_ERRORS)),
+        segments_to_delete: counts(by_topic(&others, SEGMENTS_TO_DELETE)),
+        state_loads: counts(by_topic(&others, STATE_LOADS)),
+        state_errors: counts(by_topic(&others, STATE_ERRORS)),
+        active_segments: has_segments.then(|| counts(by_label(&segments, ACTIVE_SEGMENTS, "partition"))),
+    })
+}
+
+async fn request(context: &Context, address: &str, names: &[&str]) -> Option<String> {
+    // The exporter selects a counter by its name without `_total`.
+    let names: Vec<&str> = names.iter().map(|name| name.trim_end_matches("_total")).collect();
+    let path = format!("/metrics?name[]={}", names.join("&name[]="));
+    context.connections.metrics(address.to_owned(), path, TIMEOUT).await
+}
+
+#[expect(clippy::cast_possible_truncation, reason = "the values are whole numbers")]
+fn counts<'a>(series: impl Iterator<Item = (&'a str, f64)>) -> Counts {
+    series
+        .filter(|(_, value)| *value > 0.0)
+        .map(|(name, value)| (name.to_owned(), value as i64))
+        .collect()
+}
+
+fn upload_samples(text: &str) -> BTreeMap<String, UploadSample> {
+    let mut samples: BTreeMap<String, UploadSample> = BTreeMap::new();
+    for (topic, value) in by_topic(text, UPLOADED) {
+        samples.entry(topic.to_owned()).or_default().bytes = value;
+    }
+    for (topic, value) in by_topic(text, UPLOAD_ERRORS) {
+        samples.entry(topic.to_owned()).or_default().errors = value;
+    }
+    for (topic, value) in by_topic(text, SEGMENTS_TO_UPLOAD) {
+        samples.entry(topic.to_owned()).or_default().due_segments = value;
+    }
+    samples
+}
