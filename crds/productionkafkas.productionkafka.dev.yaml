@@ -3058,6 +3058,35 @@ spec:
                   plugin, its settings or its Secrets restarts the brokers one at a time.
                 nullable: true
                 properties:
+                  allowedChanges:
+                    description: |-
+                      Keys of `config` that an edit may change although uploaded segments depend on them, such as the bucket's name. List
+                      one only after you have copied the objects, and remove it afterwards.
+                    items:
+                      maxLength: 200
+                      minLength: 1
+                      type: string
+                    maxItems: 16
+                    type: array
+                  caSecretName:
+                    description: |-
+                      Secret whose `ca.crt` has the private CA of the bucket. The brokers' JVM trusts it in addition to the CAs of its image.
+                      Kafka's listeners don't.
+                    maxLength: 253
+                    minLength: 1
+                    nullable: true
+                    pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
+                    type: string
+                  cacheSize:
+                    anyOf:
+                    - {}
+                    - {}
+                    description: >-
+                      Gives each broker an `emptyDir` volume of this size at
+                      `/var/lib/kafka/plugin-cache`, for the plugin's cache.
+                    maxLength: 32
+                    nullable: true
+                    x-kubernetes-int-or-string: true
                   className:
                     description: The plugin's class that implements Kafka's `RemoteStorageManager`.
                     maxLength: 256
@@ -3210,6 +3239,15 @@ spec:
                       type: object
                     maxItems: 16
                     type: array
+                  metricsDomain:
+                    description: |-
+                      JMX domain of the plugin's metrics, such as `aiven.kafka.server.tieredstorage`. The brokers export the MBeans of all
+                      domains that begin with it, except those of single partitions.
+                    maxLength: 128
+                    minLength: 1
+                    nullable: true
+                    pattern: ^[A-Za-z][-.A-Za-z0-9_]*$
+                    type: string
                   plugin:
                     description: >-
                       The jars of the storage manager. They run in the brokers, with all their
@@ -3241,7 +3279,9 @@ spec:
                         minItems: 1
                         type: array
                       directory:
-                        description: Directory of the image with the jars.
+                        description: >-
+                          Directory of the image with the jars. From `/`, only the jars directly in it
+                          are copied.
                         maxLength: 256
                         minLength: 1
                         nullable: true
@@ -4229,7 +4269,7 @@ spec:
                     nullable: true
                     type: integer
                   problems:
-                    description: Uploads and reads that fail, at most 10.
+                    description: Uploads, reads and deletions that fail or hang, at most 10.
                     items:
                       type: string
                     type: array

@@ -1,6 +1,6 @@
 //! `spec.tieredStorage`.
 
-use super::{Archive, EgressRule, Plugin, settings};
+use super::{Archive, EgressRule, Plugin, Quantity, settings};
 use kube::KubeSchema;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -40,6 +40,31 @@ pub struct TieredStorage {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub service_account_name: Option<String>,
+    /// Gives each broker an `emptyDir` volume of this size at `/var/lib/kafka/plugin-cache`, for the plugin's cache.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cache_size: Option<Quantity>,
+    /// Secret whose `ca.crt` has the private CA of the bucket. The brokers' JVM trusts it in addition to the CAs of its image.
+    /// Kafka's listeners don't.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 253), regex(pattern = r"^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$"))]
+    pub ca_secret_name: Option<String>,
+    /// JMX domain of the plugin's metrics, such as `aiven.kafka.server.tieredstorage`. The brokers export the MBeans of all
+    /// domains that begin with it, except those of single partitions.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 128), regex(pattern = r"^[A-Za-z][-.A-Za-z0-9_]*$"))]
+    pub metrics_domain: Option<String>,
+    /// Keys of `config` that an edit may change although uploaded segments depend on them, such as the bucket's name. List
+    /// one only after you have copied the objects, and remove it afterwards.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 16), inner(length(min = 1, max = 200)))]
+    pub allowed_changes: Vec<String>,
+}
+
+impl TieredStorage {
+    /// All Secrets that the brokers mount for the plugin.
+    pub(crate) fn secret_names(&self) -> impl Iterator<Item = &String> {
+        self.secrets.iter().chain(&self.ca_secret_name)
+    }
 }
 
 /// The jars of the storage manager. They run in the brokers, with all their permissions.
@@ -59,7 +84,7 @@ pub struct StoragePlugin {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 512))]
     pub image: Option<String>,
-    /// Directory of the image with the jars.
+    /// Directory of the image with the jars. From `/`, only the jars directly in it are copied.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 256))]
     pub directory: Option<String>,

@@ -2,6 +2,7 @@
 //! must not use a client, a clock or randomness.
 
 pub mod age;
+pub(crate) mod aiven_plugin;
 pub mod backoff;
 pub mod broker_keys;
 pub(crate) mod broker_tuning;

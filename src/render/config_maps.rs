@@ -4,12 +4,12 @@
 use super::hashes::{content_hash, hash_of_json};
 use super::input::Input;
 use super::java_security::java_security;
-use super::jmx_exporter::{JMX_EXPORTER, OPENED_CONNECTIONS_RULE};
+use super::jmx_exporter::{self, OPENED_CONNECTIONS_RULE};
 use super::labels::{self, Component};
 use super::listener_properties::reachable;
 use super::log4j2::{log4j2, without_indentation};
 use super::server_properties::{BOOTSTRAP_SERVERS, metadata_log_limits, server_properties};
-use super::{DesiredObject, ObjectKind};
+use super::{DesiredObject, ObjectKind, tiered_storage};
 use crate::model::observed_state;
 use crate::model::{Cluster, ClusterNames, ClusterState, Node, cluster_state};
 use k8s_openapi::api::core::v1::ConfigMap;
@@ -71,10 +71,9 @@ fn files(input: &Input<'_>, node: &Node<'_>) -> BTreeMap<String, String> {
         ),
     ]);
     if input.cluster.jmx_exporter {
-        files.insert(
-            "jmx-exporter.yaml".to_owned(),
-            [JMX_EXPORTER, OPENED_CONNECTIONS_RULE].concat(),
-        );
+        let plugin_domain =
+            tiered_storage::of(input.cluster, node).and_then(|storage| storage.metrics_domain.as_deref());
+        files.insert("jmx-exporter.yaml".to_owned(), jmx_exporter::file(plugin_domain));
     }
     files
 }

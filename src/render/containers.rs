@@ -98,8 +98,8 @@ pub fn check_files(kafka: &mut Container, input: &Input<'_>, node: &Node<'_>, ha
         );
     }
 
-    let config = if tiered_storage::of(input.cluster, node).is_some() {
-        configure.push_str(&tiered_storage::configure_flags());
+    let config = if let Some(storage) = tiered_storage::of(input.cluster, node) {
+        configure.push_str(&tiered_storage::configure_flags(storage));
         tiered_storage::MERGED_CONFIG
     } else {
         MERGED_CONFIG

@@ -3,7 +3,7 @@
 
 use super::file_paths::{JAAS, KERBEROS, LISTENER_FILES};
 use super::input::Input;
-use super::{listener_properties, pod_additions};
+use super::{listener_properties, pod_additions, tiered_storage};
 use crate::model::cluster_state::format_key;
 use crate::model::pool::is_collector;
 use crate::model::{ClientAuth, ClientListener, Cluster, Node, Pool, ports};
@@ -223,6 +223,7 @@ fn options(input: &Input<'_>, node: &Node<'_>) -> String {
         modules(&listeners)
     ));
     options.extend(authentication_options(&listeners));
+    options.extend(tiered_storage::of(input.cluster, node).and_then(tiered_storage::trust_store_option));
     if input.cluster.jmx_exporter {
         options.push(format!(
             "{AGENT_IN_REVISION}={}:/etc/kafka/operator/jmx-exporter.yaml",

@@ -2,6 +2,9 @@
 //! partitions are left out: their number grows with the cluster, and the aggregated metrics and the resource's status
 //! have the same information. The agent adds metrics of the JVM by itself.
 
+use serde_json::json;
+use std::collections::BTreeMap;
+
 /// Text of the file. The first matching rule determines the name of a metric; an MBean without a matching rule isn't
 /// exported. `images/operator/metrics-agent` reads it, and supports only the features of the JMX exporter that are used
 /// here. The text is part of each pod's revision, so an edit restarts all nodes.
@@ -112,6 +115,44 @@ pub(super) const OPENED_CONNECTIONS_RULE: &str = r#"- pattern: "kafka.server<typ
   type: GAUGE
   labels: {listener: "$1", network_processor: "$2"}
 "#;
+
+/// The whole file. `plugin_domain` is the beginning of the JMX domains of a plugin for tiered storage.
+pub(super) fn file(plugin_domain: Option<&str>) -> String {
+    const EXCLUDED: &str = "excludeObjectNames:\n";
+
+    let of_kafka = [JMX_EXPORTER, OPENED_CONNECTIONS_RULE].concat();
+    let Some(domain) = plugin_domain else { return of_kafka };
+
+    // The list of included MBeans ends where that of the excluded ones begins.
+    let included = json!(format!("{domain}*:*"));
+    let excluded = json!(format!("{domain}*:partition=*,*"));
+    let mut text = of_kafka.replacen(EXCLUDED, &format!("- {included}\n{EXCLUDED}- {excluded}\n"), 1);
+
+    for labels in 0..=2 {
+        text += &plugin_rule(domain, labels, "-total", "COUNTER");
+        text += &plugin_rule(domain, labels, "", "GAUGE");
+    }
+    text
+}
+
+/// A rule for the attributes with this suffix, of MBeans that have this many properties after `type`.
+fn plugin_rule(domain: &str, labels: usize, suffix: &str, kind: &str) -> String {
+    let domain = domain.replace('.', r"\.");
+    let properties = ", ([^,=]+)=([^,]+)".repeat(labels);
+
+    // The groups are the domain, the type, a key and a value for each label, and the attribute.
+    let attribute = 3 + 2 * labels;
+    let keys = (3..attribute).step_by(2);
+    let labels: BTreeMap<String, String> = keys.map(|key| (format!("${key}"), format!("${}", key + 1))).collect();
+
+    let rule = json!({
+        "pattern": format!(r"({domain}[^<]*)<type=([^,]+){properties}><>([\w-]+{suffix})$"),
+        "name": format!("$1_$2_${attribute}"),
+        "type": kind,
+        "labels": labels,
+    });
+    format!("- {rule}\n")
+}
 
 #[cfg(test)]
 mod tests {

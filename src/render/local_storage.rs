@@ -20,6 +20,22 @@ pub fn cover_volumes(pod: &mut PodSpec, given: Option<&Resources>) {
     }
 }
 
+/// A cache gets full, so the scheduler has to find room for it. The user's own request or limit stays.
+pub fn request_for_cache(pod: &mut PodSpec, given: &Resources, bytes: u64) {
+    if given.requests.contains_key(RESOURCE) || given.limits.contains_key(RESOURCE) {
+        return;
+    }
+
+    if let Some(container) = pod.containers.first_mut() {
+        let requests = container
+            .resources
+            .get_or_insert_default()
+            .requests
+            .get_or_insert_default();
+        requests.insert(RESOURCE.to_owned(), Quantity(canonical(needed_mib([bytes]))));
+    }
+}
+
 /// A pod's limit is the sum of its containers' limits, unless that of an init container is larger. So one is sufficient.
 fn limit_of(pod: &mut PodSpec) -> Option<&mut Quantity> {
     let resources = pod.containers.first_mut()?.resources.as_mut()?;
@@ -36,7 +52,7 @@ fn size_on_disk(volume: &Volume) -> Option<u64> {
 }
 
 /// As the API server stores it, so that the rendered object equals the stored one.
-fn canonical(mib: u64) -> String {
+pub fn canonical(mib: u64) -> String {
     if mib.is_multiple_of(1024) {
         format!("{}Gi", mib / 1024)
     } else {

@@ -150,7 +150,8 @@ fn metadata(input: &Input<'_>, node: &Node<'_>) -> ObjectMeta {
 
     let mut annotations = node.pool.template.annotations.clone();
     annotations.insert("kubectl.kubernetes.io/default-container".into(), "kafka".into());
-    let has_plugin_secrets = tiered_storage::of(input.cluster, node).is_some_and(|storage| !storage.secrets.is_empty());
+    let has_plugin_secrets =
+        tiered_storage::of(input.cluster, node).is_some_and(|storage| storage.secret_names().next().is_some());
     if let Some(mark) = &input.addresses.listener_files
         && (volumes::has_files(input, node) || has_plugin_secrets)
     {

@@ -1,13 +1,14 @@
 //! The volumes and the init container that a broker needs for the plugin of tiered storage.
 
 use super::file_paths::DATA;
+use super::local_storage;
 use super::pod_additions;
-use super::tiered_storage::{CONFIG, PLUGIN, SECRETS, of};
-use super::volumes::{keys, mount, scratch, tools};
+use super::tiered_storage::{CA, CONFIG, PLUGIN, SECRETS, of};
+use super::volumes::{keys, mount, scratch, some_keys, tools};
 use super::workers::plugins;
 use crate::api::{Plugin, TieredStorage};
-use crate::model::tiered_storage::VOLUME_PREFIX;
-use crate::model::{Cluster, Node, names};
+use crate::model::tiered_storage::{CA_KEY, CACHE_DIRECTORY, VOLUME_PREFIX};
+use crate::model::{Cluster, Node, names, quantities};
 use k8s_openapi::api::core::v1::{Container, PodSpec};
 use std::collections::BTreeSet;
 
@@ -28,6 +29,17 @@ pub fn add_to_pod(pod: &mut PodSpec, cluster: &Cluster, node: &Node<'_>) {
         let name = volume_name(&format!("secret-{index}"));
         mounts.push(mount(&name, &format!("{SECRETS}/{secret}"), true));
         volumes.push(keys(&name, secret));
+    }
+
+    if let Some(secret) = &storage.ca_secret_name {
+        mounts.push(mount(&volume_name("ca"), CA, true));
+        volumes.push(some_keys(&volume_name("ca"), secret, &[CA_KEY]));
+    }
+    if let Some(bytes) = storage.cache_size.as_ref().and_then(quantities::bytes) {
+        let size = local_storage::canonical(bytes.div_ceil(1 << 20));
+        mounts.push(mount(&volume_name("cache"), CACHE_DIRECTORY, false));
+        volumes.push(scratch(&volume_name("cache"), &size));
+        local_storage::request_for_cache(pod, &node.pool.resources, bytes);
     }
 
     pod.service_account_name.clone_from(&storage.service_account_name);

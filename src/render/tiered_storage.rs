@@ -3,12 +3,13 @@
 use super::file_paths::TLS;
 use super::listener_properties::REPLICATION;
 use crate::api::TieredStorage;
-use crate::model::tiered_storage::PLUGIN_PREFIX;
+use crate::model::tiered_storage::{CA_KEY, PLUGIN_PREFIX, TRUST_STORE_OPTIONS};
 use crate::model::{Cluster, Node};
 use std::collections::BTreeMap;
 
 pub const PLUGIN: &str = "/etc/kafka/tiered-storage/plugin";
 pub const SECRETS: &str = "/etc/kafka/tiered-storage/secrets";
+pub const CA: &str = "/etc/kafka/tiered-storage/ca";
 /// A volume in memory, because the configuration has values of Secrets.
 pub const CONFIG: &str = "/etc/kafka/tiered-storage/config";
 /// The configuration that a broker with tiered storage starts with.
@@ -56,6 +57,18 @@ pub fn add_settings(all: &mut BTreeMap<String, String>, cluster: &Cluster, node:
 }
 
 /// For `node-init configure`.
-pub fn configure_flags() -> String {
-    format!(" --storage-plugin={PLUGIN} --storage-secrets={SECRETS} --to={MERGED_CONFIG}")
+pub fn configure_flags(storage: &TieredStorage) -> String {
+    let flags = format!(" --storage-plugin={PLUGIN} --storage-secrets={SECRETS} --to={MERGED_CONFIG}");
+    match storage.ca_secret_name {
+        Some(_) => format!("{flags} --storage-ca={CA}/{CA_KEY}"),
+        None => flags,
+    }
+}
+
+/// Makes the JVM read the options that `node-init configure` writes for the bucket's CA.
+pub fn trust_store_option(storage: &TieredStorage) -> Option<String> {
+    storage
+        .ca_secret_name
+        .is_some()
+        .then(|| format!("@{CONFIG}/{TRUST_STORE_OPTIONS}"))
 }

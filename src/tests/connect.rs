@@ -216,11 +216,6 @@ fn a_rejected_spec_leaves_the_workers_and_their_connectors_alone() {
             ("version", json!("4.0.0"), "doesn't know Kafka 4.0.0"),
             ("resources", json!({"limits": {"memory": "100Mi"}}), "at least 512Mi"),
             ("jvm", json!({"options": ["-javaagent:x"]}), "spec.jvm.options"),
-            (
-                "plugins",
-                json!([{"name": "a", "image": "a/b", "directory": "/"}]),
-                "root of the image",
-            ),
         ] {
             simulation.put_spec("KafkaConnect", "pipes", &json!({"cluster": "orders", field: value}));
             let message = says(simulation, "kafkaconnects", "pipes", "InvalidSpec").await;

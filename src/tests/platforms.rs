@@ -168,17 +168,3 @@ fn a_hibernated_cluster_has_no_problem() {
         assert_eq!(problems(&simulation), [""; 0]);
     });
 }
-
-#[test]
-fn archives_for_tiered_storage_without_egress_get_a_warning() {
-    let warning = |egress: Value| {
-        let plugin = json!({"archives": [{"url": "https://example.com/plugin.tgz", "sha512": "0"}]});
-        let storage = json!({"plugin": plugin, "className": "Manager", "egress": egress});
-        let mut resource = crate::model::validate::tests::valid_resource();
-        resource.spec.tiered_storage = serde_json::from_value(storage).unwrap();
-        crate::model::validate::blocked_download(&resource.spec)
-    };
-
-    assert!(warning(json!([])).is_some());
-    assert_eq!(warning(json!([{"ports": [443]}])), None);
-}

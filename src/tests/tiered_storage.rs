@@ -153,6 +153,78 @@ fn wrong_keys_halt_a_restart_unless_no_broker_can_read() {
     });
 }
 
+fn change_storage_class(simulation: &Simulation) {
+    let class = json!({"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {}, "provisioner": "x"});
+    simulation.put("storageclasses", "fast", class);
+    edit(simulation, |cluster| {
+        cluster["nodePools"][1]["storage"]["volumes"][0]["storageClassName"] = json!("fast");
+    });
+}
+
+#[test]
+fn one_upload_that_hangs_is_named_and_no_volume_is_replaced_although_reads_work() {
+    on_one_thread(async {
+        let mut simulation = tiered_cluster().await;
+        let before = simulation.taken().len();
+
+        simulation.kafka.state().bucket.hanging.insert(1);
+        minutes(&mut simulation, 20).await;
+        assert!(
+            status(&simulation).contains("has uploaded nothing of history-1 for"),
+            "{}",
+            health(&simulation)
+        );
+
+        change_storage_class(&simulation);
+        simulation.kill();
+        minutes(&mut simulation, 4).await;
+        assert_eq!(simulation.taken().len(), before);
+        assert_eq!(health(&simulation)["status"], "False");
+    });
+}
+
+#[test]
+fn one_unreadable_partition_is_named() {
+    on_one_thread(async {
+        let mut simulation = tiered_cluster().await;
+
+        simulation.kafka.state().bucket.unreadable.insert(2);
+        minutes(&mut simulation, 6).await;
+
+        assert!(
+            status(&simulation).contains("can't read history-2"),
+            "{}",
+            health(&simulation)
+        );
+    });
+}
+
+#[test]
+fn another_prefix_needs_consent_once_segments_are_uploaded() {
+    on_one_thread(async {
+        let mut simulation = tiered_cluster().await;
+        let before = simulation.taken().len();
+        simulation.kafka.state().bucket.is_all_local = true;
+
+        edit(&simulation, |cluster| {
+            cluster["tieredStorage"]["config"]["key.prefix"] = json!("new/")
+        });
+        minutes(&mut simulation, 3).await;
+        assert_eq!(simulation.taken().len(), before);
+        assert!(status(&simulation).contains("makes the uploaded segments unreadable"));
+        assert!(status(&simulation).contains("edits of tieredStorage are untested"));
+
+        edit(&simulation, |cluster| {
+            cluster["tieredStorage"]["allowedChanges"] = json!(["key.prefix"])
+        });
+        assert!(simulation.until(|now| now.taken().len() > before).await);
+
+        edit(&simulation, |cluster| cluster["tieredStorage"] = spec());
+        simulation.settle().await.unwrap();
+        assert!(!status(&simulation).contains("unreadable"));
+    });
+}
+
 #[test]
 fn a_bucket_that_is_down_is_reported_and_no_volume_is_replaced() {
     on_one_thread(async {
@@ -164,12 +236,7 @@ fn a_bucket_that_is_down_is_reported_and_no_volume_is_replaced() {
         assert_eq!(health(&simulation)["reason"], "TieredStorageFailing");
         assert!(simulation.is_ready());
 
-        let class =
-            json!({"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {}, "provisioner": "x"});
-        simulation.put("storageclasses", "fast", class);
-        edit(&simulation, |cluster| {
-            cluster["nodePools"][1]["storage"]["volumes"][0]["storageClassName"] = json!("fast");
-        });
+        change_storage_class(&simulation);
         simulation.kill();
         minutes(&mut simulation, 4).await;
         assert_eq!(simulation.taken().len(), before);

@@ -77,6 +77,9 @@ pub struct ConfigureArgs {
     /// Directory with a directory for each Secret that the plugin's settings refer to.
     #[arg(long)]
     pub storage_secrets: Option<PathBuf>,
+    /// File with the CA of the bucket. A trust store with it is written beside the configuration.
+    #[arg(long)]
+    pub storage_ca: Option<PathBuf>,
     /// Where the configuration goes.
     #[arg(long, default_value = "/tmp/server.properties")]
     pub to: PathBuf,

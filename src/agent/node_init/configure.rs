@@ -7,7 +7,7 @@
 
 use super::args::ConfigureArgs;
 use super::config_files::{read, unreadable};
-use super::{NodeInitError, node_address, storage_plugin};
+use super::{NodeInitError, node_address, storage_plugin, trust_store};
 use crate::render::{content_hash, is_starting_key};
 use std::collections::BTreeMap;
 use std::fs;
@@ -45,6 +45,9 @@ pub(crate) async fn run(args: &ConfigureArgs) -> Result<(), NodeInitError> {
 
     if let Some((plugin, secrets)) = args.storage_plugin.as_ref().zip(args.storage_secrets.as_ref()) {
         whole = format!("{whole}\n{}", storage_plugin::settings(&whole, plugin, secrets)?);
+    }
+    if let Some(ca) = &args.storage_ca {
+        trust_store::write(ca, &args.to).await?;
     }
 
     write(&args.to, &whole).map_err(|source| NodeInitError::WriteConfig {
@@ -118,6 +121,7 @@ mod tests {
             advertised_listeners: String::new(),
             storage_plugin: None,
             storage_secrets: None,
+            storage_ca: None,
             to: at("whole.properties"),
         };
         Mounted { dir, args }

@@ -36,6 +36,7 @@ mod stored_logs;
 #[cfg(test)]
 mod tests;
 mod trim;
+mod trust_store;
 
 #[derive(Clone, Debug, clap::Args)]
 pub struct Args {

@@ -8,7 +8,7 @@ use crate::cli::offline;
 use crate::controller::user::{credentials, principals, validation};
 use crate::controller::{connect, mirror};
 use crate::model::connect::SecretReference;
-use crate::model::validate::{backup, workers};
+use crate::model::validate::{backup, tiered_storage_warnings, workers};
 use crate::model::version::CATALOGUE;
 use crate::model::{Cluster, ValidationFacts, broker_keys};
 use crate::planner::acl::bindings;
@@ -44,6 +44,10 @@ fn cluster(id: ResourceId, resource: &ProductionKafka, problems: &mut Problems) 
         _ => ["a", "b", "c"].map(str::to_owned).into(),
     };
     let facts = offline::facts("cluster.local", zones);
+    for warning in tiered_storage_warnings(&resource.spec, &facts) {
+        problems.add_message(id, Severity::Warning, "spec.tieredStorage", &warning.message);
+    }
+
     let cluster = offline::validated(resource, &facts)
         .map_err(|findings| problems.add_findings(id, findings))
         .ok()?;

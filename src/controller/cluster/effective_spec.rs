@@ -159,8 +159,8 @@ impl SpecReview<'_> {
         if let Some(note) = validate::empty_zones(&resource.spec, &facts) {
             publish_event(context, resource, EventType::Warning, "ZoneWithoutNodes", &note).await;
         }
-        if let Some(note) = validate::blocked_download(&resource.spec) {
-            publish_event(context, resource, EventType::Warning, "EgressMissing", note).await;
+        for warning in validate::tiered_storage_warnings(&resource.spec, &facts) {
+            publish_event(context, resource, EventType::Warning, warning.reason, &warning.message).await;
         }
         for finding in validate::tolerated(&resource.spec, &facts) {
             let note = format!("accepted by an earlier version of the operator: {finding}");

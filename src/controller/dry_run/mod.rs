@@ -127,9 +127,9 @@ pub async fn draft_with_request(
     };
 
     preview.notes.extend(validate::empty_zones(&resource.spec, &facts));
-    preview
-        .notes
-        .extend(validate::blocked_download(&resource.spec).map(str::to_owned));
+    for warning in validate::tiered_storage_warnings(&resource.spec, &facts) {
+        preview.notes.push(warning.message);
+    }
     if let Some(before) = &before {
         let users = context.stores.users.naming(&key).objects;
         preview.lost_access = users::notes(&users, &before.spec, &resource.spec);

@@ -55,7 +55,7 @@ use kube::ResourceExt;
 pub use kubernetes_names::is_dns_label;
 pub use ratcheting::tolerated;
 use std::collections::BTreeMap;
-pub(crate) use tiered_storage::blocked_download;
+pub(crate) use tiered_storage::tiered_storage_warnings;
 
 /// Returns the validated cluster, or everything that is wrong with the resource.
 pub fn validate(resource: &ProductionKafka, facts: &ValidationFacts) -> Result<Cluster, Findings> {

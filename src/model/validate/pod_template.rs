@@ -6,6 +6,7 @@ use super::findings::Findings;
 use super::jvm::names_secret;
 use super::kubernetes_names::is_dns_label;
 use super::{metadata, objects};
+use crate::api::TieredStorage;
 use crate::api::{DnsConfig, ExtraVariable, ExtraVolume, LEAST_WORKER_GRACE_PERIOD, PodTemplate, ProductionKafkaSpec};
 use k8s_openapi::api::core::v1::{HostAlias, TopologySpreadConstraint};
 use std::collections::BTreeSet;
@@ -313,7 +314,7 @@ fn secret(volume: &ExtraVolume, path: &str, facts: &ValidationFacts, findings: &
 /// Secrets that the pods of the cluster mount because the user wants them to.
 pub fn secrets(spec: &ProductionKafkaSpec) -> impl Iterator<Item = &str> {
     let volumes = spec.node_pools.iter().flat_map(|pool| &pool.template.volumes);
-    let of_plugin = spec.tiered_storage.iter().flat_map(|storage| &storage.secrets);
+    let of_plugin = spec.tiered_storage.iter().flat_map(TieredStorage::secret_names);
     volumes
         .filter_map(|volume| Some(volume.secret.as_ref()?.secret_name.as_str()))
         .chain(of_plugin.map(String::as_str))

@@ -3,7 +3,7 @@
 
 use super::facts::ValidationFacts;
 use super::findings::{Finding, Findings};
-use super::{broker_config, classes, image, jvm, objects, sizes};
+use super::{broker_config, classes, image, jvm, objects, sizes, tiered_storage};
 use crate::api::{ProductionKafkaSpec, Workload};
 use crate::model::{KafkaVersion, broker_keys, quantities};
 
@@ -40,12 +40,13 @@ fn violations(spec: &ProductionKafkaSpec, version: Option<KafkaVersion>) -> Find
     for pool in &spec.node_pools {
         objects::pool(pool, &mut findings);
         sizes::pool(pool, &mut findings);
-        sizes::local_storage(pool, spec.tiered_storage.is_some(), &mut findings);
+        sizes::local_storage(pool, spec.tiered_storage.as_ref(), &mut findings);
     }
     for listener in &spec.listeners {
         objects::listener(listener, &mut findings);
     }
     objects::monitoring(&spec.monitoring, &mut findings);
+    tiered_storage::check_later_rules(spec, &mut findings);
 
     if let Some(version) = version {
         settings(spec, version, &mut findings);

@@ -2,6 +2,7 @@
 //! The usual cause is a wrong unit: `500M` of CPU, or `100m` of storage.
 
 use super::findings::Findings;
+use crate::api::TieredStorage;
 use crate::api::{ExtraVolume, NodePool, Quantity, Role};
 use crate::model::local_storage::{NODE_VOLUMES, PLUGIN_VOLUME, RESOURCE, covers, needed_mib};
 use crate::model::quantities;
@@ -53,16 +54,20 @@ pub fn pool(pool: &NodePool, findings: &mut Findings) {
 }
 
 /// Rejects a limit for local storage that the pod's volumes can exceed. The kubelet's eviction ignores disruption budgets.
-pub fn local_storage(pool: &NodePool, has_tiered_storage: bool, findings: &mut Findings) {
+pub fn local_storage(pool: &NodePool, tiered_storage: Option<&TieredStorage>, findings: &mut Findings) {
     let Some(limit) = pool.resources.limits.get(RESOURCE) else {
         return;
     };
 
-    let has_plugin = has_tiered_storage && pool.roles.contains(&Role::Broker);
     let size_of = |volume: &ExtraVolume| quantities::bytes(volume.empty_dir.as_ref()?.size_limit.as_ref()?);
     let mut volumes: Vec<u64> = pool.template.volumes.iter().filter_map(size_of).collect();
     volumes.push(NODE_VOLUMES);
-    volumes.extend(has_plugin.then_some(PLUGIN_VOLUME));
+    if let Some(storage) = tiered_storage
+        && pool.roles.contains(&Role::Broker)
+    {
+        volumes.push(PLUGIN_VOLUME);
+        volumes.extend(storage.cache_size.as_ref().and_then(quantities::bytes));
+    }
 
     let needed = needed_mib(volumes);
     if quantities::bytes(limit).is_some_and(|bytes| !covers(bytes, needed)) {

@@ -4,7 +4,7 @@ use super::facts::ValidationFacts;
 use super::findings::Findings;
 use super::pod_template::Workload;
 use super::{image, jvm, logging, objects, pod_template};
-use crate::api::{KafkaConnectSpec, KafkaConnectorSpec, Plugin, PodTemplate, WorkerPods};
+use crate::api::{KafkaConnectSpec, KafkaConnectorSpec, PodTemplate, WorkerPods};
 use crate::model::connect::SecretReference;
 use crate::model::{KafkaVersion, quantities};
 use std::collections::BTreeMap;
@@ -106,7 +106,11 @@ pub fn connect(spec: &KafkaConnectSpec, facts: &ValidationFacts) -> Findings {
     let mut findings = pods_with_secrets(&spec.version, &spec.pods, "spec", facts, &spec.secrets);
 
     for plugin in &spec.plugins {
-        plugin_source(plugin, &format!("spec.plugins[{}]", plugin.name), &mut findings);
+        image::check_at(
+            plugin.image.as_deref(),
+            &format!("spec.plugins[{}].image", plugin.name),
+            &mut findings,
+        );
     }
 
     for name in &spec.secrets {
@@ -123,21 +127,6 @@ pub fn connect(spec: &KafkaConnectSpec, facts: &ValidationFacts) -> Findings {
 
     references(&spec.config, spec, facts, &mut findings);
     findings
-}
-
-pub(super) fn plugin_source(plugin: &Plugin, path: &str, findings: &mut Findings) {
-    image::check_at(plugin.image.as_deref(), &format!("{path}.image"), findings);
-
-    let is_root = plugin
-        .directory
-        .as_ref()
-        .is_some_and(|directory| directory.trim_matches(['/', '.']).is_empty());
-    if is_root {
-        findings.add(
-            format!("{path}.directory"),
-            "can't be the root of the image: put the jars into a directory",
-        );
-    }
 }
 
 pub(super) fn mounted_secret(name: &str, path: &str, facts: &ValidationFacts, findings: &mut Findings) {

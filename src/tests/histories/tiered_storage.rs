@@ -13,6 +13,9 @@ pub enum TieredEvent {
     BucketDown,
     Loading(i32),
     Rejected(i32),
+    Hanging(i32),
+    Unreadable(i32),
+    Cache(u8),
 }
 
 pub fn events() -> impl Strategy<Value = TieredEvent> {
@@ -23,6 +26,9 @@ pub fn events() -> impl Strategy<Value = TieredEvent> {
         2 => Just(TieredEvent::BucketDown),
         1 => (100..103).prop_map(TieredEvent::Loading),
         1 => (100..103).prop_map(TieredEvent::Rejected),
+        1 => (0..3).prop_map(TieredEvent::Hanging),
+        1 => (0..3).prop_map(TieredEvent::Unreadable),
+        1 => (1..3_u8).prop_map(TieredEvent::Cache),
     ]
 }
 
@@ -43,6 +49,14 @@ pub fn happen(world: &mut World, event: TieredEvent) {
         TieredEvent::BucketDown => simulation.kafka.state().bucket.is_down = true,
         TieredEvent::Loading(broker) => drop(simulation.kafka.state().bucket.loading.insert(broker)),
         TieredEvent::Rejected(broker) => drop(simulation.kafka.state().bucket.rejected.insert(broker)),
+        TieredEvent::Hanging(partition) => drop(simulation.kafka.state().bucket.hanging.insert(partition)),
+        TieredEvent::Unreadable(partition) => drop(simulation.kafka.state().bucket.unreadable.insert(partition)),
+        TieredEvent::Cache(gib) => {
+            let mut storage = spec();
+            storage["cacheSize"] = format!("{gib}Gi").into();
+            storage["metricsDomain"] = "com.example".into();
+            world.edit("tieredStorage", storage);
+        }
     }
     Simulation::pass_time(60);
 }

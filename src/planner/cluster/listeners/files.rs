@@ -8,6 +8,7 @@
 //! without salt, anywhere but in a Secret.
 
 use super::secret_action::SecretAction;
+use crate::api::TieredStorage;
 use crate::model::age::is_recent;
 use crate::model::{ChainIssuers, ClientAuth, ClientListener, Cluster, ObservedListeners};
 use crate::pki::{inspect, issuers};
@@ -98,7 +99,7 @@ fn sources(cluster: &Cluster) -> Vec<(&str, Source<'_>)> {
 }
 
 fn plugin_secrets(cluster: &Cluster) -> BTreeSet<&str> {
-    let secrets = cluster.tiered_storage.iter().flat_map(|storage| &storage.secrets);
+    let secrets = cluster.tiered_storage.iter().flat_map(TieredStorage::secret_names);
     secrets.map(String::as_str).collect()
 }
 
