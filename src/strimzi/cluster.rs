@@ -46,7 +46,7 @@ pub fn convert(
         .then(|| [format!("{old}-kafka-bootstrap"), format!("{old}-kafka-brokers")]);
 
     let spec = json!({
-        "version": pods::version(kafka, "/spec/kafka/version"),
+        "version": tiered_storage::version(kafka, tiered_storage.as_ref()),
         "nodePools": pools,
         "highAvailability": merged(defaults.replication.high_availability(), rack(kafka)),
         "maintenance": defaults.replication.maintenance(),

@@ -1,7 +1,10 @@
 //! Converts `spec.kafka.tieredStorage`. Strimzi has the plugin in its Kafka image, from which the operator copies it.
 
 use super::fields::Source;
+use super::pods;
 use super::weight::Weight;
+use crate::model::version::CATALOGUE;
+use crate::model::{KafkaVersion, aiven_plugin};
 use serde_json::{Value, json};
 
 const PATH: &str = "/spec/kafka/tieredStorage";
@@ -28,6 +31,34 @@ pub fn convert(kafka: &mut Source) -> Option<Value> {
         "config": kafka.settings(&manager("config")),
         "egress": [{"ports": [443]}],
     }))
+}
+
+/// The version of Kafka for the new cluster. `storage` is the result of [`convert`].
+pub fn version(kafka: &mut Source, storage: Option<&Value>) -> String {
+    const VERSION: &str = "/spec/kafka/version";
+
+    let class = storage.and_then(|storage| storage.get("className"));
+    let class = class.unwrap_or_else(|| kafka.get(&format!("{PATH}/remoteStorageManager/className")));
+
+    // The plugin works on the version that runs now, so that one stays if this operator has it.
+    let running = kafka.get(VERSION).as_str().and_then(KafkaVersion::release);
+    let stays = running.is_some_and(|running| CATALOGUE.iter().any(|known| known.minor() == running.minor()));
+
+    match aiven_plugin::newest_kafka() {
+        Some(newest) if class == aiven_plugin::CLASS && !stays => {
+            kafka.take(VERSION);
+            kafka.note(
+                Weight::Breaks,
+                VERSION,
+                format!(
+                    "becomes {newest}, the newest version on which Aiven's plugin 1.1.1 loads: check your version of the \
+                     plugin (docs/tiered-storage.md); clients must be of Kafka 2.1 or later"
+                ),
+            );
+            newest.to_string()
+        }
+        _ => pods::version(kafka, VERSION),
+    }
 }
 
 /// The directory that has all entries of a class path, unless that would include Kafka's own jars.
@@ -57,6 +88,22 @@ fn common_directory(class_path: &str) -> Option<String> {
 mod tests {
     use super::*;
     use crate::strimzi::fields::without_empty;
+
+    #[test]
+    fn a_cluster_with_aivens_plugin_gets_a_kafka_on_which_it_loads() {
+        for (class, running, expected) in [
+            (aiven_plugin::CLASS, Some("4.1.1"), "4.3.2"),
+            (aiven_plugin::CLASS, None, "4.3.2"),
+            (aiven_plugin::CLASS, Some("4.2.0"), "4.2.2"),
+            ("a.B", Some("4.1.1"), "4.4.0"),
+        ] {
+            let spec = json!({"kafka": {"version": running}});
+            let object = json!({"apiVersion": "kafka.strimzi.io/v1", "kind": "Kafka", "metadata": {}, "spec": spec});
+            let mut source = Source::new(serde_json::from_value(object).unwrap());
+
+            assert_eq!(version(&mut source, Some(&json!({"className": class}))), expected);
+        }
+    }
 
     #[test]
     fn the_plugin_comes_from_the_directory_of_its_class_path() {
