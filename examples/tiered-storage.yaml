@@ -1,7 +1,5 @@
-# A cluster that keeps a year of one topic in an S3 bucket, and six hours of it on its volumes. It uses Aiven's plugin,
-# which no test of this project has run. Replace the image by one that has the plugin's jars, and create the Secret:
-#
-#   kubectl -n kafka create secret generic tier --from-file=id --from-file=key
+# A cluster that keeps a year of one topic in an S3 bucket, and six hours of it on its volumes, with Aiven's plugin.
+# docs/tiered-storage.md has the commands that fill in both checksums and create the Secret.
 apiVersion: productionkafka.dev/v1alpha1
 kind: ProductionKafka
 metadata:
@@ -22,7 +20,12 @@ spec:
   listeners:
   - {name: scram, port: 9094, authentication: {type: ScramSha512}}
   tieredStorage:
-    plugin: {image: "registry.example.com/tiered-storage-plugin:1", directory: /plugin}
+    plugin:
+      archives:
+      - url: https://github.com/Aiven-Open/tiered-storage-for-apache-kafka/releases/download/v1.1.1/core-1.1.1.tgz
+        sha512: "00000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000"
+      - url: https://github.com/Aiven-Open/tiered-storage-for-apache-kafka/releases/download/v1.1.1/s3-1.1.1.tgz
+        sha512: "00000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000"
     className: io.aiven.kafka.tieredstorage.RemoteStorageManager
     config:
       chunk.size: 4194304
@@ -32,6 +35,15 @@ spec:
       storage.s3.region: us-east-1
       storage.aws.access.key.id: "${secret:tier:id}"
       storage.aws.secret.access.key: "${secret:tier:key}"
+      # Without these limits in milliseconds, a request to the bucket can hang for ever.
+      storage.s3.api.call.attempt.timeout: 60000
+      storage.s3.api.call.timeout: 180000
+      fetch.chunk.cache.class: io.aiven.kafka.tieredstorage.fetch.cache.DiskChunkCache
+      fetch.chunk.cache.path: /var/lib/kafka/plugin-cache
+      fetch.chunk.cache.size: 17179869184
+      fetch.chunk.cache.prefetch.max.size: 16777216
+    cacheSize: 20Gi
+    metricsDomain: aiven.kafka.server.tieredstorage
     secrets: [tier]
     egress: [{ports: [443]}]
 ---
