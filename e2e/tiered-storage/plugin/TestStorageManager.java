@@ -5,6 +5,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.server.log.remote.storage.LogSegmentData;
@@ -16,15 +17,19 @@ import org.apache.kafka.server.log.remote.storage.RemoteStorageManager;
 /** Stores each segment as two objects: its records, and its indexes with their lengths. It is only for tests. */
 public final class TestStorageManager implements RemoteStorageManager {
     private Bucket bucket;
+    private SegmentCache cache;
 
     @Override
     public void configure(Map<String, ?> config) {
         bucket = new Bucket(config);
+        cache = new SegmentCache(Path.of(config.get("cache.path").toString()));
     }
 
     @Override
     public Optional<RemoteLogSegmentMetadata.CustomMetadata> copyLogSegmentData(
             RemoteLogSegmentMetadata segment, LogSegmentData data) throws RemoteStorageException {
+        Faults.inject("copy", segment);
+
         ByteArrayOutputStream indexes = new ByteArrayOutputStream();
         try (DataOutputStream out = new DataOutputStream(indexes)) {
             for (IndexType type : IndexType.values()) {
@@ -65,15 +70,34 @@ public final class TestStorageManager implements RemoteStorageManager {
     @Override
     public InputStream fetchLogSegment(RemoteLogSegmentMetadata segment, int start, int end)
             throws RemoteStorageException {
+        Faults.inject("fetch", segment);
+
         try {
-            return bucket.get(key(segment, "log"), start + "-" + end);
+            return new ByteArrayInputStream(records(segment), start, end - start + 1);
         } catch (IOException error) {
             throw new RemoteStorageException(error);
         }
     }
 
+    private byte[] records(RemoteLogSegmentMetadata segment) throws IOException, RemoteStorageException {
+        String name = segment.remoteLogSegmentId().id().toString();
+        Optional<byte[]> cached = cache.get(name);
+        if (cached.isPresent()) {
+            return cached.get();
+        }
+
+        try (InputStream object = bucket.get(key(segment, "log"), "0-")) {
+            byte[] records = object.readAllBytes();
+            cache.put(name, records);
+            return records;
+        }
+    }
+
     @Override
     public InputStream fetchIndex(RemoteLogSegmentMetadata segment, IndexType wanted) throws RemoteStorageException {
+        boolean isForNewReplica = wanted == IndexType.LEADER_EPOCH || wanted == IndexType.PRODUCER_SNAPSHOT;
+        Faults.inject(isForNewReplica ? "state" : "index", segment);
+
         byte[] index = new byte[0];
         try (DataInputStream in = new DataInputStream(bucket.get(key(segment, "indexes"), "0-"))) {
             for (int position = 0; position <= wanted.ordinal(); position++) {
@@ -91,6 +115,8 @@ public final class TestStorageManager implements RemoteStorageManager {
 
     @Override
     public void deleteLogSegmentData(RemoteLogSegmentMetadata segment) throws RemoteStorageException {
+        Faults.inject("delete", segment);
+
         try {
             bucket.delete(key(segment, "log"));
             bucket.delete(key(segment, "indexes"));

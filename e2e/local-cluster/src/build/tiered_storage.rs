@@ -1,12 +1,36 @@
 //! A storage manager for tiered storage, and the client that judges what Kafka has kept.
 
 use std::path::PathBuf;
+use std::process::Command;
 
 use anyhow::Result;
 
-use super::{cached, java, mirror, packages};
+use super::{cached, java, mirror, packages, servers};
 use crate::versions::DEFAULT_KAFKA;
-use crate::{digest, paths};
+use crate::{digest, exec, paths};
+
+pub const IMAGE: &str = "localhost/storage-plugin:1";
+
+/// An image that has the jars of these files at its root, like those that are made for Strimzi.
+pub fn image(files: &[PathBuf], checksums: &str) -> Result<PathBuf> {
+    servers::build(IMAGE, checksums, |layer| {
+        std::fs::create_dir_all(layer)?;
+        for file in files {
+            if file.extension() == Some("jar".as_ref()) {
+                exec::quietly(Command::new("cp").arg(file).arg(layer))?;
+            } else {
+                exec::quietly(
+                    Command::new("tar")
+                        .args(["--strip-components=1", "-xf"])
+                        .arg(file)
+                        .arg("-C")
+                        .arg(layer),
+                )?;
+            }
+        }
+        Ok(())
+    })
+}
 
 pub fn plugin() -> Result<PathBuf> {
     jar("plugin")

@@ -36,6 +36,16 @@ pub const S3: ServerPod = ServerPod {
 exec versitygw --access suite --secret "$PASSWORD" --quiet posix --sidecar /tmp/attributes /data"#,
 };
 
+/// An S3 server with TLS. It downloads its certificate and key from [`PLUGINS`].
+pub const S3_WITH_TLS: ServerPod = ServerPod {
+    name: "bucket",
+    port: 7070,
+    script: r#"mkdir -p /data/lake /tmp/attributes
+until wget -O /tmp/tls.pem http://plugins:8080/tls.pem; do sleep 1; done
+exec versitygw --cert /tmp/tls.pem --key /tmp/tls.pem --access suite --secret "$PASSWORD" --quiet \
+  posix --sidecar /tmp/attributes /data"#,
+};
+
 /// It needs the image `applications::MYSQL`. It is down while the file `/data/down` exists.
 pub const MYSQL: ServerPod = ServerPod {
     name: "mysql",

@@ -1,11 +1,13 @@
 //! A mirror and a restore bring a tiered topic to a cluster whose disk is too small for it.
 
-use super::fixture::{KEYS, RESTART_TIMEOUT, SEGMENT_BYTES, TieredCluster, client, install_client, tuning};
+use super::fixture::{FIRST_KAFKA, RESTART_TIMEOUT, SEGMENT_BYTES, TieredCluster, client, install_client, tuning};
+use super::storage_plugin::KEYS;
 use crate::harness::kafka_tools::Admin;
-use crate::harness::server_pod::{self, S3};
+use crate::harness::server_pod::S3;
 use crate::harness::{diagnosis, resources};
 use crate::suites::incidents::fixture::{self as source, CLUSTER, TIMEOUT, broker_pool};
 use anyhow::{Result, ensure};
+use local_cluster::build::tiered_storage::IMAGE;
 use serde_json::{Value, json};
 
 pub const NAMESPACE: &str = "tiered-target";
@@ -39,14 +41,20 @@ fn start_target<'a>(cluster: &TieredCluster<'a>) -> Result<Admin<'a>> {
     let context = cluster.context;
     resources::clean(context, NAMESPACE)?;
     context.restricted_namespace(NAMESPACE)?;
-    server_pod::s3_keys(context, NAMESPACE, KEYS)?;
+    cluster.storage.create_secrets(context, NAMESPACE)?;
 
+    let mut storage = cluster.storage.spec("target");
+    json_patch::merge(
+        &mut storage,
+        &json!({"plugin": {"archives": null, "image": IMAGE, "directory": "/"}}),
+    );
     let spec = json!({
         "nodePools": [resources::pool("controllers", "Controller", 1), broker_pool("brokers", 1, &[VOLUME])],
         "highAvailability": {"replicationFactor": 1, "minInSyncReplicas": 1},
         "listeners": [{"name": "scram", "port": 9094, "authentication": {"type": "ScramSha512"}}],
         "tuning": tuning(),
-        "tieredStorage": cluster.storage("target"),
+        "tieredStorage": storage,
+        "version": FIRST_KAFKA,
     });
     apply(cluster, NAMESPACE, "ProductionKafka", CLUSTER, &spec)?;
     resources::wait_ready(context, NAMESPACE, "pk/orders", 2 * TIMEOUT)?;

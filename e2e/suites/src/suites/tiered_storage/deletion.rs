@@ -92,7 +92,7 @@ pub fn switch_off(cluster: &TieredCluster<'_>) -> Result<()> {
     ensure!(cluster.objects(HISTORY)? == objects && cluster.restarted(&before)?.is_empty());
     cluster.read_history()?;
 
-    kafka.edit(&json!({"tieredStorage": cluster.storage(CLUSTER)}))?;
+    kafka.edit(&json!({"tieredStorage": cluster.storage.spec(CLUSTER)}))?;
     for topic in kafka
         .kubectl(&["get", "kafkatopics", "-o=jsonpath={.items[*].metadata.name}"])?
         .split_whitespace()

@@ -1,6 +1,7 @@
 //! Wrong settings, and a bucket that is down.
 
-use super::fixture::{HEALTH, KEYS, TieredCluster, tiered_config};
+use super::fixture::{HEALTH, TieredCluster, tiered_config};
+use super::storage_plugin::KEYS;
 use crate::harness::{documented, server_pod};
 use crate::suites::incidents::fixture::{CLUSTER, NAMESPACE, TIMEOUT};
 use anyhow::{Result, ensure};
@@ -65,7 +66,7 @@ pub fn wrong_plugin(cluster: &TieredCluster<'_>) -> Result<()> {
             json!({"tieredStorage/plugin/archives/0/sha512": "0".repeat(128)}),
         ),
     ] {
-        let correction = json!({"tieredStorage": cluster.storage(CLUSTER)});
+        let correction = json!({"tieredStorage": cluster.storage.spec(CLUSTER)});
         stops_at_one_broker(
             cluster,
             cause,
@@ -74,6 +75,48 @@ pub fn wrong_plugin(cluster: &TieredCluster<'_>) -> Result<()> {
         )?;
     }
     Ok(())
+}
+
+pub fn harmful_edits(cluster: &TieredCluster<'_>) -> Result<()> {
+    let kafka = &cluster.kafka;
+    let before = cluster.processes()?;
+
+    for (edit, message) in [
+        (
+            json!({"tieredStorage": cluster.storage.spec("other")}),
+            "makes the uploaded segments unreadable",
+        ),
+        (
+            json!({"tieredStorage/config/fetch.chunk.cache.path": "/var/lib/kafka/data-0"}),
+            "a plugin may empty it",
+        ),
+    ] {
+        kafka.edit(&edit)?;
+        let rejected = kafka.wait_status("nextAction", message);
+
+        kafka.edit(&json!({"tieredStorage": cluster.storage.spec(CLUSTER)}))?;
+        cluster.wait_ready()?;
+        rejected?;
+    }
+
+    ensure!(cluster.restarted(&before)?.is_empty(), "a node has restarted");
+    Ok(())
+}
+
+/// Nothing is due for upload, and the cache has the records that the operator has read so far.
+pub fn outage_behind_cache(cluster: &TieredCluster<'_>) -> Result<()> {
+    cluster.kafka.wait_status(HEALTH, "True")?;
+
+    cluster.without_bucket(|| {
+        cluster.wait_problem("from the bucket", Instant::now())?;
+        cluster
+            .kafka
+            .plugin
+            .expect("replace orders --node 101", 3, &["need the bucket"])
+            .map(drop)
+    })?;
+
+    cluster.kafka.wait_status(HEALTH, "True")
 }
 
 pub fn outage(cluster: &TieredCluster<'_>) -> Result<()> {

@@ -1,14 +1,15 @@
 //! The cluster, its bucket and plugin, and the client that writes and judges records.
 
+use super::storage_plugin::StoragePlugin;
 use crate::harness::kafka_tools::Admin;
-use crate::harness::server_pod::{self, PLUGINS, S3};
+use crate::harness::server_pod::S3_WITH_TLS;
 use crate::harness::{Context, resources};
 use crate::suites::incidents::fixture::{CLUSTER, NAMESPACE, TIMEOUT, TestCluster, pod};
 use anyhow::{Context as _, Result, anyhow, ensure};
 use local_cluster::build::tiered_storage;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// The cluster is upgraded from it.
 pub const FIRST_KAFKA: &str = "4.3.2";
@@ -16,7 +17,6 @@ pub const HISTORY: &str = "history";
 /// With the aborted ones, they have 240 MB.
 pub const RECORDS: u64 = 20_000;
 pub const SEGMENT_BYTES: u64 = 2 << 20;
-pub const KEYS: &str = "tier";
 pub const HEALTH: &str = "conditions[?(@.type==\"TieredStorageHealthy\")].status";
 pub const RESTART_TIMEOUT: Duration = Duration::from_mins(12);
 
@@ -25,7 +25,7 @@ const CLIENT: &str = "/tmp/history.jar";
 pub struct TieredCluster<'a> {
     pub context: &'a Context,
     pub kafka: TestCluster<'a>,
-    checksum: String,
+    pub storage: StoragePlugin,
 }
 
 /// Kafka looks at its segments every few seconds instead of minutes.
@@ -65,49 +65,43 @@ pub fn client(admin: &Admin<'_>, command: &str, topic: &str, argument: &str) -> 
 impl<'a> TieredCluster<'a> {
     /// The cluster doesn't have tiered storage yet.
     pub fn start(context: &'a Context) -> Result<Self> {
-        let jar = tiered_storage::plugin()?;
         let spec = json!({"version": FIRST_KAFKA, "tuning": tuning(), "maintenance": {"canarySoak": "5s"}});
         let kafka = TestCluster::start_with(context, 3, &["1Gi"], &spec)?;
         install_client(&kafka.admin)?;
 
-        server_pod::start(context, NAMESPACE, &[S3, PLUGINS])?;
-        server_pod::s3_keys(context, NAMESPACE, KEYS)?;
-
-        let checksum = context.sh(&format!("sha512sum < '{}' | cut -c-128", jar.display()))?;
-        let checksum = checksum.trim().to_owned();
-        let upload = "sh -c 'cat > /data/plugin.jar && sha512sum /data/plugin.jar'";
-        context.wait_until("the server has the plugin", TIMEOUT, || {
-            let stored = context.sh(&format!(
-                "kubectl -n {NAMESPACE} exec -i plugins -- {upload} < '{}'",
-                jar.display()
-            ))?;
-            Ok(stored.starts_with(&checksum).then_some(()))
-        })?;
-
+        let storage = StoragePlugin::start(context)?;
+        storage.create_secrets(context, NAMESPACE)?;
         Ok(Self {
             context,
             kafka,
-            checksum,
+            storage,
         })
     }
 
-    /// `spec.tieredStorage` for a cluster that keeps its objects under `prefix`.
-    pub fn storage(&self, prefix: &str) -> Value {
-        let url = format!("http://plugins.{NAMESPACE}.svc:{}/plugin.jar", PLUGINS.port);
-        json!({
-            "plugin": {"archives": [{"url": url, "sha512": self.checksum}]},
-            "className": "TestStorageManager",
-            "config": {
-                "endpoint": format!("http://s3.{NAMESPACE}.svc:{}", S3.port),
-                "region": "us-east-1",
-                "bucket": "lake",
-                "prefix": prefix,
-                "access.key": "${secret:tier:AWS_ACCESS_KEY_ID}",
-                "secret.key": "${secret:tier:AWS_SECRET_ACCESS_KEY}",
-            },
-            "secrets": [KEYS],
-            "egress": [{"ports": [S3.port, PLUGINS.port]}],
-        })
+    pub fn in_broker(&self, broker: i32, line: &str) -> Result<String> {
+        self.kafka.kubectl(&["exec", &pod(broker), "--", "sh", "-c", line])
+    }
+
+    /// `query` is empty for all metrics.
+    pub fn metrics(&self, broker: i32, query: &str) -> Result<String> {
+        let path = format!(
+            "/api/v1/namespaces/{NAMESPACE}/pods/{}:9404/proxy/metrics{query}",
+            pod(broker)
+        );
+        self.context.kubectl(&["get", "--raw", &path])
+    }
+
+    /// Waits until the status has a problem with this text, for as long as the manual says that it can take.
+    pub fn wait_problem(&self, text: &str, since: Instant) -> Result<()> {
+        let timeout = Duration::from_mins(20).saturating_sub(since.elapsed());
+        self.context.wait_until(text, timeout, || {
+            let problems = self.kafka.status("tieredStorage.problems")?;
+            ensure!(problems.contains(text), "the problems are {problems}");
+            Ok(Some(()))
+        })?;
+
+        println!("          after at most {} s: {text}", since.elapsed().as_secs());
+        Ok(())
     }
 
     pub fn apply_topic(&self, name: &str, partitions: u32, config: &Value) -> Result<()> {
@@ -160,12 +154,14 @@ impl<'a> TieredCluster<'a> {
     }
 
     fn on_server(&self, line: &str) -> Result<String> {
-        self.kafka.kubectl(&["exec", "s3", "--", "sh", "-c", line])
+        self.kafka.kubectl(&["exec", S3_WITH_TLS.name, "--", "sh", "-c", line])
     }
 
-    /// The number of a topic's objects. Each segment has two.
+    /// The number of a topic's objects. Each segment has at least two.
     pub fn objects(&self, topic: &str) -> Result<u64> {
-        let printed = self.on_server(&format!("ls /data/lake/{CLUSTER}/{topic} 2>/dev/null | wc -l"))?;
+        let printed = self.on_server(&format!(
+            "find /data/lake/{CLUSTER}/{topic}* -type f 2>/dev/null | wc -l"
+        ))?;
         Ok(printed.trim().parse()?)
     }
 
@@ -187,11 +183,7 @@ impl<'a> TieredCluster<'a> {
     /// The bytes that a broker's process has copied from leaders.
     pub fn copied_bytes(&self, broker: i32) -> Result<f64> {
         let name = "kafka_server_brokertopicmetrics_replicationbytesin";
-        let path = format!(
-            "/api/v1/namespaces/{NAMESPACE}/pods/{}:9404/proxy/metrics?name[]={name}",
-            pod(broker)
-        );
-        let text = self.context.kubectl(&["get", "--raw", &path])?;
+        let text = self.metrics(broker, &format!("?name[]={name}"))?;
 
         let prefix = format!("{name}_total ");
         let value = text.lines().find_map(|line| line.strip_prefix(&prefix));

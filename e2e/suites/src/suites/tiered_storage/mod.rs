@@ -6,6 +6,8 @@ mod faults;
 mod fixture;
 mod operations;
 mod setup;
+mod single_faults;
+mod storage_plugin;
 
 use super::incidents::fixture::NAMESPACE;
 use crate::harness::suite::Suite;
@@ -13,6 +15,7 @@ use crate::harness::{Context, Report, resources};
 use anyhow::Result;
 use fixture::TieredCluster;
 use local_cluster::versions::DEFAULT_KAFKA;
+use storage_plugin::{AIVEN_ARCHIVES, Kind};
 
 pub const SUITE: Suite = Suite {
     name: "tiered-storage",
@@ -28,13 +31,22 @@ pub const SUITE: Suite = Suite {
 type Test = fn(&TieredCluster<'_>) -> Result<()>;
 
 /// Each leaves the cluster as it has found it, apart from the upgrade and the last.
-const TESTS: [(&str, Test); 13] = [
+const TESTS: [(&str, Test); 16] = [
+    (
+        "the plugin has a cache, and its metrics are exported",
+        setup::has_cache_and_metrics,
+    ),
+    (
+        "another prefix, or a cache among Kafka's logs, is rejected",
+        faults::harmful_edits,
+    ),
+    ("the cache doesn't hide an outage", faults::outage_behind_cache),
     ("no setting or log has the secret key", setup::secret_stays_hidden),
     (
         "a lost disk is filled five times as fast as without tiering",
         operations::lost_disk,
     ),
-    ("old records stay readable during an upgrade", operations::upgrade),
+    ("old records stay readable during a rolling update", operations::upgrade),
     ("a wrong key stops at one broker", faults::wrong_key),
     ("a bucket that is down is reported, and no write fails", faults::outage),
     (
@@ -56,6 +68,9 @@ const TESTS: [(&str, Test); 13] = [
     ("it is switched off only by edits that say so", deletion::switch_off),
 ];
 
+const ONLY_WITH_AIVEN: &str = "Aiven's plugin runs with the example's settings, and reports its requests";
+const ONLY_WITH_TEST_PLUGIN: &str = "each operation that fails or hangs for one partition is named";
+
 fn run(context: &Context) -> Result<Report> {
     let mut report = Report::of(context);
     if !context.is_local() {
@@ -71,6 +86,17 @@ fn run(context: &Context) -> Result<Report> {
     });
 
     if is_set_up {
+        match cluster.storage.kind {
+            Kind::Aiven => {
+                report.test(ONLY_WITH_AIVEN, || setup::has_metrics_of_bucket(&cluster));
+                report.skip(ONLY_WITH_TEST_PLUGIN, "only the test plugin can inject these faults");
+            }
+            Kind::Test => {
+                report.skip(ONLY_WITH_AIVEN, &format!("{AIVEN_ARCHIVES} isn't set"));
+                report.test(ONLY_WITH_TEST_PLUGIN, || single_faults::are_named(&cluster));
+            }
+        }
+
         for (name, test) in TESTS {
             report.test(name, || test(&cluster));
         }

@@ -3,6 +3,7 @@
 use super::fixture::{
     HEALTH, HISTORY, RECORDS, RESTART_TIMEOUT, SEGMENT_BYTES, TieredCluster, install_client, tiered_config,
 };
+use super::storage_plugin::Kind;
 use crate::harness::kafka_tools::Admin;
 use crate::harness::resources;
 use crate::suites::incidents::fixture::{BROKERS, NAMESPACE, TIMEOUT, pod};
@@ -139,7 +140,11 @@ pub fn upgrade(cluster: &TieredCluster<'_>) -> Result<()> {
 
     let before = cluster.processes()?;
     let with_gate = cluster.during("oldest", SEGMENTS, || {
-        cluster.kafka.edit(&json!({"version": DEFAULT_KAFKA}))?;
+        match cluster.storage.kind {
+            Kind::Test => cluster.kafka.edit(&json!({"version": DEFAULT_KAFKA}))?,
+            // It doesn't load on that version.
+            Kind::Aiven => cluster.kafka.request("restart")?,
+        }
         cluster.wait_restarted(&before, before.len())
     })?;
 

@@ -1,6 +1,7 @@
 //! Switches tiered storage on, and fills the bucket.
 
 use super::fixture::{HEALTH, HISTORY, RECORDS, TieredCluster, tiered_config};
+use super::storage_plugin::{CACHE, Kind};
 use crate::harness::resources;
 use crate::harness::server_pod::PASSWORD;
 use crate::suites::incidents::fixture::{BROKERS, CLUSTER, NAMESPACE, TIMEOUT, pod};
@@ -17,7 +18,7 @@ pub fn switch_on(cluster: &TieredCluster<'_>) -> Result<()> {
         // As in one commit: the topic waits for the nodes.
         cluster
             .kafka
-            .edit(&json!({"tieredStorage": cluster.storage(CLUSTER)}))?;
+            .edit(&json!({"tieredStorage": cluster.storage.spec(CLUSTER)}))?;
         cluster.apply_topic(HISTORY, 3, &tiered_config())?;
         cluster.wait_restarted(&before, before.len())
     })?;
@@ -59,6 +60,51 @@ pub fn write_history(cluster: &TieredCluster<'_>) -> Result<()> {
 
     cluster.read_history()?;
     cluster.kafka.wait_status(HEALTH, "True")
+}
+
+pub fn has_cache_and_metrics(cluster: &TieredCluster<'_>) -> Result<()> {
+    let hits = match cluster.storage.kind {
+        Kind::Test => "test_plugin_cache_hits",
+        Kind::Aiven => "aiven_kafka_server_tieredstorage_cache_chunk_cache_metrics_cache_hits_total",
+    };
+
+    let mut files = String::new();
+    for broker in BROKERS {
+        files += &cluster.in_broker(broker, &format!("find {CACHE} -type f"))?;
+    }
+    let metrics = cluster.metrics(100, "")?;
+
+    ensure!(!files.trim().is_empty(), "the caches are empty");
+    ensure!(metrics.contains(&format!("\n{hits} ")), "{hits} is missing");
+    ensure!(
+        !metrics.contains("active_segment"),
+        "Prometheus gets the segments of each partition"
+    );
+    Ok(())
+}
+
+pub fn has_metrics_of_bucket(cluster: &TieredCluster<'_>) -> Result<()> {
+    let metrics = BROKERS
+        .iter()
+        .map(|broker| cluster.metrics(*broker, ""))
+        .collect::<Result<String>>()?;
+    let series: Vec<&str> = metrics
+        .lines()
+        .filter_map(|line| line.strip_prefix("aiven_kafka_server_tieredstorage_"))
+        .collect();
+
+    for name in [
+        "s3_s3_client_metrics_get_object_time_avg ",
+        "s3_s3_client_metrics_throttling_errors_total ",
+        "remote_storage_manager_metrics_object_upload_total{object_type=\"log\",topic=\"history\"}",
+    ] {
+        ensure!(
+            series.iter().any(|line| line.starts_with(name)),
+            "no {name} in {series:?}"
+        );
+    }
+    ensure!(!series.iter().any(|line| line.contains("partition=")), "{series:?}");
+    Ok(())
 }
 
 pub fn secret_stays_hidden(cluster: &TieredCluster<'_>) -> Result<()> {

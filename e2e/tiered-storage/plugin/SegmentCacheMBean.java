@@ -1,0 +1,4 @@
+/** The plugin's own metric. */
+public interface SegmentCacheMBean {
+    long getHits();
+}
