@@ -1,4 +1,5 @@
-//! Chooses the throttle of each broker: high enough that copies end, and low enough that clients don't suffer.
+//! Chooses each broker's replication throttle: high enough that reassignments finish, and low enough that produce
+//! latency and replica lag don't rise.
 
 use super::input::{BrokerState, Partition, PartitionId, PlannerInput};
 use super::plan::Move;
@@ -10,18 +11,18 @@ const MIB: u64 = 1 << 20;
 /// All rates are bytes per second.
 pub const FIRST_RATE: u64 = 50 * MIB;
 const MIN_RATE: u64 = 5 * MIB;
-/// The ceiling if the spec doesn't say what the network can do.
+/// The highest throttle if the spec has no `networkThroughput`.
 const DEFAULT_CEILING: u64 = 200 * MIB;
 /// Kafka enforces a throttle over 11 s, in bursts.
 const INTERVAL: SignedDuration = SignedDuration::from_secs(30);
-/// A throttle is used up from this percentage on.
+/// A throttle is raised only if the broker uses at least this percentage of it.
 const USED_UP_PERCENT: u64 = 80;
 
 /// A reading in which produce requests are slower than the threshold.
 #[derive(Clone, Copy)]
 pub struct Latency {
     pub read_at: Timestamp,
-    /// The percentile remembers minutes of requests, so only a rise says that the present throttle is too high.
+    /// The p99 covers minutes of requests, so only a rise shows that the current throttle is too high.
     pub has_risen: bool,
 }
 
@@ -38,7 +39,7 @@ impl Flow {
     }
 }
 
-/// The traffic of each broker, apart from copies.
+/// The traffic of each broker, without the backlog that new replicas fetch.
 #[derive(Clone, Default)]
 pub struct Budgets {
     /// The replication of the moving partitions, which Kafka counts against the throttle.
@@ -85,7 +86,7 @@ impl Budgets {
         }
     }
 
-    /// Adds a move, unless a broker that copies already would need a throttle above its ceiling for it.
+    /// Adds a move and returns true, unless it would raise the floor of an already copying broker above its ceiling.
     pub fn admit(&mut self, partition: &Partition, next: &Move) -> bool {
         let adding: Vec<i32> = next.adding().collect();
         let mut with_move = self.clone();
@@ -106,7 +107,8 @@ impl Budgets {
         self.moving.get(&broker).copied().unwrap_or_default().larger()
     }
 
-    /// Below this, a copy wouldn't gain on its producers. It is rounded, so that noise doesn't change the throttle.
+    /// The lowest throttle at which new replicas catch up with the producers. It is rounded, so that noise doesn't
+    /// change the throttle.
     fn floor(&self, broker: i32) -> u64 {
         (self.replication(broker) * 3 / 2)
             .next_multiple_of(MIN_RATE)
@@ -127,7 +129,7 @@ struct BrokerThrottle {
     /// When the interval began, and what the broker has copied since.
     since: Timestamp,
     copied: Flow,
-    /// Replicas that weren't in sync then.
+    /// The number of out-of-sync replicas when the interval began.
     lagging: usize,
 }
 
@@ -138,7 +140,7 @@ struct CopyProgress {
     bytes_left: u64,
 }
 
-/// The throttles of one rebalance. A new process of the operator begins with the first rate again.
+/// The throttles of one rebalance. After a restart of the operator, they begin at `FIRST_RATE` again.
 #[derive(Clone, Default)]
 pub struct AdaptiveThrottle {
     brokers: BTreeMap<i32, BrokerThrottle>,
@@ -216,7 +218,7 @@ impl AdaptiveThrottle {
     }
 }
 
-/// For each broker, the replicas that it has or feeds and that aren't in sync, although their broker runs.
+/// Counts the out-of-sync replicas on running brokers. Each counts for its own broker and for its leader.
 fn lagging_replicas(input: &PlannerInput) -> BTreeMap<i32, usize> {
     let running = input.brokers.iter().filter(|broker| broker.state != BrokerState::Down);
     let running: BTreeSet<i32> = running.map(|broker| broker.id).collect();

@@ -1,4 +1,4 @@
-//! Decides which moves their brokers can take now, and into which log directories.
+//! Decides which moves can begin now, and chooses the log directory of each new replica.
 //!
 //! By itself, Kafka chooses the directory with the fewest partitions, however full it is (`LogManager.nextLogDirs`).
 
@@ -8,26 +8,26 @@ use super::plan::{Move, Plan, Work};
 use crate::planner::capacity::units::Bytes;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// By broker and partition.
+/// The log directory of each new replica, by broker and partition.
 pub type TargetLogDirs = BTreeMap<i32, BTreeMap<PartitionId, String>>;
 
 #[derive(Default)]
 pub struct Admission {
     pub plan: Plan,
-    /// Only for brokers that have a choice.
+    /// Only for brokers with more than one log directory.
     pub log_dirs: TargetLogDirs,
     /// Why other moves can't begin. Those that only wait for their turn aren't named.
     pub blocked: BTreeSet<String>,
 }
 
 struct BrokerBudgets<'a> {
-    /// What each broker sends or receives.
+    /// The replicas and bytes that each broker has to send or receive.
     work: BTreeMap<i32, Work>,
     /// Free bytes by broker and directory, once all copies have ended.
     free: BTreeMap<i32, BTreeMap<&'a str, u64>>,
 }
 
-/// `limits` apply to each broker.
+/// Selects the moves that can begin now. `limits` apply to each broker.
 pub fn admit<'a>(moves: impl Iterator<Item = &'a Move>, input: &PlannerInput, limits: Limits) -> Admission {
     let catching_up: BTreeSet<i32> = input
         .partitions
@@ -101,7 +101,7 @@ impl<'a> BrokerBudgets<'a> {
         budgets
     }
 
-    /// An idle broker takes a partition of any size.
+    /// Whether another replica would exceed the broker's limits. An idle broker accepts a replica of any size.
     fn is_busy(&self, broker: i32, bytes: u64, limits: Limits) -> bool {
         self.work.get(&broker).is_some_and(|work| {
             work.replicas >= limits.partitions as u64 || work.bytes.saturating_add(bytes) > limits.bytes
@@ -122,12 +122,12 @@ impl<'a> BrokerBudgets<'a> {
         }
     }
 
-    /// Takes the bytes from this directory, or else from the one with the most room, and returns its path.
+    /// Reserves `bytes` in the log directory `path`, or else in the one with the most free space. Returns its path.
     fn reserve(&mut self, broker: i32, path: Option<&str>, bytes: u64) -> Option<&'a str> {
         let dirs = self.free.get_mut(&broker)?.iter_mut();
         let (path, free) = dirs.max_by_key(|(other, free)| (Some(**other) == path, **free))?;
 
-        // Empty partitions take turns between equal directories.
+        // Reserving at least one byte spreads empty partitions over equally full log directories.
         *free = free.saturating_sub(bytes.max(1));
         Some(path)
     }

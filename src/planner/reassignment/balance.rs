@@ -1,8 +1,9 @@
 //! Balances bytes on disk, bytes in and bytes out between brokers, and copies as little as it can.
 //!
-//! The search takes the broker that is furthest from its band, and the step with the largest gain for each copied byte.
-//! So leaders change before replicas move. If no single step helps, two brokers exchange something, or one large replica
-//! is exchanged for many small ones. In the end, it takes back the moves that later ones have made unnecessary.
+//! A broker's band is the range of loads around its fair share. The search picks the broker that is furthest from its
+//! band, and the step that lowers the score most for each copied byte. So preferred leaders change before replicas
+//! move. If no single transfer helps, two brokers swap replicas or leaderships, or one large replica is swapped for
+//! many small ones. Finally, the search reverts moves that later moves have made unnecessary.
 //!
 //! A large cluster needs tens of thousands of steps, so each compares only a sample of replicas and brokers.
 
@@ -17,29 +18,29 @@ const COMFORTABLE_PERCENT: u128 = 80;
 /// In a fuller cluster, brokers are filled up to this far above the mean.
 const ABOVE_MEAN_PERCENT: u128 = 5;
 
-/// The score of one broker that is one point outside of its band. A plan that gains less isn't worth a move.
+/// A plan must lower the score by this much, which is the score of a broker 1 % of a share outside of its band.
 const MIN_GAIN: f64 = 1e-4;
-/// A step that gains less counts as none.
+/// A step that lowers the score by less than this is ignored.
 const MIN_STEP_GAIN: f64 = 1e-10;
-/// Bytes that a step must save to be taken back.
+/// `trim` accepts a step only if the plan then copies at least this many bytes less.
 const MIN_SAVING: f64 = 1.0;
-/// Comparisons after which the search ends with what it has, and after which it stops taking moves back.
+/// Limits on the number of comparisons in `descend` and in `trim`.
 const MAX_COMPARISONS: u64 = 30_000_000;
 const MAX_TRIM_COMPARISONS: u64 = 4_000_000;
-/// The same for all attempts to move a large replica first.
+/// The limit on comparisons for all attempts of `escape` together.
 const MAX_ESCAPE_COMPARISONS: u64 = 4_000_000;
-/// Such attempts are made above the score of one broker that is three points outside of its band.
+/// `escape` runs only above this score, which is that of a broker 3 % of a share outside of its band.
 const MIN_ESCAPE_SCORE: f64 = 9e-4;
 const ESCAPE_ATTEMPTS: usize = 8;
 
-/// Replicas of one broker that a step compares: all of a small cluster, and fewer the more steps it may need.
+/// Divided by the number of partitions, this gives how many replicas of a broker one step compares.
 const SAMPLE_TIMES_PARTITIONS: usize = 600_000;
-/// With more partitions, each step is so small that a larger sample saves no copies.
+/// Above this number of partitions, a larger sample than `MIN_SAMPLE` saves no copied bytes.
 const MANY_PARTITIONS: usize = 50_000;
 const MIN_SAMPLE: usize = 2;
-/// The sample of a step after one with the usual sample has found nothing.
+/// The sample size if the usual sample has no useful step.
 const WIDE_SAMPLE: usize = 128;
-/// Brokers of the own rack that a step compares, and as many of all racks.
+/// A step compares this many brokers of any rack, and as many more of the broker's own rack.
 const PARTNERS: usize = 4;
 
 /// One transfer, or two in opposite directions.
@@ -77,9 +78,9 @@ struct Search<'p, 'a> {
     attempt: Option<Attempt>,
 }
 
-/// Steps after one that has made the score worse. They may have to be taken back.
+/// The transfers of one attempt of `escape`, which are reverted if it fails.
 struct Attempt {
-    /// The partition of the first step. It stays where it is, or the next step would return it.
+    /// The partition of the first transfer. It can't move again, or the next step would revert that transfer.
     pinned: usize,
     transfers: Vec<Transfer>,
 }
@@ -110,7 +111,8 @@ pub(crate) fn balance(placement: &mut Placement<'_>, input: &PlannerInput, rules
     }
 }
 
-/// Moves don't change the mean, so each plan has the same limits.
+/// Lowers each broker's capacity to what a rebalance may fill. Moves don't change the mean disk usage, so each plan has
+/// the same limits.
 fn limit_capacities(placement: &mut Placement<'_>) {
     let capacity: u128 = placement
         .open()
@@ -133,7 +135,7 @@ fn gain_per_byte(ledger: &Ledger<'_, '_>, transfer: &Transfer) -> f64 {
     gain / (transfer.cost.max(0.0) + ledger.fixed_cost)
 }
 
-/// The bytes that a step saves without making anything worse.
+/// The copied bytes that a transfer saves, or 0 if it raises the score.
 fn saving(ledger: &Ledger<'_, '_>, transfer: &Transfer) -> f64 {
     if transfer.cost > -MIN_SAVING || ledger.gain(transfer, |member| &member.band) < 0.0 {
         return 0.0;
@@ -166,7 +168,7 @@ impl Search<'_, '_> {
 
         while self.ledger.score() > 0.0 && self.comparisons() < limit {
             let Some(member) = self.furthest(&stuck) else {
-                // The steps of other brokers may have opened a way for those that were stuck.
+                // After the steps of other brokers, a stuck broker may have a useful step again.
                 if !std::mem::take(&mut has_changed) {
                     return;
                 }
@@ -189,8 +191,8 @@ impl Search<'_, '_> {
         }
     }
 
-    /// A broker with two large replicas is stuck, because either would overload the broker that takes it. So this moves
-    /// one anyway, lets the taker give others away, and keeps the result if it at least halves the score.
+    /// Leaves a local minimum. A broker with two large replicas is stuck, because either would overload its new broker.
+    /// So this moves one anyway, continues the search, and keeps the result if it at least halves the score.
     fn escape(&mut self) {
         let limit = self.comparisons() + MAX_ESCAPE_COMPARISONS;
         while self.ledger.score() > MIN_ESCAPE_SCORE {
@@ -201,7 +203,7 @@ impl Search<'_, '_> {
         }
     }
 
-    /// The moves that would relieve the furthest broker most.
+    /// The transfers that remove the most excess load from the broker that is furthest from its band.
     fn largest_moves(&self) -> Vec<Transfer> {
         let furthest = self.furthest(&BTreeSet::new());
         let Some((index, member)) = furthest.and_then(|index| Some((index, self.ledger.members.get(index)?))) else {
@@ -219,7 +221,7 @@ impl Search<'_, '_> {
         moves
     }
 
-    /// Returns whether the result is kept.
+    /// Applies `first` and continues the search. Reverts both and returns false unless that halves the score.
     fn try_first(&mut self, first: Transfer, limit: u64) -> bool {
         let before = self.ledger.score();
         self.attempt = Some(Attempt {
@@ -247,7 +249,7 @@ impl Search<'_, '_> {
         false
     }
 
-    /// Takes moves back, or replaces them by smaller ones.
+    /// Reverts unnecessary moves, or replaces them with moves of smaller replicas.
     fn trim(&mut self) {
         let limit = self.comparisons() + MAX_TRIM_COMPARISONS;
         let mut has_changed = true;
@@ -296,7 +298,7 @@ impl Search<'_, '_> {
             .collect()
     }
 
-    /// The members that have least of what this one has too much of, and most of what it lacks.
+    /// The best brokers to exchange load with: their loads are low where this broker's are too high, and vice versa.
     fn partners(&self, index: usize) -> Vec<usize> {
         let Some(member) = self.ledger.members.get(index) else {
             return Vec::new();
@@ -319,7 +321,7 @@ impl Search<'_, '_> {
         chosen.map(|(_, other, _)| *other).collect()
     }
 
-    /// The members whose replicas this one gets.
+    /// The brokers from which the plan moves replicas to this broker.
     fn sources(&self, index: usize) -> Vec<usize> {
         let Some(member) = self.ledger.members.get(index) else {
             return Vec::new();
@@ -334,7 +336,7 @@ impl Search<'_, '_> {
         sources.into_iter().take(2 * PARTNERS).collect()
     }
 
-    /// Up to `size` of a member's partitions, and others after each step.
+    /// Up to `size` of a broker's partitions. The sample rotates with each step.
     fn sample(&self, member: usize, size: usize) -> impl Iterator<Item = usize> {
         let slots = self.ledger.members.get(member).map_or(&[][..], |member| &member.slots);
         let start = self
@@ -391,7 +393,8 @@ impl Search<'_, '_> {
         best.step
     }
 
-    /// `max_cost`: `judge` finds every step that costs more useless, so most of them needn't be compared.
+    /// The best transfer to a partner, or swap with it. `judge` must reject every step that costs more than `max_cost`,
+    /// because most of those are skipped.
     fn best_exchange(&self, index: usize, partners: &[usize], judge: Judge, max_cost: f64) -> Option<Step> {
         let mut best = Best::default();
         for partner in partners {

@@ -6,9 +6,9 @@ use super::plan::{Move, Plan};
 /// How much may be copied at the same time, including reassignments that others requested.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Limits {
-    /// 0 counts as 1.
+    /// The most partitions to copy at a time. 0 counts as 1.
     pub partitions: usize,
-    /// A larger partition is copied alone.
+    /// The most bytes to copy at a time. A larger partition is copied alone.
     pub bytes: u64,
 }
 

@@ -10,7 +10,7 @@ pub struct CancellationPolicy<'a> {
     pub leaving: &'a BTreeSet<i32>,
     /// Names of the partitions whose moves the operator has begun.
     pub own: &'a [String],
-    /// Nobody asks for those moves any more.
+    /// Whether the moves in `own` are no longer requested.
     pub is_withdrawn: bool,
 }
 
@@ -34,7 +34,7 @@ pub fn to_cancel(input: &PlannerInput, policy: &CancellationPolicy<'_>) -> Vec<P
         let is_unwanted = policy.own.contains(&partition.id.to_string())
             && (policy.is_withdrawn || without_room.contains(&partition.id));
 
-        // Cancelling deletes the new replicas. One that is in sync may stand in for an old one that isn't.
+        // Cancelling deletes the adding replicas. The ISR may need one of them while an original replica lags.
         let needs_new_replica =
             ongoing.adding.iter().any(|id| partition.isr.contains(id)) && input.lagging(partition).next().is_some();
         // With an empty ISR, cancelling is an unclean election of the first old replica, whatever records it has

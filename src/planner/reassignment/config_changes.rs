@@ -60,8 +60,8 @@ fn op(name: &str, value: Option<&str>) -> ConfigOp {
     }
 }
 
-/// Cordons `up` brokers that are `leaving`, and removes the cordon of those in `left` that stay after all. Cordons
-/// that a user has set are kept.
+/// Cordons the brokers in `leaving` that are `up`. Uncordons those in `left` whose decommissioning was cancelled.
+/// Cordons that a user has set are kept.
 pub fn cordons(
     cordoned: &BTreeSet<i32>,
     leaving: &BTreeSet<i32>,
@@ -81,8 +81,8 @@ pub fn cordons(
         .collect()
 }
 
-/// Deletes everything that the operator ever sets here for a broker. Below `CORDON_SINCE`, controllers reject a
-/// change that names the cordon, and there can't be one.
+/// Deletes a broker's throttle rates and its cordon. Below `CORDON_SINCE`, no cordon exists, and controllers reject a
+/// change that names its key.
 pub fn forgotten(id: i32, metadata_version: Option<i16>) -> ConfigChange {
     let has_cordons = metadata_version.is_some_and(|level| level >= CORDON_SINCE);
     let of_broker = |key: &&&str| !key.ends_with(".replicas") && (has_cordons || **key != CORDONED);

@@ -9,7 +9,7 @@ pub(crate) fn drain(placement: &mut Placement<'_>, leaving: &BTreeSet<i32>, rule
     drain_where(placement, leaving, rules, |_| true)
 }
 
-/// Places large partitions first, so that small ones fill the gaps.
+/// Drains the selected partitions, the largest first, so that small ones fill the remaining space.
 pub(crate) fn drain_where(
     placement: &mut Placement<'_>,
     leaving: &BTreeSet<i32>,

@@ -45,7 +45,7 @@ pub struct Broker {
     pub id: i32,
     pub rack: Option<String>,
     pub state: BrokerState,
-    /// How many bytes it may store in total; `None`: no limit.
+    /// How many bytes the broker may store in total; `None`: no limit.
     pub capacity_bytes: Option<u64>,
 }
 
@@ -97,15 +97,15 @@ pub struct PlannerInput {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct LogDirSpace {
     pub path: String,
-    /// Bytes that moves may still write there.
+    /// Bytes that reassignments may still write to this log directory.
     pub free: u64,
-    /// Present sizes of the replicas there whose partitions are being reassigned.
+    /// Current sizes of this directory's replicas whose partitions are being reassigned.
     pub moving: BTreeMap<PartitionId, u64>,
     /// Size of the volume.
     pub total: u64,
-    /// Sizes of all replicas there. It is only filled if the broker has several directories.
+    /// Sizes of all replicas in this directory. Empty unless the broker has several log directories.
     pub replicas: BTreeMap<PartitionId, u64>,
-    /// Present sizes of the replicas that the broker is copying there from another of its directories.
+    /// Current sizes of the future replicas, which the broker copies from another of its log directories.
     pub incoming: BTreeMap<PartitionId, u64>,
 }
 
@@ -176,7 +176,7 @@ impl PlannerInput {
         copies
     }
 
-    /// Replicas that should be in sync and aren't.
+    /// The replicas outside of the ISR, except those that a reassignment is adding.
     pub fn lagging(&self, partition: &Partition) -> impl Iterator<Item = i32> {
         let adding = self
             .ongoing

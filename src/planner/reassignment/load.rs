@@ -6,7 +6,7 @@ use std::ops::{Add, Sub};
 
 /// Bytes per second and broker below which traffic is too small, and too erratic, to move replicas for it.
 const MIN_TRAFFIC: f64 = 1_048_576.0;
-/// The same for the used part of all volumes.
+/// The used fraction of all volumes below which disk usage is too small to move replicas for it.
 const MIN_DISK_USAGE: f64 = 0.05;
 
 /// What a broker stores, receives and sends, including replication.
@@ -19,7 +19,7 @@ pub struct Load {
 }
 
 impl Load {
-    /// Combines each value with the same one of another load.
+    /// Combines two loads field by field.
     #[must_use]
     pub fn zip(self, other: Self, combine: impl Fn(f64, f64) -> f64) -> Self {
         Self {
@@ -76,8 +76,8 @@ impl<'a> PartitionUsage<'a> {
     }
 }
 
-/// Which loads are counted in bytes. For the others, the number of replicas stands in, and for `bytes_out` the number
-/// of preferred leaders.
+/// Which loads are counted in bytes. Otherwise, `disk` and `bytes_in` count replicas, and `bytes_out` counts preferred
+/// leaders.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Measured {
     pub disk: bool,
@@ -112,7 +112,7 @@ impl Measured {
         }
     }
 
-    /// What the leader has in addition: it sends to followers and consumers.
+    /// The leader's additional load: the bytes that it sends to followers and consumers.
     pub fn of_leader(self, partition: PartitionUsage<'_>) -> Load {
         let followers = partition.replicas.len().saturating_sub(1) as u64;
         let replication = partition.traffic.produced.saturating_mul(followers);
@@ -153,7 +153,7 @@ pub struct ClusterLoad {
     pub brokers: BTreeMap<i32, BrokerShare>,
 }
 
-/// What any rack has at least and at most, because the replicas of a partition are spread over the racks.
+/// The lowest and highest load that a rack can have, given that each partition's replicas are spread over the racks.
 #[derive(Clone, Copy, Default)]
 struct RackLimits {
     least: Load,
@@ -241,8 +241,9 @@ impl ClusterLoad {
         limits
     }
 
-    /// Disks are shared by capacity, and traffic equally. Numbers that stand in for traffic follow the disks, so that
-    /// they don't pull replicas back to small brokers.
+    /// Sets each broker's fair share: of the disk usage by its capacity, and of the traffic equally. Counts that
+    /// replace unmeasured traffic are shared like the disk usage, so that they don't pull replicas back to small
+    /// brokers.
     fn share_out(&mut self, serving: &[&Broker], limits: RackLimits) {
         let total = self.total();
         let known: Vec<f64> = serving
@@ -268,7 +269,7 @@ impl ClusterLoad {
         let sum = |rack: &Vec<&Broker>| rack.iter().copied().map(weight).fold(Load::default(), Load::add);
         let weights: Vec<Load> = racks.values().map(sum).collect();
 
-        // Any rack can have the leader.
+        // A partition's leader can be in any rack, so one rack may have all of `bytes_out`.
         let limits = RackLimits {
             most: Load {
                 bytes_out: total.bytes_out,
@@ -321,7 +322,7 @@ fn level(weights: &[Load], limits: RackLimits, total: Load, part: fn(Load) -> f6
     high
 }
 
-/// All brokers without a rack share one.
+/// Groups brokers by rack. All brokers without a rack form one group.
 fn by_rack<'a>(brokers: &[&'a Broker]) -> BTreeMap<Option<&'a str>, Vec<&'a Broker>> {
     let mut racks: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for broker in brokers {

@@ -6,12 +6,12 @@ use super::input::{BrokerState, LogDirSpace, PartitionId, PlannerInput};
 use super::load::float;
 use super::plan::Work;
 
-/// Moves begin if two volumes differ by this part of their size, and end at the smaller difference.
+/// Moves are planned if the used fractions of two volumes differ by more than this, until they differ by `AIM`.
 const MAX_DIFFERENCE: f64 = 0.08;
 const AIM: f64 = 0.02;
-/// A move must make the difference smaller than this part of it.
+/// A move that makes its target fuller than its source must shrink their difference to less than this fraction.
 const MIN_IMPROVEMENT: f64 = 0.9;
-/// Bounds the time that a plan takes. The next one finds the rest.
+/// Bounds the planning time. The next plan finds the remaining moves.
 const MAX_PLANNED_PER_BROKER: usize = 50;
 const MAX_ONGOING_PER_BROKER: usize = 2;
 
@@ -21,7 +21,7 @@ pub struct LogDirMove {
     pub id: PartitionId,
     pub from: String,
     pub to: String,
-    /// What is left to copy.
+    /// The bytes that are left to copy.
     pub bytes: u64,
 }
 
@@ -33,7 +33,7 @@ impl LogDirMove {
         }
     }
 
-    /// Kafka cancels a move that is sent back to where the replica is.
+    /// The request that cancels this move: Kafka cancels it if the target is the replica's current log directory.
     #[must_use]
     pub fn cancellation(&self) -> Self {
         Self {
@@ -42,7 +42,7 @@ impl LogDirMove {
         }
     }
 
-    /// Whether its volume is too full to go on.
+    /// Whether the target volume is too full to finish the move.
     pub fn lacks_room(&self, input: &PlannerInput) -> bool {
         let mut dirs = input.log_dirs.get(&self.broker).into_iter().flatten();
         self.bytes > 0 && dirs.any(|dir| dir.path == self.to && dir.free == 0)
@@ -104,9 +104,9 @@ struct Volume<'a> {
     path: &'a str,
     total: f64,
     stored: f64,
-    /// A copy takes room on both volumes, so what leaves doesn't count.
+    /// Free bytes. Outgoing replicas add nothing, because a replica takes space on both volumes while it is copied.
     free: u64,
-    /// The replicas that may still leave.
+    /// The replicas that may still be moved off this volume.
     replicas: Vec<(&'a PartitionId, u64)>,
 }
 
@@ -142,7 +142,7 @@ fn difference(volumes: &[Volume<'_>]) -> f64 {
     usages().fold(0.0, f64::max) - usages().fold(f64::INFINITY, f64::min)
 }
 
-/// Moves a replica to the emptiest volume, from the fullest one that has a fitting one.
+/// Plans one move to the emptiest volume, from the fullest volume that has a replica of a suitable size.
 fn next_move(broker: i32, volumes: &mut [Volume<'_>]) -> Option<LogDirMove> {
     volumes.sort_by(|left, right| left.usage().total_cmp(&right.usage()));
     let (target, sources) = volumes.split_first_mut()?;

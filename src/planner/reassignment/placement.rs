@@ -12,11 +12,11 @@ use thiserror::Error;
 pub(crate) struct BrokerLoad {
     /// Number of its rack. All brokers without a rack share one.
     rack: usize,
-    /// May get new replicas.
+    /// Whether the broker may get new replicas.
     pub open: bool,
     runs: bool,
     pub capacity: Option<u64>,
-    /// A replica must fit into one log directory.
+    /// The most free bytes in any one log directory, because a replica can't span two.
     largest_replica: Option<u64>,
     pub replicas: u64,
     pub bytes: u64,
@@ -58,7 +58,7 @@ pub(crate) struct Placement<'a> {
     pub examined: Cell<u64>,
 }
 
-/// A broker for another replica.
+/// The broker that was chosen for a new replica.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct TargetBroker {
     pub id: i32,
@@ -156,7 +156,7 @@ impl<'a> Placement<'a> {
         self.book(to, bytes);
     }
 
-    /// Takes back all planned changes.
+    /// Reverts all planned changes.
     pub fn revert(&mut self) {
         for index in 0..self.slots.len() {
             if let Some(slot) = self.slots.get(index).filter(|slot| slot.to != slot.from) {
@@ -246,8 +246,8 @@ impl<'a> Placement<'a> {
         self.totals
     }
 
-    /// Puts the open replica first whose broker has the fewest preferred leaders; of equal ones, an in-sync replica.
-    /// No data moves for that.
+    /// Chooses the preferred leader: the replica on the open broker with the fewest preferred leaders. In a tie, an
+    /// in-sync replica wins. No data moves for that.
     pub fn with_preferred_leader(&self, slot: &PartitionPlacement<'_>, mut replicas: Vec<i32>) -> Vec<i32> {
         let rank = |id: i32| {
             let seat = self.seats.get(&id);

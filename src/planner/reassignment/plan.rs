@@ -95,8 +95,8 @@ pub fn plan(input: &PlannerInput, goal: &Goal, rules: Rules) -> Result<Plan, Vec
             };
             let findings = topics.iter().flat_map(set).collect();
 
-            // Kafka rejects a target with a cordoned broker, even one that has the replica. If no other broker can take
-            // it, the drain reports that.
+            // Kafka rejects a target assignment with a cordoned broker, even if that broker already has the replica. So
+            // such replicas move, too. If no broker can take one, the goal `Drain` reports that.
             let draining = input
                 .brokers
                 .iter()

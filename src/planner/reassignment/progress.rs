@@ -26,7 +26,7 @@ pub struct Progress {
     pub remaining_time: Option<Duration>,
 }
 
-/// What is left of the replicas that Kafka is copying now.
+/// The replicas and bytes that ongoing reassignments still have to copy.
 pub fn under_way(input: &PlannerInput) -> Work {
     input
         .copies()

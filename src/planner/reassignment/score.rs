@@ -5,14 +5,15 @@ use super::load::{BrokerShare, Load, Measured, float};
 
 /// A broker may have this many times its share of the replicas, whatever their size.
 const MAX_REPLICAS: f64 = 1.5;
-/// Part of its share that a broker should have at least. Without that, the 21st broker of a cluster would stay empty.
+/// The fraction of its fair share that a broker should have at least. Otherwise a 21st broker would stay empty, because
+/// the other 20 are within the tolerance.
 const MIN_SHARE: f64 = 0.75;
 /// The search aims at a band that is narrower by this part of a share, so that brokers at its edge make room for others.
 const MARGIN: f64 = 0.01;
-/// Fair shares of whole numbers aren't exact.
+/// The floating-point error to ignore when a fair share is rounded to whole replicas.
 const ROUNDING_ERROR: f64 = 1e-6;
 
-/// The loads that a broker may have.
+/// The range of loads around its fair share in which a broker counts as balanced.
 #[derive(Clone, Copy)]
 pub struct Band {
     least: Load,
@@ -27,7 +28,7 @@ impl Band {
         let tolerance = 1.0 + f64::from(rules.tolerance_percent) / 100.0;
         let fair = share.fair;
 
-        // Half a replica can't move, so the whole numbers next to the share are always right.
+        // Replicas are indivisible, so the band includes the whole numbers on both sides of the fair share.
         let most = |is_measured: bool, fair: f64, factor: f64| {
             let whole = if is_measured {
                 0.0
@@ -93,7 +94,7 @@ impl Band {
         load.zip(self.scale, |load, scale| load * scale)
     }
 
-    /// With squares, one broker that is far out weighs more than several that are close.
+    /// The squared distance from the band, so one very uneven broker weighs more than several slightly uneven ones.
     #[inline]
     pub fn score(&self, load: Load) -> f64 {
         let distance = self.distance(load);

@@ -9,7 +9,7 @@ use super::placement::Infeasible;
 use super::plan::{Move, Plan, plan};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A broker that ends above this many fair shares is named.
+/// The notes name the most loaded broker if the plan leaves it above this multiple of its fair share.
 const NOTEWORTHY_RATIO: f64 = 1.12;
 
 pub struct Spread {
@@ -17,11 +17,11 @@ pub struct Spread {
     pub moves: Vec<Move>,
     pub before: ClusterLoad,
     pub after: ClusterLoad,
-    /// What it can't do.
+    /// Messages about the imbalance that remains, and about traffic that isn't measured.
     pub notes: Vec<String>,
 }
 
-/// The replicas of the partitions that will have others than now.
+/// The target replicas of each partition that moves.
 type Targets<'a> = BTreeMap<&'a PartitionId, Vec<i32>>;
 
 impl Spread {
@@ -47,7 +47,7 @@ impl Spread {
         })
     }
 
-    /// Whether it was made for the brokers that serve now.
+    /// Whether the plan was made for the brokers that are serving now.
     pub fn fits(&self, input: &PlannerInput) -> bool {
         self.serving == serving(input)
     }
@@ -77,7 +77,7 @@ impl Spread {
         remaining
     }
 
-    /// The most that a broker loses of a load that is above this many fair shares.
+    /// The largest reduction, in fair shares, of any broker's load that exceeds `ratio` times its fair share.
     pub fn relief(&self, ratio: f64) -> f64 {
         let brokers = self.before.brokers.values().zip(self.after.brokers.values());
         let reliefs = brokers.map(|(before, after)| {

@@ -1,4 +1,4 @@
-//! Finds copies that don't gain on their producers.
+//! Finds new replicas that don't catch up with their leaders.
 //!
 //! A leader's throttle also counts what the in-sync followers fetch of the moving partitions, but holds back only the
 //! new replica (`KafkaApis.sizeOfThrottledPartitions`). So the throttle must exceed the writes times the replication
@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 const STALLED_AFTER: SignedDuration = SignedDuration::from_mins(1);
 const MIB: u64 = 1 << 20;
 
-/// The copies to one broker. They share its throttle and take turns, so only their sum shows a stall.
+/// The new replicas of one broker. They share its throttle and take turns, so only their sum shows a stall.
 #[derive(Clone, Debug, Default)]
 pub struct CopySample {
     at: Timestamp,
@@ -69,8 +69,8 @@ fn explain(broker: i32, before: &CopySample, current: &CopySample) -> String {
     let seconds = current.at.duration_since(before.at).as_secs().unsigned_abs().max(1);
     let replication_rate = current.replicated_bytes.saturating_sub(before.replicated_bytes) / seconds;
 
-    // Retention can hide the writes, and the present throttle is too low in any case. A power of two keeps the text
-    // steady.
+    // Retention can hide the growth of a log, so suggest at least twice the current throttle. Rounding to a power of
+    // two keeps the message from changing with each reading.
     let needed = (replication_rate.max(current.throttle) / MIB * 2).next_power_of_two();
     let partition = current.partitions.first().map(ToString::to_string).unwrap_or_default();
     format!(

@@ -15,7 +15,7 @@ pub struct Step {
     /// What is left to copy, if known.
     pub left: Option<Work>,
     pub blocked: Vec<String>,
-    /// `None`: those of the last status still hold.
+    /// `None` keeps the notes of the last status.
     pub notes: Option<Vec<String>>,
     pub moving: bool,
     pub over: bool,
@@ -114,7 +114,7 @@ fn count(mut status: RebalanceStatus, step: &Step, same: Option<&RebalanceStatus
         None
     };
 
-    // The bytes change with every reading, and each change is a write.
+    // Keep the last byte counts: they change with every reading, and each change is a write to the API server.
     if let Some(last) = same
         && last.phase == RebalancePhase::Moving
         && status.phase == last.phase
@@ -144,7 +144,7 @@ fn sample(at: Duration, moved_bytes: u64) -> Sample {
     Sample { at, moved_bytes }
 }
 
-/// Rounded to the minute, because it is an estimate and each change is a write.
+/// The expected end, in whole minutes, because it is an estimate and each change is a write to the API server.
 fn expected(now: Timestamp, remaining: Duration) -> Option<String> {
     let end = now.checked_add(SignedDuration::try_from(remaining).ok()?).ok()?;
     Some(end.strftime("%Y-%m-%dT%H:%M:00Z").to_string())

@@ -1,9 +1,9 @@
 //! Throttles for copying replicas (KIP-73): which dynamic configuration is needed, and which must be removed
 //! afterwards.
 //!
-//! The two rates of a broker limit only the replicas in the two lists of a topic: those copied from, and those copied
-//! to. Callers must only pass throttles as `set` that the operator has set, never a rate that a user has configured.
-//! Lists of `*` are ignored for the same reason.
+//! A broker's `*.replication.throttled.rate` limits only the replicas in a topic's `*.replication.throttled.replicas`.
+//! Callers must only pass throttles as `set` that the operator has set, never a rate that a user has configured. Lists
+//! of `*` are ignored for the same reason.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -78,7 +78,8 @@ impl Throttle {
             }
         }
 
-        // Rates that differ count as 0. That is never the needed rate, so both are written again or removed.
+        // Unequal leader and follower rates count as 0. That is never the needed rate, so both are rewritten or
+        // removed.
         let whole = |[leader, follower]: [u64; 2]| if leader == follower { leader } else { 0 };
         throttle.brokers = rates.into_iter().map(|(id, both)| (id, whole(both))).collect();
         throttle

@@ -5,7 +5,7 @@ use super::load::{ClusterLoad, Load, Measured, PartitionUsage, float};
 use super::placement::{PartitionPlacement, Placement};
 use super::score::Band;
 
-/// A replica costs its bytes, and this part of the mean size: even an empty one isn't moved for nothing.
+/// Moving a replica costs its bytes plus this fraction of the mean replica size, so that empty replicas aren't free.
 const FIXED_COST: f64 = 0.02;
 
 /// A serving broker.
@@ -13,13 +13,13 @@ pub struct Member {
     pub id: i32,
     pub rack: usize,
     pub load: Load,
-    /// Where its loads must end.
+    /// The range that the broker's loads must be in after the rebalance.
     pub band: Band,
-    /// What the search aims at.
+    /// The slightly narrower range that the search aims at.
     pub aim: Band,
-    /// Bytes that the largest replica which it can still take may have.
+    /// The size of the largest replica that still fits on the broker.
     room: u64,
-    /// Its partitions that may change, as indexes of the placement.
+    /// The broker's partitions that may be reassigned, as indexes into `Placement::slots`.
     pub slots: Vec<usize>,
 }
 
@@ -30,7 +30,7 @@ pub struct Transfer {
     pub giver: usize,
     pub taker: usize,
     pub load: Load,
-    /// How much more the plan copies. It is negative if a replica returns to where it is.
+    /// The bytes that this adds to the plan. Negative if a replica returns to a broker that has it in Kafka.
     pub cost: f64,
 }
 
@@ -43,7 +43,7 @@ pub struct Ledger<'p, 'a> {
     measured: Measured,
 }
 
-/// A replica that a member may give away, with what is needed to compare it with many takers.
+/// A replica that may move off its broker, with the values that are the same for every target broker.
 pub struct Offer<'s> {
     index: usize,
     slot: &'s PartitionPlacement<'s>,
@@ -53,9 +53,9 @@ pub struct Offer<'s> {
     load: Load,
     /// Racks of the partition's other replicas.
     racks: Vec<usize>,
-    /// How many of them are in the giver's rack.
+    /// How many of the other replicas are in the giver's rack.
     sharing: usize,
-    /// What the plan saves, because the giver doesn't have to copy it any more.
+    /// The cost that the plan saves if an earlier step had moved this replica to the giver.
     refund: f64,
 }
 
@@ -142,7 +142,8 @@ impl<'p, 'a> Ledger<'p, 'a> {
         })
     }
 
-    /// Passes the replica to a member that has none, or the leadership to one that has. `None` if that isn't allowed.
+    /// Moves the replica to `taker`, or only the preferred leadership if `taker` already has a replica. `None` if the
+    /// racks, the free space or the ISR don't allow that.
     #[inline]
     pub fn transfer(&self, offer: &Offer<'_>, taker: usize) -> Option<Transfer> {
         let member = self.members.get(taker)?;
@@ -167,7 +168,7 @@ impl<'p, 'a> Ledger<'p, 'a> {
         is_allowed.then(|| transfer(offer.load, self.cost(slot, member.id) - offer.refund))
     }
 
-    /// What it costs that this broker has a replica in the end.
+    /// The cost of placing a replica on `broker`, which is 0 if the broker already has one.
     fn cost(&self, slot: &PartitionPlacement<'_>, broker: i32) -> f64 {
         if slot.from.contains(&broker) {
             0.0
