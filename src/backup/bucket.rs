@@ -1,4 +1,4 @@
-//! The objects below the address of one backup.
+//! Reads and writes the objects below the URL of one backup.
 
 use super::checkpoint::Checkpoint;
 use super::error::BackupError;
@@ -14,18 +14,18 @@ use serde::{Deserialize, Serialize};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-/// The version of the layout that is written. No later one can be read.
+/// The format version that is written, and the highest that can be read.
 pub const FORMAT: u32 = 1;
 const OWNER: &str = "backup.json";
 const CHECKPOINTS: &str = "checkpoints";
-/// No object that a backup writes has more bytes.
+/// An upper bound on the size of a backup's objects. A larger object counts as damaged.
 const MAX_OBJECT_BYTES: u64 = 256 << 20;
-/// Time for an answer, and for each further part of it.
+/// The timeout for a response, and for each further chunk of its body.
 const ANSWER_TIMEOUT: Duration = Duration::from_mins(1);
-/// The library doesn't show the progress of an upload, so it gets the time that it needs at this rate.
+/// `object_store` doesn't report the progress of an upload, so the timeout assumes this rate.
 const SLOWEST_UPLOAD_BYTES_PER_SECOND: u64 = 16 << 10;
 
-/// Whose backup this is.
+/// The content of `backup.json`: the cluster and the `KafkaBackup` that the URL belongs to.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Owner {
@@ -41,7 +41,7 @@ pub struct Bucket {
     store: Box<dyn ObjectStore>,
     /// Uploads try these in their order, and then `store`.
     uploaders: Vec<Uploader>,
-    /// The first uploader that the server hasn't rejected.
+    /// The index of the first uploader whose checksum the server hasn't rejected.
     accepted_uploader: AtomicUsize,
     url: String,
 }
@@ -58,7 +58,7 @@ pub struct Entry {
     pub bytes: i64,
 }
 
-/// A time as the beginning of a name, so that the order of names is the order of times.
+/// Formats a time for the start of an object name, so that names sort by time.
 pub fn time_name(time: Timestamp) -> String {
     time.strftime("%Y%m%dT%H%M%S%.3fZ").to_string()
 }
@@ -73,7 +73,7 @@ fn checkpoint_times(entries: &[Entry]) -> Vec<Timestamp> {
 }
 
 impl Bucket {
-    /// Nothing connects yet.
+    /// Creates the clients without connecting.
     pub fn open(storage: &ObjectStorage, credentials: &Credentials) -> Result<Self, BackupError> {
         let url = storage.url.trim_end_matches('/').to_owned();
         let invalid = |why: &dyn std::fmt::Display| BackupError::Invalid(format!("can't use {url}: {why}"));
@@ -102,7 +102,7 @@ impl Bucket {
         format!("{}/{path}", self.url)
     }
 
-    /// Waits for one step of a request.
+    /// Awaits one step of a request with a timeout, and converts its error.
     async fn within<T>(
         &self,
         limit: Duration,
@@ -144,7 +144,8 @@ impl Bucket {
         self.within(ANSWER_TIMEOUT, "read", path, request).await
     }
 
-    /// A name always gets the same content. So if a bucket refuses to overwrite an object, that one is good.
+    /// Uploads an object. A path always gets the same content, so a failed upload counts as done if an object of the
+    /// same size exists: some buckets reject overwrites.
     pub async fn put(&self, path: &str, content: PutPayload) -> Result<(), BackupError> {
         let location = Path::from(path);
         let size = u64::try_from(content.content_length()).unwrap_or(u64::MAX);
@@ -188,7 +189,7 @@ impl Bucket {
         Ok(())
     }
 
-    /// Sorted by name.
+    /// The objects of a directory, sorted by name.
     pub async fn list(&self, directory: &str) -> Result<Vec<Entry>, BackupError> {
         self.collect(directory, self.store.list(Some(&Path::from(directory))))
             .await
@@ -200,7 +201,7 @@ impl Bucket {
         let listing = self.store.list_with_offset(Some(&Path::from(directory)), &offset);
         let mut entries = self.collect(directory, listing).await?;
 
-        // Not every server knows the parameter.
+        // Some servers ignore the start offset of a listing.
         entries.retain(|entry| entry.name.as_str() > name);
         Ok(entries)
     }
@@ -221,7 +222,7 @@ impl Bucket {
             });
         }
 
-        // The library promises no order.
+        // `object_store` guarantees no order.
         entries.sort_by(|left, right| left.name.cmp(&right.name));
         Ok(entries)
     }
@@ -231,7 +232,7 @@ impl Bucket {
         let location = Path::from(directory);
         let request = self.store.list_with_delimiter(Some(&location));
 
-        // The library returns all pages at once.
+        // `object_store` returns all pages at once, so the timeout is longer.
         let listing = self.within(ANSWER_TIMEOUT * 5, "list", directory, request).await?;
         Ok(listing.common_prefixes.into_iter().map(String::from).collect())
     }
@@ -260,7 +261,7 @@ impl Bucket {
     /// `None` if there's no backup here. Fails for a format that this version doesn't know.
     pub async fn owner(&self) -> Result<Option<Owner>, BackupError> {
         let bytes = match self.get(OWNER).await {
-            // With checkpoints, the address isn't free: a backup that claimed it would delete them as they expire.
+            // A URL with checkpoints isn't free: a backup that claimed it would delete them as they expire.
             Err(BackupError::Missing(_)) if self.list(CHECKPOINTS).await?.is_empty() => return Ok(None),
             bytes => bytes?,
         };
@@ -276,7 +277,7 @@ impl Bucket {
         Ok(Some(owner))
     }
 
-    /// Fails if the address belongs to another backup, whose objects must be neither mixed with these nor deleted.
+    /// Writes `backup.json` if the URL is unused. Fails if it belongs to another backup, to protect that one's objects.
     pub async fn claim(&self, own: &Owner) -> Result<(), BackupError> {
         match self.owner().await? {
             None => self.write_owner(own).await,
@@ -293,7 +294,7 @@ impl Bucket {
         self.put(OWNER, serde_json::json!(owner).to_string().into()).await
     }
 
-    /// Like [`Self::owner`], for readers. They need nothing from that object, so it may be lost.
+    /// Like [`Self::owner`], but tolerates a missing or damaged `backup.json`, which a restore doesn't need.
     pub async fn owner_if_intact(&self) -> Result<Option<Owner>, BackupError> {
         match self.owner().await {
             Err(error) if error.is_lost_object() => Ok(None),
@@ -306,7 +307,7 @@ impl Bucket {
         Ok(checkpoint_times(&self.list(CHECKPOINTS).await?))
     }
 
-    /// Those from `time` on.
+    /// The times of the checkpoints from `time` on.
     pub async fn checkpoints_from(&self, time: Timestamp) -> Result<Vec<Timestamp>, BackupError> {
         Ok(checkpoint_times(&self.list_after(CHECKPOINTS, &time_name(time)).await?))
     }

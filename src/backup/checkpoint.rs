@@ -1,4 +1,4 @@
-//! What a cluster had at one moment, and how much of that is in the bucket. Pure.
+//! A cluster's topics, log offsets and committed offsets at one point in time, and how much is in the bucket. Pure.
 
 use crate::kafka::{LogPosition, TopicPartition};
 use flate2::{Compression, read::GzDecoder, write::GzEncoder};
@@ -16,14 +16,14 @@ const MAX_CLOCK_SKEW_SECONDS: i64 = 2;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Checkpoint {
-    /// All ends and positions were read before this time. It has whole milliseconds.
+    /// All log end offsets and committed offsets were read before this time. It has whole milliseconds.
     pub time: Timestamp,
-    /// When its round began.
+    /// When the round began that wrote this checkpoint.
     pub begun: Timestamp,
     pub topics: BTreeMap<String, Topic>,
     /// Topics that only earlier checkpoints have.
     pub former: Vec<FormerTopic>,
-    /// Settings and groups that couldn't be read. Those of the previous checkpoint stand in for them.
+    /// Messages about settings and groups that couldn't be read. They keep the values of the previous checkpoint.
     pub problems: Vec<String>,
     /// Some of the share groups that exist. They have no offsets that could be saved.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -36,30 +36,30 @@ pub struct Topic {
     pub id: String,
     pub partition_count: i32,
     pub config: BTreeMap<String, String>,
-    /// Its own settings that may not fit another cluster.
+    /// The topic's own settings that may not fit another cluster, such as `min.insync.replicas`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub cluster_config: BTreeMap<String, String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replication_factor: Option<usize>,
-    /// A partition is missing until its pod has seen it.
+    /// A partition is missing until the backup pod that owns it has read its log offsets.
     pub partitions: BTreeMap<i32, Partition>,
-    /// By group and partition.
+    /// The committed offsets, by group and partition.
     pub groups: BTreeMap<String, BTreeMap<i32, GroupPosition>>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Partition {
-    /// When its directory was begun, in milliseconds since 1970. Within one directory, an offset always means the
-    /// same record.
+    /// When the partition's directory in the bucket was created, in milliseconds since 1970. Within one directory, an
+    /// offset always means the same record.
     pub generation: i64,
-    /// Kafka had the offsets from `start` on and before `end`.
+    /// Kafka's log had the offsets `start..end`.
     pub start: i64,
     pub end: i64,
     /// When the round began that read `end`. Version 0.2.0 didn't store it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub end_read_at: Option<Timestamp>,
-    /// The directory has those from `first` on and before `next`.
+    /// The directory has the offsets `first..next`.
     pub first: i64,
     pub next: i64,
     /// The leader epoch of the record before `next`.
@@ -71,10 +71,10 @@ pub struct Partition {
     pub verified: Option<Timestamp>,
     /// The most recent loss.
     pub loss: Option<Loss>,
-    /// A new copy of a compacted partition. It takes this one's place once it has caught up.
+    /// A new copy of a compacted partition, in another directory. It replaces this copy once it has caught up.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replacement: Option<Box<Partition>>,
-    /// The copy whose place this one has taken, as it was in that round.
+    /// The previous copy of a compacted partition, as it was when this copy replaced it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replaced: Option<Box<Partition>>,
 }
@@ -96,7 +96,7 @@ pub struct GroupPosition {
 pub struct FormerTopic {
     pub name: String,
     pub id: String,
-    /// The last checkpoint that has it.
+    /// The time of the last checkpoint that has the topic.
     pub until: Timestamp,
 }
 
@@ -110,7 +110,7 @@ impl Partition {
         format!("{RECORDS}/{}/{}-{}", id.topic, id.partition, self.generation)
     }
 
-    /// Where the directory ends.
+    /// The next offset to save, with the leader epoch of the last saved record.
     pub const fn position(&self) -> LogPosition {
         LogPosition {
             offset: self.next,
@@ -118,12 +118,12 @@ impl Partition {
         }
     }
 
-    /// Whether both name the same directory, and the same end of it.
+    /// Whether both have the same directory, and have saved it up to the same offset.
     pub const fn ends_like(&self, other: &Self) -> bool {
         self.generation == other.generation && self.next == other.next
     }
 
-    /// Saves all that Kafka has again, into a new directory. The old one stays for the checkpoints that name it.
+    /// Starts a new directory at the log start offset. The old directory stays for the checkpoints that name it.
     pub fn begin_again(&mut self, why: Option<String>, now: Timestamp) {
         *self = Self {
             // `Checkpoint::merge` prefers the higher generation, so it rises even if the clock was set back.
@@ -144,7 +144,7 @@ impl Partition {
         self.replacement = Some(Box::new(replacement));
     }
 
-    /// Until the new copy has all records, checkpoints have to name the old one.
+    /// Switches to the replacement once it has caught up. Until then, checkpoints must name the old directory.
     pub fn switch_to_complete_replacement(&mut self) {
         let needed = self.next.min(self.end);
         let Some(mut replacement) = self.replacement.take_if(|replacement| replacement.next >= needed) else {
@@ -199,7 +199,7 @@ impl Checkpoint {
         self.topics.get_mut(&id.topic)?.partitions.get_mut(&id.partition)
     }
 
-    /// The partition, if it has the same directory here.
+    /// The partition's current or replaced copy with this `generation`.
     pub fn find_partition(&self, id: &TopicPartition, generation: i64) -> Option<&Partition> {
         let topic = self.topics.get(&id.topic)?;
         let partition = topic.partitions.get(&id.partition)?;
@@ -226,9 +226,9 @@ impl Checkpoint {
         Some(times.into_iter().min().unwrap_or(self.time))
     }
 
-    /// When the end of a partition was read, if that was in an earlier round: its pod or its leader was down.
+    /// When the log end offset was read, if that was in an earlier round because the backup pod or the leader was down.
     pub fn stale_since(&self, partition: &Partition) -> Option<Timestamp> {
-        // While the backup is behind, `complete_until` is the time of an earlier end.
+        // While the backup is behind, `complete_until` belongs to an earlier log end offset.
         let read_at = if partition.next < partition.end {
             partition.end_read_at?
         } else {
@@ -239,7 +239,7 @@ impl Checkpoint {
         is_from_earlier_round.then_some(read_at)
     }
 
-    /// Takes the partitions in which `other` has got further.
+    /// Takes the state of each partition for which `other` has more recent progress.
     pub fn merge(&mut self, other: Self) {
         for (name, other_topic) in other.topics {
             let Some(topic) = self.topics.get_mut(&name) else {

@@ -17,7 +17,7 @@ const MAX_RETRY_INTERVAL: Duration = Duration::from_secs(5);
 
 pub struct Clients {
     pub admin: KafkaClient,
-    /// Each has connections of its own, because a broker answers one request of a connection at a time.
+    /// One client for each concurrent partition, because a broker answers one request of a connection at a time.
     pub lanes: Vec<KafkaClient>,
     report_topic: String,
 }
@@ -35,7 +35,7 @@ impl Clients {
         let endpoints = bootstrap::endpoints(&settings.bootstrap)?;
         let admin = KafkaClient::new(transport, endpoints, options());
 
-        // Those who use a lane try again by themselves, after they have looked up the leader again.
+        // Lanes don't retry: their callers do, after they have looked up the leader again.
         let lane_options = || ClientOptions {
             retries: 0,
             attempt_timeout: Duration::from_secs(30),
@@ -70,7 +70,7 @@ impl Clients {
         self.admin.log_dirs_of(brokers.collect()).await
     }
 
-    /// The report of the previous process. It waits until Kafka answers.
+    /// Reads the last report of the previous process. Retries until Kafka answers.
     pub async fn last_report<R: DeserializeOwned + Default>(&self) -> R {
         let read = async || {
             self.metadata(Some(Vec::new())).await?;
@@ -84,7 +84,7 @@ impl Clients {
         serde_json::from_slice(&value.bytes).unwrap_or_default()
     }
 
-    /// Waits until Kafka has the report.
+    /// Appends the report to the pod's report topic. Retries until Kafka has accepted it.
     pub async fn report(&self, report: &impl Serialize) {
         let value = serde_json::to_vec(report).unwrap_or_default();
         let write = async || {

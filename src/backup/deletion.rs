@@ -1,5 +1,5 @@
-//! An empty object that says how far a partition was saved when its topic was deleted. No checkpoint has that, because
-//! the next one doesn't have the topic.
+//! An empty object whose name says up to which offset a partition was saved when its topic was deleted. No checkpoint
+//! has that offset, because the next checkpoint doesn't have the topic.
 
 use super::bucket::Bucket;
 use super::error::BackupError;

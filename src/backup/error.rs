@@ -19,7 +19,7 @@ pub enum BackupError {
     Damaged(String),
     #[error("{}", .0.explain())]
     Kafka(#[from] KafkaError),
-    /// Only a person can correct it.
+    /// A problem that retries don't solve, such as a wrong setting.
     #[error("{0}")]
     Invalid(String),
 }
@@ -55,7 +55,7 @@ impl BackupError {
         matches!(self, Self::Storage { cause, .. } if cause.starts_with(status))
     }
 
-    /// Whether the bucket has answered, and doesn't have the object as it was written.
+    /// Whether an object is missing or damaged, as opposed to a failed request.
     pub const fn is_lost_object(&self) -> bool {
         matches!(self, Self::Missing(_) | Self::Damaged(_))
     }

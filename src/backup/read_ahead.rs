@@ -10,7 +10,7 @@ const WINDOW_BYTES: i64 = 4 << 20;
 const WINDOW_OBJECTS: usize = 256;
 const MAX_CONCURRENT_READS: usize = 32;
 
-/// Consecutive pieces as one, or a single one that can't be read.
+/// The joined content of consecutive pieces, or a single piece with its read error.
 pub struct Chunk {
     pub piece: Piece,
     pub content: Result<Content, BackupError>,
@@ -30,7 +30,7 @@ pub fn take_window<'a>(pieces: &mut &'a [Piece]) -> &'a [Piece] {
     window
 }
 
-/// Whether the second object has its first batch where the first one ends, so that no record would be there twice.
+/// Whether `second` begins at the offset where `first` ends, so that joining them duplicates no record.
 fn is_continued_by(first: &Piece, second: &Piece) -> bool {
     let boundary = first.segment.next;
     let is_adjacent = [first.offsets.end, second.offsets.start, second.segment.first] == [boundary; 3];

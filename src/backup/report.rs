@@ -7,15 +7,15 @@ use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Entries of each list of texts.
+/// The most entries in a list of messages.
 pub const LISTED: usize = 10;
-/// Entries of each list of topics.
+/// The most entries in a list of topics.
 pub const LISTED_TOPICS: usize = 100;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct BackupReport {
-    /// Of the resource.
+    /// `metadata.generation` of the `KafkaBackup`.
     pub generation: i64,
     pub url: String,
     pub verified_at: Option<Timestamp>,
@@ -25,19 +25,19 @@ pub struct BackupReport {
     pub is_stalled: bool,
     /// How long a quota has paused the pod since its last report.
     pub throttled_seconds: u64,
-    /// Only the first pod reports the rest, for all of them.
+    /// Only the first pod reports this field and the following ones, for all pods.
     pub complete_until: Option<Timestamp>,
-    /// The same, but it stays while a new partition makes that unknown. The alert for an old backup depends on it.
+    /// The last known `complete_until`, which a new partition doesn't reset. The alert `KafkaBackupOld` depends on it.
     pub last_complete_until: Option<Timestamp>,
     pub restorable_from: Option<Timestamp>,
-    /// The one that `restorable_from` follows.
+    /// The retention with which `restorable_from` was computed.
     pub retention: Option<SignedDuration>,
     pub last_checkpoint: Option<Timestamp>,
     pub bytes: Option<i64>,
     pub topics: Vec<SavedTopic>,
-    /// What the bucket has lost. It can't be relied on to keep this list.
+    /// Lost checkpoints and objects of deleted topics. The list is kept here, because the bucket could lose it, too.
     pub bucket_losses: Vec<Loss>,
-    /// The newest ones first.
+    /// The most recent losses, the newest first.
     pub losses: Vec<Loss>,
     pub loss_count: usize,
 }
@@ -45,7 +45,7 @@ pub struct BackupReport {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct RestoreReport {
-    /// Of the resource.
+    /// `metadata.generation` of the `KafkaRestore`.
     pub generation: i64,
     pub phase: RestorePhase,
     /// It is stored before the first record is written.
@@ -54,12 +54,12 @@ pub struct RestoreReport {
     /// The ids of the saved topics that may have records of this restore, and aren't finished. `None` for a restore
     /// that version 0.2.0 has begun, which began all of them.
     pub started: Option<BTreeSet<String>>,
-    /// The ids of those that applications may use. They are never touched again.
+    /// The ids of the saved topics that are completely restored. The restore never changes them again.
     pub finished: BTreeSet<String>,
     pub finished_records: i64,
-    /// By topic, its own values of the settings that are changed until it is finished.
+    /// By topic, the original values of the settings that the restore overrides until the topic is finished.
     pub lifted: BTreeMap<String, BTreeMap<String, String>>,
-    /// The objects that finished topics have skipped, and the positions that their groups haven't got.
+    /// Messages about skipped objects of finished topics, and about committed offsets that weren't restored.
     pub finished_gaps: Vec<String>,
     pub verified_records: Option<i64>,
     pub checkpoint: Option<Timestamp>,
@@ -67,10 +67,10 @@ pub struct RestoreReport {
     pub records: Option<i64>,
     pub restored_records: Option<i64>,
     pub obstacles: Vec<String>,
-    /// Why it pauses until the volumes have room.
+    /// The message while the restore waits for free space on a volume.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub waits_for: Option<String>,
-    /// What the backup doesn't have.
+    /// Messages about what the backup is missing.
     pub gaps: Vec<String>,
     pub notes: Vec<String>,
 }
@@ -81,18 +81,18 @@ impl RestoreReport {
     }
 }
 
-/// The state of the backup that the status shows. A restore uses that of its dry run.
+/// Pins the checkpoints and deletions that a plan uses, so that a restore writes what its dry run has shown.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Pin {
-    /// The address, the topics and the moment that it is for.
+    /// The URL, the topics and the restore point that the pin is valid for.
     pub request: String,
     pub last_checkpoint: Timestamp,
     pub planned_at: Timestamp,
     pub is_dry_run: bool,
 }
 
-/// What every later attempt of a restore has to use, too.
+/// The last checkpoint and the producer of a restore's first attempt, which every later attempt must reuse.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Begun {
@@ -102,7 +102,7 @@ pub struct Begun {
     pub producer_epoch: i16,
 }
 
-/// The first texts. If there are more, the last entry says how many.
+/// Shortens a list of messages to `LISTED` entries. If some are left out, the last entry says how many.
 pub fn listed(mut texts: Vec<String>) -> Vec<String> {
     texts.dedup();
 

@@ -13,7 +13,7 @@ pub const LARGEST_BATCH: usize = 100 << 20;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Segment {
-    /// It has the offsets from `first` on and before `next`.
+    /// The segment covers the offsets `first..next`.
     pub first: i64,
     pub next: i64,
     pub records: i64,
@@ -106,12 +106,12 @@ impl Segment {
         Ok(Content { part, url })
     }
 
-    /// The time of the first batch, in milliseconds since 1970. Only its header is read.
+    /// The largest timestamp of the first batch, in milliseconds since 1970. Only the batch header is read.
     pub async fn first_timestamp(&self, bucket: &Bucket, directory: &str) -> Result<Option<i64>, BackupError> {
         /// Where a batch has its largest timestamp (KIP-98).
         const MAX_TIMESTAMP: Range<usize> = 35..43;
 
-        // Such an object is damaged, which reading all of it reports.
+        // An object that is shorter than a batch header is damaged, which `read` reports.
         if usize::try_from(self.bytes).is_ok_and(|bytes| bytes < MAX_TIMESTAMP.end) {
             return Ok(None);
         }
@@ -123,7 +123,7 @@ impl Segment {
         Ok(bytes.map(i64::from_be_bytes).filter(|time| *time >= 0))
     }
 
-    /// Reads it, and decodes every record.
+    /// Downloads the segment, and checks its checksum and that every record can be decoded.
     pub async fn verify(&self, bucket: &Bucket, directory: &str) -> Result<(), BackupError> {
         let content = self.read(bucket, directory).await?;
 
@@ -143,7 +143,7 @@ impl Segment {
 }
 
 impl Piece {
-    /// A message if it is a gap.
+    /// A message about the lost offsets, if the segment is a gap.
     pub fn gap(&self, id: &TopicPartition) -> Option<String> {
         if !self.segment.is_gap() {
             return None;
@@ -180,7 +180,7 @@ impl Content {
         BackupError::Damaged(self.url.clone())
     }
 
-    /// Passes the records at these offsets to `visit`, until that returns something.
+    /// Passes the records at these offsets to `visit`, until it returns `Some`.
     pub fn find<T>(
         &self,
         offsets: Range<i64>,

@@ -5,7 +5,7 @@ use crate::mirror::settings::selects;
 use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 
-/// Beginnings of the names of the topics in which the pods report.
+/// Prefixes of the topics to which the pods write their reports.
 pub const BACKUP_PREFIX: &str = "__productionkafka-backup-";
 pub const RESTORE_PREFIX: &str = "__productionkafka-restore-";
 /// This odd value of `max.message.bytes` shows that a topic has the temporary settings of a restore.
@@ -14,14 +14,14 @@ pub const UNFINISHED_MARKER: &str = "104857599";
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Settings {
-    /// Of the resource.
+    /// The name of the `KafkaBackup` or `KafkaRestore`.
     pub name: String,
     pub uid: String,
     pub generation: i64,
-    /// Of the `ProductionKafka`.
+    /// The uid of the `ProductionKafka`.
     #[serde(default)]
     pub cluster_uid: String,
-    /// The uid of a `KafkaBackup` whose address this one may continue.
+    /// The uid of another `KafkaBackup` whose URL this backup may take over.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub take_over_from: Option<String>,
     /// Brokers, as `host:port`.
@@ -96,7 +96,7 @@ impl Settings {
         self.exclude_topics.iter().any(|excluded| excluded.matches(topic))
     }
 
-    /// The operator's own groups are left out: the positions of mirrors are offsets of another cluster.
+    /// The operator's own groups are left out, because mirrors commit offsets of another cluster in them.
     pub fn has_group(&self, name: &str) -> bool {
         !name.starts_with("__productionkafka-") && self.groups.iter().any(|pattern| pattern.matches(name))
     }

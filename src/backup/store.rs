@@ -32,7 +32,7 @@ pub enum UploadCheck {
 }
 
 impl UploadCheck {
-    /// The checksums to try for an address, the cheapest first.
+    /// The checksums to try for a URL, the cheapest first.
     pub fn checksums_for(url: &str) -> &'static [Self] {
         if url.starts_with("s3://") {
             &[Self::Crc64, Self::Sha256]
@@ -41,7 +41,7 @@ impl UploadCheck {
         }
     }
 
-    /// Whether the server may accept the upload with the next check.
+    /// Whether the server may have rejected the upload because of this checksum, so that the next one is worth a try.
     pub fn may_have_caused(self, error: &BackupError) -> bool {
         let is_unknown = error.has_status("400") || error.has_status("501");
         match self {
@@ -53,7 +53,7 @@ impl UploadCheck {
     }
 }
 
-/// What is used besides the variables of the process.
+/// The keys and CAs that are used in addition to the environment variables.
 #[derive(Debug, Default)]
 pub struct Credentials {
     keys: BTreeMap<&'static str, Redacted<String>>,
@@ -105,14 +105,14 @@ impl Credentials {
         config
     }
 
-    /// The operator's image has no trust store.
+    /// Trusts `ca` and the built-in public CAs, because the operator's image has no trust store.
     fn client_options(&self, allows_http: bool) -> object_store::Result<ClientOptions> {
         let mut roots = Certificate::from_pem_bundle(self.ca.as_bytes())?;
         for root in webpki_root_certs::TLS_SERVER_ROOT_CERTS {
             roots.push(Certificate::from_der(root)?);
         }
 
-        // One limit for all requests would end large objects on a slow link. `Bucket` has its own.
+        // One timeout for all requests would abort large transfers on a slow link. `Bucket` sets its own timeouts.
         let options = ClientOptions::new()
             .with_no_system_certificates(true)
             .with_allow_http(allows_http)
@@ -121,7 +121,7 @@ impl Credentials {
     }
 }
 
-/// The keys of a Secret that count for an address. The clouds' own tools use the same names for variables.
+/// The keys of the Secret that apply to a URL. The clouds' own tools use these names for environment variables.
 fn key_names(url: &str) -> &'static [&'static str] {
     if url.starts_with("s3") {
         &["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"]
@@ -145,7 +145,7 @@ fn read_key(secret: &Path, name: &str) -> Result<Option<String>, BackupError> {
     }
 }
 
-/// `None` if the address has an unknown scheme.
+/// `None` if the URL has an unknown scheme.
 pub fn open(
     storage: &ObjectStorage,
     credentials: &Credentials,

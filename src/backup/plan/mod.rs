@@ -1,8 +1,9 @@
-//! Which records belong to a moment.
+//! Selects the records of a restore to a point in time, the *restore point* (`moment` in the code).
 //!
-//! The last checkpoint before it gives the topics, their settings, the groups and all records up to its ends. Then each
-//! partition continues up to its first record with a later time, and at most to its end in the next checkpoint. If
-//! the topic was deleted before that checkpoint, the objects of `deletion` give the ends.
+//! The last checkpoint before the restore point gives the topics, their settings, the committed offsets, and all
+//! records up to its log end offsets. Then each partition continues up to its first record with a timestamp after the
+//! restore point, and at most to its log end offset in the next checkpoint. If the topic was deleted before that
+//! checkpoint, the objects of `deletion` give the end offsets.
 //!
 //! `Timeline` and `Planner` decide without a clock or I/O. [`Plan::new`] reads the checkpoints that they need.
 
@@ -22,22 +23,22 @@ use super::error::BackupError;
 use crate::api::{Pattern, TopicWildcard};
 use jiff::Timestamp;
 
-/// The topics and the moment to restore.
+/// The topics and the point in time to restore.
 #[derive(Default)]
 pub struct Query<'a> {
     pub topics: &'a [Pattern],
     pub excluded: &'a [TopicWildcard],
-    /// Without it, everything is restored.
+    /// The restore point. `None` means the newest checkpoint.
     pub until: Option<Timestamp>,
     pub ends_at_checkpoint: bool,
-    /// Later checkpoints are ignored, so that a plan can be made again.
+    /// Later checkpoints are ignored, so that planning again gives the same result.
     pub last_checkpoint: Option<Timestamp>,
-    /// The same for topics that were deleted later.
+    /// Topic deletions that were noticed after this time are ignored, for the same reason.
     pub planned_at: Option<Timestamp>,
 }
 
 impl Plan {
-    /// Checkpoints after `last` are ignored, so that a plan can be made again.
+    /// Checkpoints after `last` are ignored, so that planning again gives the same result.
     pub async fn new(
         bucket: &Bucket,
         topics: &[Pattern],
@@ -77,7 +78,7 @@ impl Plan {
             planner.add_checkpoint(later);
         }
 
-        // The last checkpoint only gives hints here, so it must not keep an earlier moment from being restored.
+        // The newest checkpoint only gives hints about former topics, so its damage must not block the restore.
         let former = match bucket.checkpoint(timeline.newest).await {
             Err(BackupError::Damaged(_)) => Vec::new(),
             checkpoint => checkpoint?.former,

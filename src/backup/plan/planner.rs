@@ -11,17 +11,17 @@ use jiff::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub struct Plan {
-    /// The time of the checkpoint before the moment.
+    /// The time of the last checkpoint at or before the restore point.
     pub checkpoint: Timestamp,
     /// The time of the last checkpoint that exists.
     pub last_checkpoint: Timestamp,
     pub topics: BTreeMap<String, Topic>,
     pub partitions: BTreeMap<TopicPartition, Selection>,
-    /// What the backup doesn't have of that moment.
+    /// Messages about what the backup is missing at the restore point.
     pub gaps: Vec<String>,
-    /// Other topics of the same names that can be restored.
+    /// Hints on how to restore deleted topics that match the patterns.
     pub notes: Vec<String>,
-    /// Empty topics that have replaced the one that people probably mean, each with the way to restore that one.
+    /// Topics that were recreated and are empty, each with a hint on how to restore the deleted topic of that name.
     pub empty_successors: BTreeMap<String, String>,
     /// The ids of the topics that are left out, by name.
     pub excluded: BTreeMap<String, String>,
@@ -37,7 +37,7 @@ pub(in crate::backup) struct Planner<'a> {
     added: usize,
     /// No further checkpoint can change the plan.
     is_final: bool,
-    /// When the round of the first checkpoint began.
+    /// When the round of the base checkpoint began.
     base_begun: Timestamp,
     /// Topics with a directory that the next checkpoint doesn't continue.
     ended: BTreeSet<String>,
@@ -105,7 +105,8 @@ impl<'a> Planner<'a> {
         }
         self.added += 1;
 
-        // Records of the moment may have been saved many rounds later, but only while their directory was in use.
+        // Records from before the restore point may have been saved many rounds later, but only into the same
+        // directory.
         self.is_final = true;
         for (id, selection) in &mut self.plan.partitions {
             let Some(partition) = later.find_partition(id, selection.generation) else {
@@ -130,10 +131,10 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// Adds what was written and created up to the next checkpoint.
+    /// Adds the records, partitions and topics that are new in the next checkpoint.
     fn extend_to(&mut self, next: &Checkpoint) {
         for (name, next_topic) in &next.topics {
-            // Offsets that were committed after the moment could make a group skip records.
+            // Offsets that were committed after the restore point could make a group skip records.
             let topic = self.plan.topics.entry(name.clone()).or_insert_with(|| Topic {
                 groups: BTreeMap::new(),
                 ..next_topic.clone()
@@ -176,7 +177,7 @@ impl<'a> Planner<'a> {
                 continue;
             }
 
-            // The newest comes first.
+            // `former` is sorted newest first, so the hint for the most recently deleted topic is kept.
             let hint = self.timeline.restore_hint(old);
             if self.is_empty_successor(&old.name) {
                 self.plan
@@ -198,7 +199,8 @@ impl<'a> Planner<'a> {
         plan.partitions.retain(|id, _| !is_excluded(&id.topic));
     }
 
-    /// A `KafkaTopic` creates its topic again within seconds. Whoever names that topic then means the deleted one.
+    /// Whether the query names a recreated topic that is empty. A `KafkaTopic` recreates its topic within seconds, so
+    /// the user probably means the deleted one.
     fn is_empty_successor(&self, name: &str) -> bool {
         let is_named = self
             .patterns
@@ -212,14 +214,15 @@ impl<'a> Planner<'a> {
             && partitions.all(|(_, selection)| selection.offsets.is_empty())
     }
 
-    /// Adds what was saved of a topic between the checkpoint and its deletion, and notes when that ends.
+    /// Adds the records that were saved between the checkpoint and a topic's deletion, and reports the rest as a gap.
     fn add_deleted_topics(&mut self) {
         let timeline = self.timeline;
         if timeline.is_at_checkpoint() && !timeline.takes_deleted_topics_whole {
             return;
         }
 
-        // A broker that has just started may deny that a topic exists. A later checkpoint shows that.
+        // A broker that has just started may report an existing topic as unknown. So a deletion counts only if no later
+        // checkpoint continues the topic.
         let mut by_partition = BTreeMap::new();
         for deletion in self
             .deletions

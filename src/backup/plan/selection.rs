@@ -1,4 +1,4 @@
-//! The records of one partition that belong to a moment.
+//! The records of one partition that a restore writes.
 
 use crate::backup::bucket::Bucket;
 use crate::backup::checkpoint::{Checkpoint, Partition};
@@ -13,17 +13,17 @@ pub struct Selection {
     pub directory: String,
     pub(super) generation: i64,
     pub(in crate::backup) offsets: Range<i64>,
-    /// Records before this offset belong to the moment, whatever their times.
+    /// Records before this offset are restored, whatever their timestamps.
     pub(super) certain_end: i64,
     /// The backup has the records before this offset.
     pub(super) saved_end: i64,
-    /// The end is that of this time, so a later checkpoint has to give it.
+    /// Set if the log end offset is outdated, to the time when it was read. A later checkpoint must then give the end.
     pub(super) stale_since: Option<Timestamp>,
     pub(super) moment: Timestamp,
 }
 
 impl Selection {
-    /// For a partition that the checkpoint before the moment doesn't have.
+    /// For a partition that the base checkpoint doesn't have.
     pub(super) fn empty(id: &TopicPartition, partition: &Partition, moment: Timestamp) -> Self {
         Self {
             directory: partition.directory(id),
@@ -36,7 +36,7 @@ impl Selection {
         }
     }
 
-    /// Whether its end is known, and everything before that is saved.
+    /// Whether the end offset is known, and all records before it are saved.
     pub(super) fn is_complete(&self) -> bool {
         self.saved_end >= self.offsets.end && self.stale_since.is_none()
     }
@@ -65,12 +65,12 @@ impl Selection {
         missing.into_iter().next().map_or(Ok(pieces), Err)
     }
 
-    /// Whether the piece has all records of its segment, and all of them belong to the moment.
+    /// Whether all records of the piece's segment are restored, whatever their timestamps.
     pub fn takes_whole(&self, piece: &Piece) -> bool {
         piece.offsets == (piece.segment.first..piece.segment.next) && piece.offsets.end <= self.certain_end
     }
 
-    /// The offset of the first record that is too late. The partition ends there.
+    /// The first uncertain offset whose timestamp is after the restore point. The restored partition ends before it.
     pub fn stop(&self, piece: &Piece, content: &Content) -> Result<Option<i64>, BackupError> {
         let uncertain = self.uncertain_offsets(piece);
         if uncertain.is_empty() {
@@ -83,7 +83,7 @@ impl Selection {
     }
 
     /// The offsets at which timestamps decide. Producers can set any timestamp, so it doesn't count for a record that
-    /// Kafka is known to have had before the moment.
+    /// Kafka is known to have had before the restore point.
     pub(in crate::backup) fn uncertain_offsets(&self, piece: &Piece) -> Range<i64> {
         piece.offsets.start.max(self.certain_end)..piece.offsets.end
     }

@@ -1,4 +1,4 @@
-//! A moment, and the times of the checkpoints around it.
+//! The restore point, and the times of the checkpoints around it.
 
 use crate::backup::checkpoint::FormerTopic;
 use crate::backup::error::BackupError;
@@ -6,20 +6,20 @@ use jiff::{SignedDuration, Timestamp};
 
 pub(in crate::backup) struct Timeline {
     pub(super) moment: Timestamp,
-    /// The query has no moment.
+    /// Whether the query has no `until`.
     pub(super) is_latest: bool,
-    /// All records that were saved before a topic's deletion belong to the moment.
+    /// Whether all saved records of a deleted topic are restored, whatever their timestamps.
     pub(super) takes_deleted_topics_whole: bool,
     times: Vec<Timestamp>,
     pub(super) oldest: Timestamp,
-    /// The last checkpoint that isn't after the moment.
+    /// The last checkpoint at or before the restore point.
     pub base: Timestamp,
     pub(super) later: Vec<Timestamp>,
     pub(super) newest: Timestamp,
 }
 
 impl Timeline {
-    /// `times`: of all checkpoints at `url`, the oldest first. Without `until`, the moment is that of the newest.
+    /// `times`: of all checkpoints at `url`, the oldest first. Without `until`, the newest is the restore point.
     pub fn new(
         mut times: Vec<Timestamp>,
         until: Option<Timestamp>,
@@ -71,7 +71,7 @@ impl Timeline {
     }
 }
 
-/// The last moment that restores a former topic: just before the first checkpoint that doesn't have it.
+/// The latest restore point that has a former topic: just before the first checkpoint without it.
 pub fn last_moment(topic: &FormerTopic, times: &[Timestamp]) -> Timestamp {
     let next = times.get(times.partition_point(|time| *time <= topic.until));
     let just_before = next.and_then(|next| next.checked_sub(SignedDuration::from_millis(1)).ok());

@@ -1,5 +1,5 @@
-//! One try to restore all topics that aren't finished. Each topic is prepared, written and finished by itself, so one
-//! that is blocked keeps no other from its applications.
+//! One attempt to restore all unfinished topics. Each topic is prepared, written and finished independently, so a
+//! blocked topic doesn't delay the others.
 
 use super::groups::{self, Groups, Stage};
 use super::partition::{Writer, Written};
@@ -36,7 +36,7 @@ pub struct Attempt<'a> {
     pub plan: &'a Plan,
     pub report: &'a RefCell<RestoreReport>,
     pub preview: RefCell<Preview>,
-    /// Records that Kafka has, or that the dry run has checked.
+    /// The number of records that are restored, or that the dry run has checked.
     pub records: Cell<i64>,
     pub waits: super::free_space::Waits,
 }
@@ -44,7 +44,7 @@ pub struct Attempt<'a> {
 /// The partitions of one topic that have all their records.
 #[derive(Default)]
 struct TopicProgress {
-    /// By partition.
+    /// The number of restored records, by partition.
     records: BTreeMap<i32, i64>,
     positions: Groups,
     losses: Vec<String>,
@@ -121,7 +121,7 @@ impl Attempt<'_> {
         }
     }
 
-    /// A dry run only checks that Kafka would.
+    /// Creates the target topic. A dry run only lets Kafka validate the request.
     async fn create_if_missing(&self, name: &str, saved: &Topic) -> Result<(), BackupError> {
         if self.preparation(name) == Preparation::Create {
             let target = self.request.target(name);
@@ -135,13 +135,13 @@ impl Attempt<'_> {
             )
             .await?;
 
-            // The values to put back were those of a topic that has since been deleted.
+            // Any original settings in the report belong to a topic that has since been deleted.
             self.report.borrow_mut().lifted.remove(&target);
         }
         Ok(())
     }
 
-    /// Stores which topics are begun, and returns the producer that all attempts use.
+    /// Reports which topics are started, and returns the producer that all attempts use.
     async fn begin(&self) -> Result<Producer, BackupError> {
         let topics = self.topics_to_continue();
         if topics
@@ -151,7 +151,8 @@ impl Attempt<'_> {
             sleep(METADATA_DELAY).await;
         }
 
-        // Kafka rejects this commit for a group with members. Those would read everything from the beginning.
+        // Commit offset 0 to detect groups with members, for which Kafka rejects the commit. Their consumers would read
+        // all restored records.
         for (name, saved) in topics {
             if !self.report.borrow().has_started(&saved.id) {
                 let mut beginnings = Groups::default();
@@ -178,7 +179,7 @@ impl Attempt<'_> {
             }
         };
 
-        // This is stored before the first record, or the next pod would take the restored records for somebody else's.
+        // Report before the first record, or the next pod would attribute the restored records to another producer.
         if self.note_started(producer)? {
             self.send_report(RestorePhase::Restoring).await;
         }
@@ -218,7 +219,7 @@ impl Attempt<'_> {
         Ok(*report != before)
     }
 
-    /// Call this once the values to put back are stored.
+    /// Applies `ACCEPT_ALL` to the existing topics that need it. The report must already have their original settings.
     async fn accept_all_records(&self) {
         let mut has_changed = false;
         for (name, _) in self.topics_to_continue() {
@@ -237,7 +238,7 @@ impl Attempt<'_> {
     async fn write(&self, producer: Producer) {
         let topics = self.topics_to_continue();
 
-        // Its pod hadn't seen any of these topics' partitions, which the plan reports as gaps.
+        // The backup has no partition of these topics, which the plan reports as gaps.
         for (name, _) in topics
             .iter()
             .filter(|(name, _)| self.partitions_of(name).next().is_none())
@@ -297,7 +298,7 @@ impl Attempt<'_> {
         }
     }
 
-    /// Returns the topic if this was its last partition.
+    /// Records a finished partition. Returns the topic's progress if all its partitions are finished.
     fn add_partition(
         &self,
         progress: &mut BTreeMap<String, TopicProgress>,
@@ -319,7 +320,7 @@ impl Attempt<'_> {
         progress.remove(&id.topic)
     }
 
-    /// Gives a topic with all its records its groups and its settings.
+    /// Commits the groups' offsets and applies the final settings, once a topic has all its records.
     async fn finish(&self, name: &str, progress: TopicProgress) -> Result<(), BackupError> {
         let Some(saved) = self.plan.topics.get(name) else {
             return Ok(());
@@ -364,7 +365,7 @@ impl Attempt<'_> {
         Ok(())
     }
 
-    /// Never returns.
+    /// Sends a report whenever the restore has advanced. Never returns.
     async fn report_progress(&self, phase: RestorePhase) {
         let count = |report: &RestoreReport| report.restored_records.or(report.verified_records);
         let mut finished = self.report.borrow().finished.len();
@@ -392,7 +393,7 @@ impl Attempt<'_> {
         self.clients.report(&report).await;
     }
 
-    /// `phase`: the result if nothing is in the way.
+    /// Sets the final phase of the attempt: `Blocked` if a topic is blocked, and otherwise `phase`.
     fn conclude(&self, phase: RestorePhase) {
         self.fill_report(phase);
 
@@ -400,7 +401,7 @@ impl Attempt<'_> {
         if !report.obstacles.is_empty() {
             report.phase = RestorePhase::Blocked;
         } else if phase == RestorePhase::Succeeded {
-            // Until now, this has counted all records of the objects, also those that don't belong to the moment.
+            // So far, `records` has counted whole segments, including records that the plan doesn't select.
             report.records = report.restored_records;
         }
     }

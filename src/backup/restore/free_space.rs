@@ -10,7 +10,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 const MIN_FREE_PERCENT: i64 = 20;
-/// For each request, a broker goes through all its logs.
+/// Limits `DescribeLogDirs` requests, for each of which a broker goes through all its logs.
 pub const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// Twice the default of `log.retention.check.interval.ms`.
 const TIMEOUT: Duration = Duration::from_mins(10);
@@ -40,7 +40,8 @@ pub async fn wait(
     Ok(())
 }
 
-/// Brokers that are down aren't in the metadata, or don't answer, and their volumes don't fill.
+/// Why the partition must wait, if it must. Brokers that don't answer are ignored, because the volumes of a broker that
+/// is down don't fill.
 fn obstacle(answers: &BTreeMap<i32, Result<Vec<LogDir>, KafkaError>>, id: &TopicPartition) -> Option<String> {
     answers.iter().find_map(|(broker, answer)| match answer {
         Ok(dirs) => dirs.iter().any(|dir| is_crowded(dir, id)).then(|| {

@@ -1,4 +1,4 @@
-//! The positions of consumer groups in the restored partitions.
+//! Restores the committed offsets of consumer groups.
 
 use crate::backup::checkpoint::GroupPosition;
 use crate::backup::clients::Clients;
@@ -51,13 +51,13 @@ pub fn has_members(group: &str) -> String {
     format!("group {group} has members: stop them until the restore has succeeded")
 }
 
-/// Returns a message for each position that isn't restored.
+/// Commits the offsets. Returns a message for each one that isn't restored.
 pub async fn commit(clients: &Clients, groups: Groups, stage: Stage) -> Result<Vec<String>, BackupError> {
     let mut not_restored = Vec::new();
     for (group, mut positions) in groups.0 {
         let current = clients.admin.positions(&group, None).await?;
 
-        // A group that has moved on from the beginning has read restored records, and stays where it is.
+        // A group with a committed offset above 0 has read restored records, and keeps that offset.
         if stage == Stage::AfterRecords {
             for (id, committed) in current.iter().filter(|(_, committed)| committed.next.offset > 0) {
                 if let Some(saved) = positions.remove(id)

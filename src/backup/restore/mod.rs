@@ -1,8 +1,8 @@
 //! The pod of a `KafkaRestore`.
 //!
-//! It writes to empty partitions, so the n-th record gets the offset n, and the end of a partition says where to
-//! continue. All attempts use the same producer id, with the offset as the sequence number. So Kafka itself rejects a
-//! record that it has already, and no consumer sees one twice, whatever its isolation level.
+//! It writes to empty partitions, so the n-th record gets the offset n, and the log end offset says where to continue.
+//! All attempts use the same producer id, with the offset as the sequence number. So Kafka itself rejects duplicates,
+//! and no consumer sees a record twice, whatever its isolation level.
 
 mod attempt;
 mod free_space;

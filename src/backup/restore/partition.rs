@@ -17,7 +17,7 @@ use std::ops::Range;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Waits after Kafka has failed. A broker that has crashed is replaced after 9 seconds (`broker.session.timeout.ms`).
+/// The back-off after errors of Kafka. A crashed leader is replaced after 9 seconds (`broker.session.timeout.ms`).
 const RETRY_INTERVALS_MS: [u64; 6] = [100, 300, 1_000, 2_000, 4_000, 8_000];
 
 pub struct Writer<'a> {
@@ -29,10 +29,10 @@ pub struct Writer<'a> {
     pub producer: Producer,
     /// Whether missing and damaged objects are skipped.
     pub accepts_loss: bool,
-    /// Whether it waits while the volumes are nearly full.
+    /// Whether the topic is tiered. If so, the writer waits while the volumes are nearly full.
     pub offloads: bool,
     pub waits: &'a free_space::Waits,
-    /// Records of all partitions that Kafka has.
+    /// The number of restored records, shared by all partitions.
     pub restored: &'a Cell<i64>,
 }
 
@@ -43,10 +43,10 @@ pub struct TargetTopic {
     sizes: Sizes,
 }
 
-/// The partition in Kafka when a try begins.
+/// The target partition at the start of `try_write`.
 struct TargetLog {
     log: Log,
-    /// Also the number of records that were written to it.
+    /// The log end offset, which is also the number of records that were written.
     end_offset: i64,
     sizes: Sizes,
 }
@@ -173,7 +173,7 @@ impl Writer<'_> {
         Ok(lost)
     }
 
-    /// Passes the first pieces without reading them, as long as Kafka has their records and no group is in them.
+    /// Skips leading segments without downloading them, if they are already restored and contain no committed offset.
     fn pass_written_segments(&self, target: &TargetLog, pieces: &mut &[Piece], translation: &mut Translation) {
         while let Some((piece, rest)) = pieces.split_first() {
             // The segment with Kafka's last record is always read, because that record is compared.
@@ -221,7 +221,7 @@ impl Writer<'_> {
         Ok(TargetTopic { metadata, sizes })
     }
 
-    /// Passes the records that Kafka has, and compares the last one. Returns the source offset after them.
+    /// Skips the records that are already restored, and compares the last one. Returns the next source offset.
     async fn skip_written(
         &self,
         target: &TargetLog,
@@ -247,8 +247,8 @@ impl Writer<'_> {
         Ok(source_offset + 1)
     }
 
-    /// Fails if the log ends with another record or an open transaction. For each record of another producer, a saved
-    /// one would be skipped.
+    /// Fails if the log ends with an unexpected record or an open transaction. Otherwise, the restore would skip one
+    /// saved record for each record of another producer.
     async fn check_last_record(&self, target: &TargetLog, expected: u64) -> Result<(), BackupError> {
         let log_start_offset = self.client.log_offset(Edge::Start, &target.log).await?;
         if log_start_offset >= target.end_offset {

@@ -28,7 +28,7 @@ pub enum Preparation {
     #[default]
     Nothing,
     Create,
-    /// With the values to put back.
+    /// Apply `ACCEPT_ALL`. Contains the original settings, which are put back afterwards.
     AcceptAll(BTreeMap<String, String>),
 }
 
@@ -49,7 +49,7 @@ pub struct Preview {
     pub gaps: Vec<String>,
     pub notes: Vec<String>,
     pub defaults: ClusterDefaults,
-    /// The objects of partitions that miss none, so that the restore needn't list them again.
+    /// The listings of partitions without missing objects, so that the restore needn't list them again.
     pub pieces: BTreeMap<TopicPartition, Vec<Piece>>,
 }
 
@@ -98,7 +98,7 @@ impl TopicPreview {
         status
     }
 
-    /// Whether it still needs records, and nothing is in their way.
+    /// Whether the topic is neither finished nor blocked.
     pub fn can_continue(&self) -> bool {
         !self.is_finished() && self.obstacles.is_empty()
     }
@@ -132,7 +132,7 @@ impl Preview {
         self.block(topic, format!("{id} can't be restored: {error}{advice}"));
     }
 
-    /// The settings that a created topic gets now. Its records have aged since the preview.
+    /// Computes the final settings of a created topic again, because its records have aged since the preview.
     pub fn final_settings(&mut self, name: &str, saved: &Topic) -> BTreeMap<String, String> {
         let topic = self.topics.entry(name.to_owned()).or_default();
         let settings = topic_settings::of_created(saved, &self.defaults, topic.oldest_age_ms());
@@ -335,7 +335,7 @@ impl Previewer<'_> {
         let name = &topic.status.name;
         let current = &existing.config;
 
-        // The n-th record must get the offset n, so deleted records are in the way, too.
+        // The n-th record must get the offset n, so the log end offset must be 0, even if all records were deleted.
         if !self.report.has_started(&saved.id) && existing.end_offsets.iter().any(|end| *end > 0) {
             topic.obstacles.push(format!(
                 "topic {name} has or had records: restore with a spec.prefix, delete the topic, or add it to \
@@ -372,7 +372,8 @@ impl Previewer<'_> {
         }
     }
 
-    /// Kafka doesn't let others commit for a group with members. Those would read everything from the beginning.
+    /// Blocks the topics whose groups have members. Kafka rejects the restore's commits for such a group, and its
+    /// consumers would read all restored records.
     async fn add_groups_with_members(
         &self,
         metadata: &ClusterMetadata,
@@ -403,7 +404,7 @@ impl Previewer<'_> {
         !self.report.has_started(&saved.id) && !self.report.finished.contains(&saved.id)
     }
 
-    /// A full volume stops its broker, and with it the applications that weren't affected so far.
+    /// Blocks the topics that don't fit on the volumes, because a full volume stops its broker for all applications.
     async fn check_free_space(&self, metadata: &ClusterMetadata, preview: &mut Preview) {
         let mut free: i64 = 0;
         for (broker, directories) in self.clients.log_dirs(metadata).await {
@@ -422,7 +423,7 @@ impl Previewer<'_> {
             }
         }
 
-        // The smallest come first, so that one large topic doesn't block them.
+        // The smallest topics come first, so that one large topic doesn't block them.
         let mut topics = Vec::new();
         for (name, topic) in &mut preview.topics {
             if topic.can_continue() && self.plan.topics.get(name).is_some_and(|saved| self.is_waiting(saved)) {

@@ -1,4 +1,4 @@
-//! Plans and tries, again and again until nothing is in the way.
+//! Plans and attempts a restore, and retries with a back-off until no topic is blocked.
 
 use super::attempt::Attempt;
 use super::preview::Previewer;
@@ -29,7 +29,7 @@ struct Restore<'a> {
     request: &'a Request,
     clients: &'a Clients,
     report: RefCell<RestoreReport>,
-    /// By directory.
+    /// The offsets that the dry run has verified, by directory.
     verified: RefCell<BTreeMap<String, Verified>>,
 }
 
@@ -79,7 +79,7 @@ pub async fn run(settings: &Settings, request: &Request, tls: &Path, secret: &Pa
 }
 
 impl Restore<'_> {
-    /// An error is in the way of all topics.
+    /// Tries the restore once. Returns only errors that block every topic.
     async fn attempt(&self, secret: &Path) -> Result<(), BackupError> {
         let storage = &self.settings.storage;
         let bucket = &Bucket::open(storage, &Credentials::read(storage, secret)?)?;

@@ -14,14 +14,14 @@ const OLDEST_TIMESTAMP: &str = "message.timestamp.before.max.ms";
 const MIN_IN_SYNC: &str = "min.insync.replicas";
 const NO_LIMIT: &str = "9223372036854775807";
 
-/// With these, a topic accepts every record unchanged.
+/// The settings with which a topic accepts every record unchanged.
 pub const ACCEPT_ALL: [(&str, &str); 4] = [
     (MAX_MESSAGE_BYTES, UNFINISHED_MARKER),
     (TIMESTAMP_TYPE, "CreateTime"),
     (OLDEST_TIMESTAMP, NO_LIMIT),
     ("message.timestamp.after.max.ms", NO_LIMIT),
 ];
-/// A topic that the restore creates also has these until it is finished.
+/// The settings that turn off retention and compaction. A topic that the restore creates has them until it is finished.
 pub const KEEP_ALL: [(&str, &str); 4] = [
     (RETENTION, "-1"),
     (RETENTION_BYTES, "-1"),
@@ -33,7 +33,7 @@ const MINUTE_MS: i64 = 60_000;
 /// Restored records stay for this long, or for half the topic's retention if that is less.
 const MAX_GRACE_MS: i64 = 24 * 60 * MINUTE_MS;
 
-/// What a new topic gets in this cluster.
+/// The settings and the replication factor of a new topic in the target cluster.
 pub struct ClusterDefaults {
     pub config: Config,
     pub replication_factor: usize,
@@ -73,7 +73,7 @@ pub fn is_unfinished(config: &Config) -> bool {
     config.get(MAX_MESSAGE_BYTES) == Some(UNFINISHED_MARKER)
 }
 
-/// For a topic that the restore creates. `oldest_age_ms`: of its oldest record.
+/// The final settings of a topic that the restore creates. `oldest_age_ms` is the age of its oldest record.
 pub fn of_created(saved: &Topic, cluster: &ClusterDefaults, oldest_age_ms: Option<i64>) -> FinalSettings {
     let mut values = saved.config.clone();
     let mut differences = Vec::new();
@@ -83,7 +83,7 @@ pub fn of_created(saved: &Topic, cluster: &ClusterDefaults, oldest_age_ms: Optio
         differences.push(format!("this Kafka has no setting {setting}"));
     }
 
-    // Without its minimum, the topic would acknowledge records that fewer replicas have.
+    // Without its `min.insync.replicas`, the topic could acknowledge records that fewer replicas have.
     let tiering = cluster.tiering(saved);
     for (setting, value) in &saved.cluster_config {
         if setting == MIN_IN_SYNC || tiering.contains_key(setting) {
@@ -122,7 +122,7 @@ pub fn of_created(saved: &Topic, cluster: &ClusterDefaults, oldest_age_ms: Optio
     FinalSettings { values, differences }
 }
 
-/// For a topic that exists, and so keeps its settings.
+/// Describes how an existing topic, which keeps its settings, differs from the saved topic.
 pub fn differences_of_existing(saved: &Topic, current: &Config, oldest_age_ms: Option<i64>) -> Vec<String> {
     let is_temporary = |setting: &str| is_unfinished(current) && ACCEPT_ALL.iter().any(|(name, _)| *name == setting);
 
@@ -156,7 +156,7 @@ pub fn needs_to_accept_all(saved: &Topic, current: &Config) -> bool {
 
 /// The first setting of an existing topic that would delete restored records.
 pub fn harmful_setting(saved: &Topic, current: &Config, checkpoint_age_ms: i64) -> Option<&'static str> {
-    // A policy that the saved topic didn't have removes records that it kept.
+    // A `cleanup.policy` that the saved topic didn't have would remove records that the saved topic kept.
     if let Some(saved_policies) = saved_value(saved, CLEANUP_POLICY)
         && let Some(policies) = current.get(CLEANUP_POLICY)
         && policies.split(',').any(|policy| !saved_policies.contains(policy))

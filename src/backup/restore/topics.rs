@@ -1,5 +1,5 @@
-//! The topics in Kafka that get the records. One that the restore creates accepts and keeps every record at first, and
-//! gets its saved settings at the end. One that exists has its own settings again at the end.
+//! Creates and configures the target topics. A created topic accepts and keeps every record at first, and gets its
+//! saved settings at the end. An existing topic gets its original settings back at the end.
 
 use super::topic_settings::{ACCEPT_ALL, ClusterDefaults, KEEP_ALL};
 use crate::backup::clients::Clients;
@@ -20,7 +20,7 @@ pub struct ExistingTopic {
 }
 
 impl ExistingTopic {
-    /// `records`: by partition.
+    /// Whether each partition's log end offset has reached its count in `records`.
     pub fn has_at_least(&self, records: &BTreeMap<i32, i64>) -> bool {
         let end_offsets: BTreeMap<i32, i64> = (0..).zip(self.end_offsets.iter().copied()).collect();
         records
@@ -37,7 +37,7 @@ pub async fn config(clients: &Clients, topic: &str) -> Result<Config, KafkaError
 }
 
 pub async fn defaults(clients: &Clients, settings: &Settings) -> Result<ClusterDefaults, KafkaError> {
-    // This topic was created with the defaults, and the restore may describe it.
+    // The report topic was created with the cluster's defaults, and the restore's ACLs allow describing it.
     let report_topic = settings.report_topic(0);
     let report_topic = report_topic.as_str();
     let metadata = clients.metadata(Some(vec![report_topic.to_owned()])).await?;
@@ -79,7 +79,7 @@ pub async fn describe(
     }))
 }
 
-/// Creates a topic, or only checks that Kafka would.
+/// Creates a topic with the temporary settings. A dry run only lets Kafka validate the request.
 pub async fn create(
     clients: &Clients,
     name: &str,
@@ -121,7 +121,7 @@ pub async fn put_back(clients: &Clients, name: &str, originals: BTreeMap<String,
     configure(clients, name, originals, &ACCEPT_ALL).await
 }
 
-/// Gives a created topic its settings.
+/// Replaces the temporary settings of a created topic with its final ones.
 pub async fn finish_created(
     clients: &Clients,
     name: &str,

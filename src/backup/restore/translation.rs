@@ -11,7 +11,7 @@ pub struct Translation {
     target_offset: i64,
     /// Source offsets that aren't reached yet.
     pending: BTreeSet<i64>,
-    /// The target offsets of the others.
+    /// The target offset of each source offset that was reached.
     translated: BTreeMap<i64, i64>,
 }
 
@@ -29,12 +29,12 @@ impl Translation {
         self.target_offset
     }
 
-    /// Passes one record for each of these source offsets.
+    /// Advances over consecutive source offsets, and translates the committed offsets up to their end.
     pub fn pass(&mut self, run: Range<i64>) {
         while self.has_pending_before(run.end)
             && let Some(source_offset) = self.pending.pop_first()
         {
-            // A group in the hole before the run continues with the run's first record.
+            // A group whose committed offset is in the hole before `run` continues with the first record of `run`.
             let consumed = (source_offset - run.start).max(0);
             self.translated.insert(source_offset, self.target_offset + consumed);
         }
@@ -46,7 +46,7 @@ impl Translation {
         self.pending.first().is_some_and(|offset| *offset < source_end)
     }
 
-    /// Passes records whose source offsets aren't known. No offset may be pending before their end.
+    /// Advances over records whose source offsets aren't known. No offset may be pending before their end.
     pub fn pass_unread(&mut self, records: i64) {
         self.target_offset += records;
     }

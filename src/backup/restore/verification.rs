@@ -8,7 +8,7 @@ use crate::backup::segment::Piece;
 use std::cell::Cell;
 use std::ops::Range;
 
-/// What is known of one directory. A blocked dry run tries again every minute, and must not download it all each time.
+/// The verified offsets of one directory, so that the retries of a blocked dry run don't download them again.
 #[derive(Default)]
 pub struct Verified {
     /// The offsets that were found intact.
@@ -16,7 +16,7 @@ pub struct Verified {
 }
 
 impl Verified {
-    /// Returns an error for each object that is damaged. `records` counts those that are checked.
+    /// Returns an error for each damaged object. Adds the number of checked records to `records`.
     pub async fn check(
         &mut self,
         bucket: &Bucket,

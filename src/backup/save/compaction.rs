@@ -15,7 +15,7 @@ fn is_compacted(topic: &Topic) -> bool {
     policy.is_some_and(|policy| policy.contains("compact"))
 }
 
-/// `size`: the bytes that Kafka has, if that is known.
+/// `size`: the bytes of the leader's log, if known.
 fn needs_replacement(partition: &Partition, size: Option<i64>, retention: SignedDuration, now: Timestamp) -> bool {
     // A new copy would only delay a backup that is behind.
     let has_caught_up = partition.complete_until.is_some();
@@ -29,7 +29,7 @@ fn needs_replacement(partition: &Partition, size: Option<i64>, retention: Signed
     is_too_large || age > retention / 2
 }
 
-/// Call this once `state` has the current ranges of the logs.
+/// Starts a new copy of each compacted partition that needs one. `state` must have the current log offsets.
 pub async fn begin_replacements(
     clients: &Clients,
     metadata: &ClusterMetadata,

@@ -13,7 +13,7 @@ use std::io;
 use std::path::PathBuf;
 
 pub const FETCH_BYTES: usize = 1 << 20;
-/// A segment ends once it has this many.
+/// A segment is written once it has this many bytes.
 pub const SEGMENT_BYTES: usize = 8 << 20;
 
 pub struct Draft {
@@ -25,7 +25,7 @@ pub struct Draft {
 
 /// A draft whose content is in a file.
 pub struct SpooledDraft {
-    /// Without content.
+    /// The checksum, record count and next offset. The content is in `file`.
     draft: Draft,
     file: Option<SpoolFile>,
 }
@@ -106,7 +106,7 @@ impl Draft {
         Ok(())
     }
 
-    /// Writes it as the next segment of the partition.
+    /// Uploads the draft as the next segment of the partition.
     pub async fn write(
         self,
         bucket: &Bucket,
@@ -123,7 +123,7 @@ impl Draft {
         let path = segment.path(&partition.directory(id));
         bucket.put(&path, self.content.freeze()).await?;
 
-        // Only now, so that no checkpoint names offsets that the bucket doesn't have.
+        // Advance only after the upload, so that no checkpoint names offsets that the bucket doesn't have.
         partition.next = segment.next;
         partition.epoch = self.next.epoch;
         partition.bytes += segment.bytes;

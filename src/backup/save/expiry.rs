@@ -1,4 +1,4 @@
-//! Decides which checkpoints, segments, directories and former topics no moment within the retention needs.
+//! Decides which checkpoints, segments, directories and former topics no restore point within the retention needs.
 //!
 //! Segments and directories are compared with the oldest checkpoint that exists, not with the clock, so they stay if
 //! that checkpoint can't be deleted. This module reads no clock and does no I/O.
@@ -10,12 +10,12 @@ use crate::kafka::TopicPartition;
 use jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeSet;
 
-/// Former topics that a checkpoint names. The others can still be restored.
+/// The most former topics that a checkpoint lists. Unlisted ones can still be restored.
 const MAX_FORMER_TOPICS: usize = 1_000;
 /// Rounds that may pass between the beginning of a directory and the first checkpoint that names it.
 const GRACE_ROUNDS: i32 = 3;
 
-/// The earliest moment that must stay restorable.
+/// The earliest point in time that must stay restorable.
 pub fn cutoff(now: Timestamp, retention: SignedDuration) -> Timestamp {
     now.checked_sub(retention).unwrap_or(Timestamp::MIN)
 }
@@ -24,7 +24,7 @@ pub fn cutoff(now: Timestamp, retention: SignedDuration) -> Timestamp {
 pub fn expired_checkpoints(times: &[Timestamp], cutoff: Timestamp) -> usize {
     let up_to_cutoff = times.partition_point(|time| *time <= cutoff);
 
-    // A moment is restored from the last checkpoint before it, so that one stays however old it is.
+    // A restore to `cutoff` needs the last checkpoint before it, so that checkpoint stays however old it is.
     up_to_cutoff.saturating_sub(1)
 }
 

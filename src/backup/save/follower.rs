@@ -1,4 +1,4 @@
-//! Fetches new records between two rounds, so that a topic that is deleted loses seconds and not an interval.
+//! Fetches new records between two rounds, so that a deleted topic loses only seconds of records, not an interval.
 //!
 //! The records wait in files until their segment is full, the next round continues it, or their topic is gone. So this
 //! writes no more objects than the rounds would. It repairs nothing: whatever goes wrong is left to the next round.
@@ -20,7 +20,7 @@ use std::time::Duration;
 use tokio::time::sleep;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// Bytes of all files. The pod's volume has twice as many.
+/// The limit for all spool files together, which is half the size of the pod's volume.
 const MAX_SPOOLED_BYTES: usize = 1 << 30;
 /// The pod's limit for `ephemeral-storage`, in bytes.
 const LOCAL_STORAGE_VARIABLE: &str = "PK_LOCAL_STORAGE_BYTES";
@@ -37,14 +37,14 @@ pub struct Follower {
 
 struct FollowedPartition {
     topic_id: TopicId,
-    /// What the bucket has.
+    /// The partition's state in the bucket.
     saved: Partition,
-    /// What follows that.
+    /// The fetched records after `saved`, which aren't uploaded yet.
     draft: SpooledDraft,
-    /// Together they have everything that was written before this time.
+    /// `saved` and `draft` together have every record that was written before this time.
     complete_until: Timestamp,
     last_progress: Timestamp,
-    /// Only a round can continue this log.
+    /// Whether fetching has stopped until the next round.
     is_stopped: bool,
 }
 
@@ -75,7 +75,7 @@ impl FollowedPartition {
         }
     }
 
-    /// The caller may stop waiting for this at any point. Then the draft is still there.
+    /// Uploads the draft. This is cancellation safe: if the future is dropped, the draft remains.
     async fn write_draft(&mut self, bucket: &Bucket, id: &TopicPartition) -> Result<(), BackupError> {
         if self.draft.next().offset == self.saved.next {
             return Ok(());
@@ -124,7 +124,7 @@ impl Follower {
         }
     }
 
-    /// Continues after a round.
+    /// Resumes fetching from the offsets that a round has saved.
     pub fn follow(&mut self, state: &Checkpoint, own_partitions: Vec<TopicPartition>) {
         let mut before = std::mem::take(&mut self.partitions);
 
@@ -136,7 +136,7 @@ impl Follower {
                 continue;
             };
 
-            // The round hasn't taken the draft of a partition that it couldn't read. Its topic may be gone by now.
+            // Keep the draft of a partition that the round couldn't read, because its topic may have been deleted.
             let kept = before
                 .remove(&id)
                 .filter(|kept| kept.saved.ends_like(saved) && !kept.is_stopped);
@@ -160,13 +160,13 @@ impl Follower {
         }
     }
 
-    /// The records that follow what `partition` has, for a round to continue.
+    /// Hands the draft over to a round, if it begins at the offset where `partition` ends.
     pub fn take_draft(&mut self, id: &TopicPartition, partition: &Partition) -> Option<SpooledDraft> {
         let followed = self.partitions.remove(id)?;
         followed.saved.ends_like(partition).then_some(followed.draft)
     }
 
-    /// Saves the rest of the topics that Kafka doesn't have any more.
+    /// Uploads the draft and a deletion marker for each partition of a deleted topic.
     pub async fn save_deleted(&mut self, bucket: &Bucket, metadata: &ClusterMetadata) -> Result<(), BackupError> {
         let deleted = self
             .partitions
@@ -194,7 +194,7 @@ impl Follower {
         Ok(())
     }
 
-    /// Returns only if the bucket fails. The caller may stop waiting for this at any point.
+    /// Fetches until a request to the bucket fails. This is cancellation safe.
     pub async fn run(&mut self, clients: &Clients, bucket: &Bucket) -> Result<(), BackupError> {
         let mut metadata = ClusterMetadata::default();
         let mut needs_metadata = true;
@@ -254,7 +254,7 @@ impl Follower {
             let mut is_empty_so_far = true;
             for (id, outcome) in answer.unwrap_or_default() {
                 match outcome {
-                    // A remote read that times out would take the whole response again and again.
+                    // A read from tiered storage that times out would starve the other partitions in every fetch.
                     Ok(fetched) if is_empty_so_far && self.is_withheld(&id, &fetched) => {
                         is_empty_so_far = false;
                         self.stop(&id);

@@ -46,7 +46,7 @@ pub fn lost_checkpoints(report: &BackupReport, times: &[Timestamp], cutoff: Time
 pub struct FormerTopicChecks(BTreeMap<String, Timestamp>);
 
 impl FormerTopicChecks {
-    /// Checks one topic that is due. `losses` gets a topic only once.
+    /// Checks the objects of one former topic that is due. Each topic is added to `losses` at most once.
     pub async fn check_next(
         &mut self,
         bucket: &Bucket,

@@ -24,7 +24,7 @@ pub async fn first_intact(
 ) -> Result<Checkpoint, BackupError> {
     for time in times {
         match bucket.checkpoint(*time).await {
-            // Another pod has just deleted it.
+            // Another pod has just deleted this checkpoint.
             Err(BackupError::Missing(_)) => {}
             Err(error @ BackupError::Damaged(_)) => problems.push(format!("{error}: delete it")),
             result => return result,
@@ -40,7 +40,7 @@ pub async fn expire(bucket: &Bucket, times: &mut Vec<Timestamp>, cutoff: Timesta
     let paths = times.iter().take(count).copied().map(checkpoint_path).collect();
     bucket.delete(paths).await?;
 
-    // After a failure they stay in `times`, so that their records are kept, too.
+    // If the deletion fails, the checkpoints stay in `times`, so that their segments are kept, too.
     times.drain(..count);
     Ok(())
 }

@@ -1,4 +1,5 @@
-//! Reads what Kafka has. Whatever can't be read stays as the last checkpoint has it, and is a problem.
+//! Reads topics, settings and offsets from Kafka. What can't be read keeps its value from the last checkpoint, and is
+//! reported as a problem.
 
 use crate::backup::checkpoint::{Checkpoint, GroupPosition, Topic};
 use crate::backup::clients::Clients;
@@ -23,7 +24,7 @@ pub async fn topics(
     last: &Checkpoint,
     problems: &mut Vec<String>,
 ) -> Result<Checkpoint, KafkaError> {
-    // Kafka leaves topics without an ACL out of a list, so those that should be there are named.
+    // Metadata for all topics omits those that ACLs deny, so the expected topics are requested by name.
     let known = last.topics.keys().filter(|name| settings.saves_topic(name)).cloned();
     let unlisted: BTreeSet<String> = known
         .chain(settings.topics.iter().map(name_to_check))
@@ -66,7 +67,7 @@ fn initial_state(settings: &Settings, metadata: &ClusterMetadata, last: &Checkpo
         let partition_count = i32::try_from(described.partitions.len()).unwrap_or(i32::MAX);
         topic.partition_count = topic.partition_count.max(partition_count);
 
-        // A partition has more replicas while it is moved.
+        // A partition has extra replicas during a reassignment, so take the minimum.
         topic.replication_factor = described.partitions.values().map(|partition| partition.replicas).min();
         state.topics.insert(name.clone(), topic);
     }
@@ -90,7 +91,8 @@ fn initial_state(settings: &Settings, metadata: &ClusterMetadata, last: &Checkpo
     state
 }
 
-/// This comes before the ends are read, so that no group is ahead of them.
+/// Reads topic settings and committed offsets. Call it before `ranges`, so that no committed offset is beyond the
+/// checkpoint's log end offset.
 pub async fn settings_and_groups(
     clients: &Clients,
     settings: &Settings,
@@ -165,7 +167,7 @@ async fn group_names(
         return Vec::new();
     }
 
-    // Kafka doesn't list a group while it has no coordinator, so the known ones are named, too.
+    // Kafka doesn't list a group while it has no coordinator, so the groups of the last checkpoint are added.
     let mut names: BTreeSet<String> = state
         .topics
         .values()
@@ -193,7 +195,7 @@ async fn group_names(
     names.into_iter().filter(|name| settings.has_group(name)).collect()
 }
 
-/// Notes where these partitions begin and end. Returns those for which that is known.
+/// Stores the log start and end offsets of these partitions in `state`. Returns the logs whose offsets were read.
 pub async fn ranges(
     clients: &Clients,
     metadata: &ClusterMetadata,
@@ -207,7 +209,7 @@ pub async fn ranges(
 
     let mut observed = Vec::new();
     for id in own_partitions {
-        // Kafka gives the ranges by name, so they may be those of a topic that was just created again.
+        // `ListOffsets` identifies topics by name, so the offsets may belong to a topic that was just recreated.
         let id_before = metadata.topics.get(&id.topic).map(|topic| topic.id);
         let id_after = metadata_after.topics.get(&id.topic).map(|topic| topic.id);
         if id_before != id_after {

@@ -1,4 +1,4 @@
-//! Decides whether a backup may write to an address.
+//! Decides whether a backup may write to a URL.
 //!
 //! A copy of a cluster, such as one that Velero has restored for a drill, has the original's cluster id and the name of
 //! its backup. Only the uids of its resources differ, so those are stored, too.
@@ -9,7 +9,7 @@ use crate::backup::settings::Settings;
 use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 
-/// The newest object counts. `backup.json` can't have this, because some buckets refuse to overwrite.
+/// The newest object in this directory names the writer. `backup.json` can't, because some buckets reject overwrites.
 const DIRECTORY: &str = "writers";
 
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -20,14 +20,15 @@ struct Writer {
 }
 
 impl Writer {
-    /// One of the two resources may be deleted and applied again. In a copy, both are new.
+    /// Whether this writer may continue the backup of `previous`. Either the `KafkaBackup` or the `ProductionKafka` may
+    /// have been recreated. If both uids differ, the cluster is a copy, and needs `take_over_from`.
     fn continues(&self, previous: &Self, take_over_from: Option<&str>) -> bool {
         let is_same_cluster = !self.cluster_uid.is_empty() && self.cluster_uid == previous.cluster_uid;
         is_same_cluster || self.backup_uid == previous.backup_uid || take_over_from == Some(&previous.backup_uid)
     }
 }
 
-/// Fails if the address belongs to another backup.
+/// Registers this backup as the writer of the URL. Fails if the URL belongs to another backup.
 pub async fn claim(bucket: &Bucket, settings: &Settings, cluster_id: &str) -> Result<(), BackupError> {
     let owner = Owner {
         format: FORMAT,
@@ -76,7 +77,7 @@ fn path(time: Timestamp) -> String {
     format!("{DIRECTORY}/{}.json", time_name(time))
 }
 
-/// `None` for a new address, and for one that only version 0.2.0 has written.
+/// `None` for an unused URL, and for one that only version 0.2.0 has written to.
 async fn last_writer(bucket: &Bucket) -> Result<Option<(Timestamp, Writer)>, BackupError> {
     let entries = bucket.list(DIRECTORY).await?;
     let mut names = entries

@@ -17,28 +17,28 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-/// Time for the transactions that were open when the round began.
+/// How long a round waits for the transactions that were open when it began.
 const TRANSACTION_WAIT: Duration = Duration::from_secs(15);
 /// Wait after a fetch that has returned nothing new.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
-/// The end of a log, and a time before it was read.
+/// A log end offset, and a time before it was read.
 #[derive(Clone, Copy)]
 pub struct LogEnd {
     time: Timestamp,
     offset: i64,
 }
 
-/// By directory, an end that an earlier round hasn't reached. With it, `complete_until` advances even if the backup
-/// never reaches the current end.
+/// By directory, a log end offset that an earlier round hasn't reached. With it, `complete_until` advances even if the
+/// backup never reaches the current log end offset.
 pub type PendingLogEnds = BTreeMap<String, LogEnd>;
 
 pub struct Job<'a> {
     pub clients: &'a Clients,
     pub bucket: &'a Bucket,
-    /// The ends were read after this time.
+    /// The log end offsets were read after this time.
     pub round_start: Timestamp,
-    /// After this time, the rest is left to the next round.
+    /// After this duration, the remaining records are left to the next round.
     pub time_limit: Duration,
 }
 
@@ -65,7 +65,7 @@ enum Reads {
 }
 
 impl Job<'_> {
-    /// Returns the problems. Partitions take turns, so that a large one keeps no other from being saved.
+    /// Saves the new records, and returns the problems. Partitions take turns, so that a large one starves no other.
     pub async fn save(
         &self,
         logs: Vec<Log>,
@@ -97,7 +97,8 @@ impl Job<'_> {
             });
         }
 
-        // The time may not be enough for all, so those that are furthest behind come first. Replacements can wait.
+        // The time limit may end the round early, so the partitions that are furthest behind come first, replacements
+        // last.
         tasks.sort_by_key(|task| (task.is_replacement, task.partition.complete_until, task.partition.bytes));
         self.run_lanes(&mut tasks).await;
 
@@ -218,7 +219,7 @@ impl Job<'_> {
             }
         };
 
-        // Also after an error: Kafka may delete these records before the next round.
+        // Upload even after a failed fetch, because Kafka may delete these records before the next round.
         if draft.next.offset > partition.next {
             draft.write(self.bucket, &log.partition, partition).await?;
         }
@@ -232,7 +233,7 @@ impl Job<'_> {
         let now = Timestamp::now();
         let log_start_offset = client.log_offset(Edge::Start, log).await?;
 
-        // The log was truncated, and gives saved offsets to other records. Those must not get into the same directory.
+        // The log was truncated, so Kafka reuses saved offsets for other records. Those need a new directory.
         if log_start_offset <= first {
             let text = format!(
                 "{id}: Kafka has lost records before offset {first} that were saved; a restore to an earlier moment \
@@ -291,7 +292,7 @@ impl Task {
     }
 
     fn needs_fetch(&self) -> bool {
-        // After a change of the leader, only a fetch shows that a log of the same length is still the same.
+        // After a leader change, only a fetch shows whether a log with the same end offset has diverged.
         let has_new_leader = self.partition.epoch.is_some() && self.partition.epoch != self.log.leader.epoch;
         self.partition.next != self.partition.end || has_new_leader
     }
@@ -302,7 +303,7 @@ impl Task {
     }
 }
 
-/// `None` if the log doesn't have the position.
+/// `None` if the offset is out of range, or if the log has diverged before it.
 async fn fetch(
     client: &KafkaClient,
     log: &Log,
@@ -333,7 +334,7 @@ async fn fetch(
         Err(error) if error.code != ErrorCode::OFFSET_OUT_OF_RANGE => {
             Err(KafkaError::rejected("Fetch", log.leader.id, error).into())
         }
-        // Kafka gives the same answer if a remote segment has no metadata. That is no truncation.
+        // Kafka also answers `OFFSET_OUT_OF_RANGE` if a remote segment has no metadata. That is no truncation.
         Err(_) if client.is_only_remote(log, position.offset).await? => Err(BackupError::Invalid(format!(
             "offset {} is only in tiered storage, and Kafka doesn't find its segment: see docs/runbooks/tiered-storage.md",
             position.offset

@@ -44,7 +44,7 @@ impl Progress {
         bucket.write_checkpoint(&path(time, self.pod), progress).await?;
         self.last_written = Some(time);
 
-        // A bucket may lock new objects. Then `expire` deletes this one later, and reports it if that fails.
+        // A bucket may lock new objects. Then `expire` deletes the previous object later, and reports a failure.
         if let Some(previous) = previous
             && let Err(error) = bucket.delete(vec![path(previous, self.pod)]).await
         {
@@ -54,9 +54,9 @@ impl Progress {
     }
 }
 
-/// Adds the newest progress of each pod to `state`. Returns whether all pods have ended a round that began with it.
+/// Adds the newest progress of each pod to `state`. Returns whether all pods have finished the round of `state`.
 ///
-/// `last_round`: when the round of the last checkpoint began. That has all earlier progress.
+/// `last_round`: when the round of the last checkpoint began. That checkpoint includes all earlier progress.
 pub async fn merge(
     bucket: &Bucket,
     state: &mut Checkpoint,
@@ -74,7 +74,7 @@ pub async fn merge(
     let mut finished_pods = 0;
     for (pod, time) in newest {
         let progress = match bucket.read_checkpoint(&path(time, pod)).await {
-            // The last checkpoint stands in for it.
+            // This pod's partitions keep their state from the last checkpoint.
             Err(error) if error.is_lost_object() => continue,
             progress => progress?,
         };
@@ -83,7 +83,7 @@ pub async fn merge(
             finished_pods += 1;
         }
 
-        // All ends in a checkpoint were read before its time, also those that other pods have read.
+        // A checkpoint's time must be after the reading of all its log end offsets, including those of other pods.
         let has_time = state.time != Timestamp::UNIX_EPOCH;
         if has_time {
             state.time = state.time.max(progress.time);
@@ -94,7 +94,7 @@ pub async fn merge(
     Ok(finished_pods >= pods)
 }
 
-/// Deletes what ended pods and locks have left behind before `cutoff`.
+/// Deletes the progress objects from before `cutoff`, which remain if a pod has ended or the bucket has locked them.
 pub async fn expire(bucket: &Bucket, cutoff: Timestamp) -> Result<(), BackupError> {
     let entries = bucket.list(DIRECTORY).await?;
 

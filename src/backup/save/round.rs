@@ -42,7 +42,7 @@ struct Pod<'a> {
     checkpoints: Vec<Timestamp>,
     former_topic_checks: FormerTopicChecks,
     last_sweep: Option<Instant>,
-    /// Rounds in a row that couldn't write.
+    /// The number of consecutive rounds that couldn't write to the bucket.
     failures: u32,
     report: BackupReport,
 }
@@ -57,7 +57,7 @@ pub async fn run(
 ) -> Result<(), ConnectionError> {
     let clients = Clients::new(settings, number, tls).await?;
 
-    // A report about another address says nothing about what this one has.
+    // Discard the last report if `spec.storage.url` has changed.
     let mut report: BackupReport = clients.last_report().await;
     if report.url != settings.storage.url {
         report = BackupReport {
@@ -106,7 +106,8 @@ pub async fn run(
 
         pod.report.throttled_seconds = pod.clients.take_throttled_seconds();
         pod.report.problems = listed(problems);
-        // Retention doesn't wait for Kafka to accept writes again, so the saving must not either.
+        // Kafka's retention keeps deleting records while Kafka rejects writes, so the backup must not wait for its
+        // report.
         if tokio::time::timeout(REPORT_TIMEOUT, pod.clients.report(&pod.report))
             .await
             .is_err()
@@ -143,7 +144,7 @@ fn checkpoint_time(observed: Timestamp, last: Option<Timestamp>) -> Timestamp {
     time
 }
 
-/// The deleted topics come first, because people look for those.
+/// The topics for the status. Deleted topics come first, because they are the most likely to be restored.
 fn saved_topics(state: &Checkpoint, times: &[Timestamp]) -> Vec<SavedTopic> {
     let deleted = state.former.iter().take(LISTED_TOPICS / 2).map(|topic| SavedTopic {
         name: topic.name.clone(),
@@ -152,7 +153,7 @@ fn saved_topics(state: &Checkpoint, times: &[Timestamp]) -> Vec<SavedTopic> {
         until: Some(last_moment(topic, times).to_string()),
     });
 
-    // If a successor were cut off, its name would seem to mean only the deleted topic.
+    // Recreated topics come next: if the limit cut one off, the status would show its name only as deleted.
     let former_names: BTreeSet<&String> = state
         .former
         .iter()
@@ -199,7 +200,7 @@ impl Pod<'_> {
     }
 
     async fn follow(&mut self, secret: &Path) -> Result<(), BackupError> {
-        // The address may belong to another backup by now.
+        // The URL may belong to another backup by now.
         if self.report.is_stalled {
             return std::future::pending().await;
         }
@@ -208,7 +209,7 @@ impl Pod<'_> {
         self.follower.run(&self.clients, &bucket).await
     }
 
-    /// Each round begins with what the bucket has, so nothing depends on how the last one has ended.
+    /// Runs one round. It reads its state from the bucket, so it doesn't depend on how the last round has ended.
     async fn round(&mut self, secret: &Path, problems: &mut Vec<String>) -> Result<(), BackupError> {
         let begun = Timestamp::now();
         let bucket = &self.open_bucket(secret)?;
@@ -237,7 +238,8 @@ impl Pod<'_> {
         let retention = self.schedule.retention;
         compaction::begin_replacements(&self.clients, &metadata, &own_partitions, &mut state, retention).await;
 
-        // This names new directories before they have objects. Without a time, it isn't the end of a round.
+        // Record new directories before they get objects. `state.time` isn't set yet, so this progress doesn't count as
+        // a finished round.
         let has_new_directory = state
             .partitions()
             .any(|(_, partition)| partition.generation >= begun.as_millisecond());
@@ -269,7 +271,7 @@ impl Pod<'_> {
         let saved = save.await;
         self.failures = if saved.is_ok() { 0 } else { self.failures + 1 };
 
-        // Also if nothing could be written: only this makes room in a full bucket.
+        // Run the maintenance even if saving has failed, because only expiry frees space in a full bucket.
         let maintained = self.maintain(bucket, &mut state, times, problems).await;
 
         self.follower.follow(&state, own_partitions);
@@ -368,13 +370,14 @@ impl Pod<'_> {
         }
         let oldest = maintenance::first_intact(bucket, times.iter(), problems).await?;
 
-        // Other pods see checkpoints expire. If the first pod misses one, it has to find out what else is gone.
+        // Cache the checkpoint times. Only the first pod deletes checkpoints, so if it can't read the oldest one, it
+        // lists them again to find out what the bucket has lost.
         if !self.is_first() || times.first() == Some(&oldest.time) {
             times.retain(|time| *time >= oldest.time);
             self.checkpoints = times;
         }
 
-        // A full bucket can't note whose turn it is, so now and then all partitions have it.
+        // A full bucket can't store which partitions were checked last, so all are checked once in 100 failed rounds.
         let checks_all = self.failures % 100 == 3;
         let interval = if checks_all {
             maintenance::CHECK_CYCLE

@@ -1,7 +1,7 @@
 //! A temporary file for records that wait for their segment. In memory, a thousand busy partitions would leave room for
 //! only small segments, and each object costs money and time.
 //!
-//! The disk of a Kubernetes node may not be encrypted. So the file is, with a key that only this process has.
+//! The disk of a Kubernetes node may not be encrypted, so the file is encrypted with a key that only this process has.
 
 use aws_lc_rs::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use std::fs::{self, File};
@@ -16,7 +16,7 @@ pub struct SpoolFile {
     bytes: usize,
 }
 
-/// The key belongs to one file, so the number of a part is never used twice with it.
+/// The nonce is the number of the part. Each file has its own key, so no nonce is used twice with a key.
 fn nonce(part: u64) -> Nonce {
     let mut bytes = [0; NONCE_LEN];
     for (target, byte) in bytes.iter_mut().zip(part.to_le_bytes()) {
@@ -52,7 +52,7 @@ impl SpoolFile {
             .map_err(io::Error::other)?;
         self.parts += 1;
 
-        // It isn't kept open, because a pod may have more partitions than file descriptors.
+        // The file isn't kept open, because a pod may have more partitions than file descriptors.
         let mut file = File::options().append(true).open(&self.path)?;
         file.write_all(&part.len().to_le_bytes())?;
         file.write_all(&part)
