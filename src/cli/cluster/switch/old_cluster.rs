@@ -211,23 +211,33 @@ impl OldCluster {
     /// A reconciliation that is running would repair the Services, so this waits for Strimzi's answer. The Topic Operator
     /// ignores the pause, and would restore the topics' settings.
     pub async fn pause(&self) -> Result<(), CommandError> {
+        // After a rollback, the condition of the last pause stays until Strimzi has finished a reconciliation.
+        if !self.is_paused() {
+            self.wait_for_pause_condition(false).await?;
+        }
         self.kafkas.patch(&self.name, pause_patch(Some("true"))).await?;
+        self.wait_for_pause_condition(true).await?;
+
+        self.scale_entity_operator(0).await?;
+        self.wait_for_no_pods("entity-operator").await
+    }
+
+    async fn wait_for_pause_condition(&self, is_wanted: bool) -> Result<(), CommandError> {
+        let state = if is_wanted { "has no" } else { "still has the" };
+
         wait(async || {
             let live = self.kafkas.get(&self.name).await?;
             let is_paused = items(&live.data, "/status/conditions")
                 .iter()
                 .any(|condition| text(condition, "/type") == "ReconciliationPaused");
-            Ok((!is_paused).then(|| {
+            Ok((is_paused != is_wanted).then(|| {
                 format!(
-                    "Kafka {} has no condition ReconciliationPaused: check that Strimzi runs",
+                    "Kafka {} {state} condition ReconciliationPaused: check that Strimzi runs",
                     self.name
                 )
             }))
         })
-        .await?;
-
-        self.scale_entity_operator(0).await?;
-        self.wait_for_no_pods("entity-operator").await
+        .await
     }
 
     pub async fn end_pause(&self) -> Result<(), CommandError> {
