@@ -3411,7 +3411,7 @@ spec:
                     default: Balanced
                     description: |-
                       Default settings of brokers and applications. `Balanced`: threads by the number of cores. `Throughput`: more threads and
-                      larger buffers. `Latency`: more replica fetchers. `Reference`: the numbers of a published checklist. `config` overrides
+                      larger buffers. `Latency`: more replica fetchers. `Reference`: fixed numbers for brokers of any size. `config` overrides
                       the profile.
                     enum:
                     - Balanced

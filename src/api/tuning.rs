@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 #[serde(rename_all = "camelCase")]
 pub struct Tuning {
     /// Default settings of brokers and applications. `Balanced`: threads by the number of cores. `Throughput`: more threads and
-    /// larger buffers. `Latency`: more replica fetchers. `Reference`: the numbers of a published checklist. `config` overrides
+    /// larger buffers. `Latency`: more replica fetchers. `Reference`: fixed numbers for brokers of any size. `config` overrides
     /// the profile.
     #[serde(default)]
     pub profile: Profile,
