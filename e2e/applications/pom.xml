@@ -29,6 +29,14 @@
       </dependencies>
     </profile>
     <profile>
+      <id>formatter</id>
+      <dependencies>
+        <dependency>
+          <groupId>com.palantir.javaformat</groupId><artifactId>palantir-java-format</artifactId><version>2.103.0</version>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
       <id>keycloak</id>
       <dependencies>
         <dependency>

@@ -10,6 +10,7 @@ pub(crate) mod crd_schemas;
 mod gitops;
 mod install;
 pub(crate) mod kubernetes_schemas;
+mod languages;
 pub(crate) mod manifests;
 pub(crate) mod prose;
 pub(crate) mod workflows;
@@ -153,6 +154,9 @@ fn slow(steps: &mut Steps, arguments: CheckArgs) {
     steps.step("alert rules: promtool", || {
         alerts::judged(&promtool(arguments.compile_promtool)?)
     });
+    steps.step("Java: format", languages::java);
+    steps.step("Go: format", languages::go);
+    steps.step("shell: lints", languages::shell);
     if !arguments.manifests {
         steps.step("JavaScript: types and lints", javascript);
         steps.step(
