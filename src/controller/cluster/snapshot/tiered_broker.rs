@@ -3,7 +3,7 @@
 use super::tiered_metrics::{self, Counts, TieredMetrics};
 use crate::controller::context::Context;
 use crate::kafka::tiered_topics::{RemoteRead, TieredLog, TieredTopics, Uploads};
-use crate::kafka::{KafkaAdmin, KafkaError, PartitionState, PartitionsView};
+use crate::kafka::{KafkaAdmin, KafkaError, PartitionState, PartitionsView, Reassignment, TopicPartition};
 use crate::model::observed_state::UploadedSegments;
 use crate::model::ports;
 use crate::planner::cluster::input::ClusterInput;
@@ -58,7 +58,12 @@ impl BrokerCheck<'_> {
         metrics: Option<TieredMetrics>,
         checks: &mut BrokerTiering,
     ) -> Result<bool, KafkaError> {
-        let replicas = self.replicas(view).await?;
+        // The view leaves out the replicas that a reassignment is still copying.
+        let moves = match &metrics {
+            Some(metrics) if !metrics.state_loads.is_empty() => self.admin.list_partition_reassignments().await?,
+            _ => BTreeMap::new(),
+        };
+        let replicas = self.replicas(view, &moves).await?;
         let is_complete = metrics.is_some() && !replicas.lacks_leader;
 
         let in_sync = replicas.leaders.iter().chain(&replicas.followers);
@@ -82,9 +87,18 @@ impl BrokerCheck<'_> {
         tiered_metrics::read(self.context, &format!("{}:{}", pod.host()?, ports::METRICS)).await
     }
 
-    async fn replicas(&self, view: &PartitionsView) -> Result<Replicas, KafkaError> {
+    async fn replicas(
+        &self,
+        view: &PartitionsView,
+        moves: &BTreeMap<TopicPartition, Reassignment>,
+    ) -> Result<Replicas, KafkaError> {
         let is_own = |partition: &&PartitionState| {
-            self.topics.contains_key(&partition.topic) && partition.replicas.contains(&self.broker)
+            let is_added = || {
+                moves
+                    .get(&partition.id())
+                    .is_some_and(|ongoing| ongoing.adding.contains(&self.broker))
+            };
+            self.topics.contains_key(&partition.topic) && (partition.replicas.contains(&self.broker) || is_added())
         };
         let mut partitions: BTreeMap<_, _> = view
             .partitions
@@ -136,13 +150,14 @@ impl BrokerCheck<'_> {
             }
         }
 
+        // Each attempt empties the log and moves it to the leader's local start, so only a first record counts as progress.
         for log in &replicas.out_of_sync {
             let topic = &log.partition.topic;
-            if metrics.state_loads.contains_key(topic) {
+            if log.end <= log.local_start && metrics.state_loads.contains_key(topic) {
                 add(
                     Operation::LoadState,
                     log.partition.to_string(),
-                    log.end,
+                    0,
                     count(&metrics.state_errors, topic),
                 );
             }
