@@ -49,6 +49,21 @@ impl<'a> Needs<'a> {
         }
         notes.dedup();
 
+        // A tool that lists the topics before it reads their settings must still find them.
+        for access in accesses
+            .iter()
+            .filter(|access| access.is_allowed && access.is_topic_listing())
+        {
+            let resource = Resource {
+                kind: access.resource_type,
+                name: &access.name,
+                is_prefix: false,
+            };
+            if let Some(needed) = operations.get_mut(&resource) {
+                needed.insert(AclOperation::Describe);
+            }
+        }
+
         let mut needs = Self {
             operations,
             streams: BTreeSet::new(),

@@ -299,3 +299,16 @@ fn a_job_that_ends_between_two_listings_keeps_its_own_requests() {
         ]
     );
 }
+
+#[test]
+fn a_topic_that_was_listed_and_then_inspected_can_still_be_listed() {
+    let suggestion = suggested(&[
+        "Allowed DESCRIBE Metadata Topic:carts",
+        "Allowed DESCRIBE_CONFIGS DescribeConfigs Topic:carts",
+    ]);
+
+    assert_eq!(
+        suggestion.user["spec"]["acls"][0]["operations"],
+        json!(["Describe", "DescribeConfigs"])
+    );
+}
