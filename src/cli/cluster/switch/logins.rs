@@ -64,7 +64,10 @@ pub async fn check(clusters: &Clusters, findings: &mut Findings) -> Result<(), C
         }
     }
 
-    let success = format!("{} logins with Strimzi's Secrets have succeeded", logins.len());
+    let success = format!(
+        "each login with Strimzi's Secrets has succeeded ({} tried)",
+        logins.len()
+    );
     let results: Vec<_> = futures::stream::iter(logins)
         .buffered(CONCURRENT_LOGINS)
         .collect()

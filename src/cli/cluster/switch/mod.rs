@@ -99,15 +99,19 @@ pub async fn run(args: Args) -> CommandResult {
         return finish(&args, &clusters.old, &record).await;
     }
 
-    args.output
-        .print(&record, || "stopped: run the command again to continue\n".to_owned());
+    let state = match record.stage {
+        Stage::Next(Step::TakeOver) => "no cluster accepts writes: run the command again now, or add --roll-back",
+        Stage::Next(Step::Redirect) => "the old address accepts no writes: run the command again now",
+        _ => "run the command again to continue",
+    };
+    args.output.print(&record, || format!("stopped: {state}\n"));
     Ok(ExitCode::SUCCESS)
 }
 
 fn preview(findings: &Findings, steps: &[Step]) -> String {
     let steps: String = steps.iter().map(|step| format!("  {}\n", step.describe())).collect();
     let next = if findings.has_failed() {
-        "correct what has failed, and run the command again"
+        "correct what has failed or wait for it, and run the command again"
     } else {
         "add --yes to carry out these steps"
     };

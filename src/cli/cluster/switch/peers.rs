@@ -35,9 +35,11 @@ pub async fn check(clusters: &Clusters, findings: &mut Findings) -> Result<(), C
         .find(&name)
         .await?
     else {
+        let is_expected = clusters.new.resource.spec.security.network_policy.enabled;
+        let problem = is_expected.then(|| format!("NetworkPolicy {name} doesn't exist yet: wait for the new cluster"));
         findings.report(
             Check::Peers,
-            Vec::new(),
+            Vec::from_iter(problem),
             "the new brokers have no NetworkPolicy".to_owned(),
         );
         return Ok(());
@@ -77,7 +79,7 @@ pub async fn check(clusters: &Clusters, findings: &mut Findings) -> Result<(), C
     findings.report(
         Check::Peers,
         Vec::from_iter(problems),
-        format!("allowedPeers admit the {} clients that were found", sources.len()),
+        format!("allowedPeers admit each known client ({} found)", sources.len()),
     );
     Ok(())
 }
