@@ -154,11 +154,16 @@ fn bootstrap_hosts(kafka: &mut Source, path: &str) -> BTreeSet<String> {
 fn with_exception(kafka: &mut Source, path: &str, name: &str, exception: &Value) -> Value {
     let has_tls = kafka.take(&format!("{path}/tls")) == true;
     let has_login = kafka.take_if_equals(&format!("{path}/authentication/type"), "scram-sha-512");
+    let missing = match (has_tls, has_login) {
+        (true, _) => "a login",
+        (false, true) => "TLS",
+        (false, false) => "TLS or login",
+    };
     kafka.note(
         Weight::Information,
         path,
         format!(
-            "listener {name} stays without TLS or login, which needs the chart value allowSecurityExceptions: true \
+            "listener {name} stays without {missing}, which needs the chart value allowSecurityExceptions: true \
              (docs/security-exceptions.md)"
         ),
     );

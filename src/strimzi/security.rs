@@ -119,6 +119,11 @@ fn auto_create(kafka: &mut Source, name: &str, members: &[&Source], options: &Op
         return None;
     }
     if let Some(exception) = options.exception(&kafka.name) {
+        kafka.note(
+            Weight::Information,
+            &path,
+            "stays on as an exception, which needs the chart value allowSecurityExceptions: true",
+        );
         return Some(exception);
     }
 
