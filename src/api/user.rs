@@ -104,7 +104,8 @@ pub struct UserAuthentication {
     pub principal_name: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rotation: Option<Rotation>,
-    /// The first password also works with SCRAM-SHA-256, for applications that have that mechanism in their own settings.
+    /// The password also works with SCRAM-SHA-256, for applications that have that mechanism in their own settings. During a
+    /// rotation, each mechanism has only one of the two passwords.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub both_mechanisms: bool,
 }
