@@ -14,6 +14,8 @@ pub(crate) struct ReadTurns {
     round: u32,
     /// How many partitions this round has read.
     done: usize,
+    /// Some partitions were never read. A failure that an earlier process has reported may be among them.
+    pub has_unread: bool,
     /// It is read again until that works, so that other records can't hide it.
     pub failed: Option<ReadFrom>,
 }
@@ -33,9 +35,13 @@ impl ReadTurns {
             self.round = self.round.wrapping_add(1);
         }
 
-        let count = logs.len().div_ceil(CHECKS_PER_ROUND).min(MAX_READS_PER_CHECK);
+        let is_first_round = self.round == 0;
+        let checks = if is_first_round { 1 } else { CHECKS_PER_ROUND };
+        let count = logs.len().div_ceil(checks).min(MAX_READS_PER_CHECK);
         let due = logs.iter().skip(self.done).take(count);
+
         self.done += count;
+        self.has_unread = is_first_round && self.done < logs.len().min(CHECKS_PER_ROUND * MAX_READS_PER_CHECK);
         due.map(|log| log.remote_record(self.round)).collect()
     }
 }
@@ -67,14 +73,19 @@ mod tests {
     fn each_check_reads_another_record_and_the_first_is_the_oldest() {
         let expected = [(0, 100), (1, 100), (0, 500), (1, 500), (0, 300), (1, 300), (0, 700)];
 
-        assert_eq!(records(&mut ReadTurns::default(), 2, 7), expected);
+        assert_eq!(records(&mut ReadTurns::default(), 2, 6), expected);
     }
 
     #[test]
     fn twelve_checks_read_each_of_48_partitions() {
-        let expected: Vec<_> = (0..48).map(|partition| (partition, 100)).collect();
+        let mut turns = ReadTurns::default();
+        records(&mut turns, 48, 11);
+        assert!(turns.has_unread);
+        records(&mut turns, 48, 1);
+        assert!(!turns.has_unread);
 
-        assert_eq!(records(&mut ReadTurns::default(), 48, 12), expected);
+        let expected: Vec<_> = (0..48).map(|partition| (partition, 500)).collect();
+        assert_eq!(records(&mut turns, 48, 12), expected);
     }
 
     #[test]

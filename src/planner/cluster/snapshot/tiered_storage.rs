@@ -166,7 +166,10 @@ impl BrokerTiering {
     /// Whether the last checks say that it works, or that it doesn't.
     pub fn is_decided(&self) -> bool {
         let is_read_decided = self.read.is_some() && (self.failed_reads == 0 || self.read_problem().is_some());
-        is_read_decided && self.pending.is_decided() && self.topics_in(UploadState::Undecided).is_empty()
+        is_read_decided
+            && !self.turns.has_unread
+            && self.pending.is_decided()
+            && self.topics_in(UploadState::Undecided).is_empty()
     }
 
     pub fn has_reached_bucket(&self) -> bool {
