@@ -30,7 +30,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
-          go-version-file: e2e/go/programs/go.mod
+          go-version-file: e2e/programs/go/programs/go.mod
           cache: false
       - name: Install micromamba, so that the programs of Kubernetes needn't be compiled
         continue-on-error: true
@@ -96,7 +96,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
-          go-version-file: e2e/go/programs/go.mod
+          go-version-file: e2e/programs/go/programs/go.mod
           cache: false
       - name: Install micromamba
         continue-on-error: true
@@ -133,7 +133,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
-          go-version-file: e2e/go/programs/go.mod
+          go-version-file: e2e/programs/go/programs/go.mod
           cache: false
       - name: Install micromamba
         continue-on-error: true

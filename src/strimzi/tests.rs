@@ -1,4 +1,4 @@
-//! Conversions of the manifests in e2e/strimzi.
+//! Conversions of the manifests in e2e/inputs/strimzi.
 
 use super::convert::convert_with;
 use super::options::Options;
@@ -7,9 +7,9 @@ use crate::cli::yaml;
 use clap::ValueEnum as _;
 use serde_json::{Value, json};
 
-const RUNNING: &str = include_str!("../../e2e/strimzi/running.yaml");
-const OPEN: &str = include_str!("../../e2e/strimzi/open.yaml");
-const LEGACY: &str = include_str!("../../e2e/strimzi/legacy.yaml");
+const RUNNING: &str = include_str!("../../e2e/inputs/strimzi/running.yaml");
+const OPEN: &str = include_str!("../../e2e/inputs/strimzi/open.yaml");
+const LEGACY: &str = include_str!("../../e2e/inputs/strimzi/legacy.yaml");
 
 fn documents(text: &str) -> Value {
     yaml::documents::<Value>(text).unwrap().into()

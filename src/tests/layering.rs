@@ -204,7 +204,12 @@ fn no_layer_imports_a_higher_one() {
 
 #[test]
 fn there_are_no_import_cycles() {
-    for folder in ["src", "e2e/src", "e2e/local-cluster/src", "e2e/suites/src"] {
+    for folder in [
+        "src",
+        "e2e/crates/tasks/src",
+        "e2e/crates/local-cluster/src",
+        "e2e/crates/suites/src",
+    ] {
         let imports = imports(&source_folder().with_file_name(folder));
         assert!(imports.values().map(BTreeSet::len).sum::<usize>() > imports.len());
         assert_eq!(circles(&imports), Vec::<String>::new(), "{folder}");

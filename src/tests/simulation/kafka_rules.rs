@@ -1,4 +1,4 @@
-//! Plays `e2e/kafka-rules.txt` on the simulated Kafka. The suite `incidents` plays it on the real one.
+//! Plays `e2e/inputs/kafka-rules.txt` on the simulated Kafka. The suite `incidents` plays it on the real one.
 
 use super::kafka::KafkaState;
 use super::partition::Election;
@@ -72,7 +72,7 @@ fn describe(state: &KafkaState, running: &[i32]) -> String {
 
 #[test]
 fn the_simulation_answers_as_kafka_does() {
-    let table = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/e2e/kafka-rules.txt")).unwrap();
+    let table = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/e2e/inputs/kafka-rules.txt")).unwrap();
     let mut state = KafkaState::default();
     let mut running = vec![100, 101, 102];
     state.replication.keeps_leaders = true;

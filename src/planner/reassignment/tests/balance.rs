@@ -1,4 +1,4 @@
-//! What a rebalance counts as fair. `e2e/balance` compares its results with those of a solver.
+//! What a rebalance counts as fair. `e2e/crates/balance` compares its results with those of a solver.
 
 use super::*;
 use crate::planner::reassignment::spread::Spread;

@@ -1,0 +1,78 @@
+//! Backups and restores on real Kafka and real servers of object storage, without Kubernetes. `e2e/programs/mirror` has the program.
+
+use super::mirror_faults;
+use crate::harness::suite::Suite;
+use crate::harness::{Context, Measurement, Report};
+use anyhow::{Result, ensure};
+use local_cluster::build::operator::Purpose;
+use local_cluster::build::{go, released, servers};
+use local_cluster::{paths, versions};
+use std::path::Path;
+use std::process::Command;
+
+pub const SUITE: Suite = Suite {
+    name: "backup",
+    about: "exact restores after kills, deleted topics and damaged objects, on S3; with --full also on Azure and GCS",
+    nodes: 0,
+    kafka: &[],
+    operator: true,
+    namespaces: &[],
+    run,
+    bench: Some(bench),
+};
+
+fn program(context: &Context, command: &str) -> Result<Command> {
+    let mut program = mirror_faults::program(context, command)?;
+    program.arg("--s3").arg(go::one("versitygw")?);
+    Ok(program)
+}
+
+/// `folder` gets the binary.
+fn add_third_release(program: &mut Command, folder: &Path, purpose: Purpose) -> Result<()> {
+    if let Some(release) = released::operator(versions::THIRD_RELEASE, purpose)? {
+        program.arg("--released").arg(release.unpack_binary(folder)?);
+    }
+    Ok(())
+}
+
+fn run(context: &Context) -> Result<Report> {
+    let mut report = Report::of(context);
+    if !context.is_local() {
+        report.skip("backups on real Kafka", "it starts brokers on this computer");
+        return Ok(report);
+    }
+    let folder = tempfile::tempdir()?;
+    let mut program = program(context, "test")?;
+    add_third_release(&mut program, folder.path(), Purpose::Suites)?;
+    program
+        .arg("--samples")
+        .arg(paths::repository().join("src/tests/released/backups"));
+    if context.full {
+        program
+            .arg("--gcs")
+            .arg(go::one("gcs")?)
+            .arg("--node-modules")
+            .arg(servers::azurite()?);
+    }
+    mirror_faults::scenarios(program, report)
+}
+
+/// Figures are printed as they come, and none are returned.
+fn bench(context: &Context) -> Result<Vec<Measurement>> {
+    if context.is_local() {
+        let folder = tempfile::tempdir()?;
+        let mut program = program(context, "bench-backup")?;
+        program.arg("--delay").arg(go::one("delay")?);
+
+        // The optimised build of the last release takes minutes, and only one case compares with it.
+        if Report::of(context).selects("small_objects") {
+            add_third_release(&mut program, folder.path(), Purpose::Measurement)?;
+        }
+
+        let has_passed = mirror_faults::read_lines(&mut program, |line| println!("{line}"))?;
+        ensure!(has_passed, "the benchmark failed; its logs are in target/e2e/mirror");
+    } else {
+        println!("not measured: backups, whose benchmark starts brokers on this computer");
+    }
+    Ok(Vec::new())
+}

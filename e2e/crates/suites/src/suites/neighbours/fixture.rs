@@ -1,0 +1,110 @@
+//! What the tests in this folder share. The topic `carts` has ten records, of which the group `carts` has committed four.
+
+use crate::harness::client_pod::Client;
+use crate::harness::plugin::Plugin;
+use crate::harness::{Context, documented};
+use anyhow::{Context as _, Result, bail, ensure};
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use local_cluster::build::neighbours;
+use local_cluster::paths;
+use serde_json::Value;
+use std::collections::BTreeMap;
+use std::fs;
+use std::time::Duration;
+
+pub const NAMESPACE: &str = "kafka";
+pub const READY: Duration = Duration::from_mins(6);
+/// Time limit for a change that restarts nothing.
+pub const SOON: Duration = Duration::from_mins(2);
+
+/// Starts a class of `e2e/programs/neighbours/java` in the pod of [`java_pod`].
+pub const JAVA: &str =
+    "java -Xmx128m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp '/tmp/neighbours.jar:/opt/kafka/libs/*'";
+
+pub fn page() -> Result<String> {
+    fs::read_to_string(paths::repository().join("docs/neighbours.md")).context("read the manual's page")
+}
+
+/// A resource of the manual's page.
+pub fn manifest(kind: &str, name: &str) -> Result<Value> {
+    let page = page()?;
+    let blocks = documented::blocks(&page, "yaml");
+
+    for document in blocks.iter().flat_map(|block| block.split("\n---\n")) {
+        let resource: Value = serde_saphyr::from_str(document)?;
+        if text(&resource, "/kind") == kind && text(&resource, "/metadata/name") == name {
+            return Ok(resource);
+        }
+    }
+    bail!("the manual's page has no {kind} {name}")
+}
+
+/// Empty if there is no text at the pointer.
+pub fn text<'a>(value: &'a Value, pointer: &str) -> &'a str {
+    value.pointer(pointer).and_then(Value::as_str).unwrap_or_default()
+}
+
+pub fn patch(context: &Context, object: &str, change: &Value) -> Result<()> {
+    let change = change.to_string();
+    context
+        .kubectl(&["-n", NAMESPACE, "patch", object, "--type=merge", "-p", &change])
+        .map(drop)
+}
+
+/// All keys of a user's Secret, from one request.
+pub fn credentials(context: &Context, user: &str) -> Result<BTreeMap<String, String>> {
+    let secret = context.kubectl_json(&["-n", NAMESPACE, "get", "secret", &format!("{user}-kafka-credentials")])?;
+    let data = secret
+        .get("data")
+        .and_then(Value::as_object)
+        .context("the Secret's data")?;
+
+    let mut keys = BTreeMap::new();
+    for (key, value) in data {
+        let bytes = STANDARD.decode(value.as_str().unwrap_or_default())?;
+        keys.insert(key.clone(), String::from_utf8(bytes)?);
+    }
+    Ok(keys)
+}
+
+/// Writes a user's Secret into a folder of the user's name, below the working directory of the commands.
+pub fn save_credentials(plugin: &Plugin<'_>, user: &str) -> Result<()> {
+    let folder = plugin.folder().join(user);
+    fs::create_dir_all(&folder)?;
+
+    for (key, value) in credentials(plugin.context, user)? {
+        fs::write(folder.join(key), value)?;
+    }
+    Ok(())
+}
+
+/// The shell command that starts a program of `e2e/programs/neighbours/python`.
+pub fn python(program: &str) -> Result<String> {
+    let interpreter = neighbours::python()?;
+    let file = neighbours::source().join("python").join(program);
+    Ok(format!("'{}' -B '{}'", interpreter.display(), file.display()))
+}
+
+/// Runs such a program with a user's Secret, and returns its output.
+pub fn python_as(plugin: &Plugin<'_>, user: &str, program: &str) -> Result<String> {
+    save_credentials(plugin, user)?;
+    plugin.sh(&format!("timeout 180 {} {user}", python(program)?))
+}
+
+pub fn java_pod<'a>(context: &'a Context, name: &str, secrets: &[&str]) -> Result<Client<'a>> {
+    let jar = neighbours::jar()?;
+    let pod = Client::start(context, NAMESPACE, name, secrets)?;
+    pod.put(&jar.to_string_lossy(), "/tmp/neighbours.jar")?;
+    Ok(pod)
+}
+
+pub fn expect_lines(output: &str, expected: &[&str]) -> Result<()> {
+    for wanted in expected {
+        ensure!(
+            output.lines().any(|line| line == *wanted),
+            "no line `{wanted}` in:\n{output}"
+        );
+    }
+    Ok(())
+}

@@ -1,0 +1,699 @@
+# Unit tests of the alert rules. Each alert has a test in which it fires, with its complete text, and one in which it
+# must not fire. In every test, the cluster "bad" has a problem and the cluster "good" is healthy, so a rule that mixes
+# up clusters fails.
+rule_files: [../../../charts/productionkafka/rules/alerts.yaml]
+evaluation_interval: 30s
+tests:
+- name: a broker is down
+  interval: 30s
+  input_series:
+  - {series: 'productionkafka_cluster_brokers_desired{namespace="n", name="bad"}', values: '3x60'}
+  - {series: 'productionkafka_cluster_brokers_ready{namespace="n", name="bad"}', values: '3x9 2x50'}
+  - {series: 'productionkafka_cluster_brokers_desired{namespace="n", name="good"}', values: '3x60'}
+  - {series: 'productionkafka_cluster_brokers_ready{namespace="n", name="good"}', values: '3x9 2x3 3x46'}
+  alert_rule_test:
+  - {eval_time: 9m, alertname: KafkaBrokerDown}
+  - eval_time: 11m
+    alertname: KafkaBrokerDown
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: n, name: bad}
+      exp_annotations:
+        summary: 1 brokers of n/bad are down
+        description: For 5 minutes fewer brokers serve than the resource asks for. status.nodes says which, and why.
+        runbook_url: RUNBOOKS/broker-failure.md
+
+- name: partitions without a leader, below the minimum, under-replicated
+  interval: 30s
+  input_series:
+  - {series: 'productionkafka_cluster_offline_partitions{namespace="n", name="bad"}', values: '4x60'}
+  - {series: 'productionkafka_cluster_under_min_isr_partitions{namespace="n", name="bad"}', values: '5x60'}
+  - {series: 'productionkafka_cluster_under_replicated_partitions{namespace="n", name="bad"}', values: '6x60'}
+  - {series: 'productionkafka_cluster_offline_partitions{namespace="n", name="good"}', values: '0x60'}
+  - {series: 'productionkafka_cluster_under_min_isr_partitions{namespace="n", name="good"}', values: '0x60'}
+  - {series: 'productionkafka_cluster_under_replicated_partitions{namespace="n", name="good"}', values: '0x60'}
+  # During a rolling restart, under-replicated partitions are expected for 10 minutes, but not for 20.
+  - {series: 'productionkafka_cluster_under_replicated_partitions{namespace="n", name="rolling"}', values: '7x60'}
+  - {series: 'productionkafka_cluster_rollout_since_timestamp_seconds{namespace="n", name="rolling"}', values: '0x60'}
+  alert_rule_test:
+  - eval_time: 2m
+    alertname: KafkaOfflinePartitions
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: n, name: bad}
+      exp_annotations:
+        summary: 4 partitions of n/bad have no leader
+        description: They can be neither written nor read.
+        runbook_url: RUNBOOKS/under-replicated-partitions.md
+  - eval_time: 2m
+    alertname: KafkaPartitionsRefuseWrites
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: n, name: bad}
+      exp_annotations:
+        summary: 5 partitions of n/bad have too few replicas in sync
+        description: They refuse records with acks=all until min.insync.replicas is reached again.
+        runbook_url: RUNBOOKS/under-replicated-partitions.md
+  - eval_time: 10m
+    alertname: KafkaUnderReplicatedPartitions
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: n, name: bad}
+      exp_annotations:
+        summary: 6 partitions of n/bad lack replicas in sync
+        description: A further failure may cost data. status.replication.worst names the most endangered.
+        runbook_url: RUNBOOKS/under-replicated-partitions.md
+  - {eval_time: 14m, alertname: KafkaReplicasStayBehind}
+  - eval_time: 16m
+    alertname: KafkaReplicasStayBehind
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: n, name: rolling}
+      exp_annotations:
+        summary: 7 partitions of n/rolling lack replicas in sync, for 15 minutes of a rolling restart
+        description: A restarted broker doesn't catch up. The operator restarts no other before it has.
+        runbook_url: RUNBOOKS/under-replicated-partitions.md
+
+- name: a quorum without a leader, and one at its limit
+  interval: 30s
+  input_series:
+  - {series: 'productionkafka_cluster_ready{namespace="n", name="bad"}', values: '0x60'}
+  - {series: 'productionkafka_cluster_ready{namespace="n", name="good"}', values: '1x60'}
+  - {series: 'productionkafka_cluster_quorum_leader{namespace="n", name="good"}', values: '0x60'}
+  - {series: 'productionkafka_cluster_quorum_tolerates{namespace="n", name="good"}', values: '1x60'}
+  - {series: 'productionkafka_cluster_quorum_voters{namespace="n", name="good"}', values: '3x60'}
+  - {series: 'productionkafka_cluster_quorum_tolerates{namespace="n", name="limit"}', values: '0x60'}
+  - {series: 'productionkafka_cluster_quorum_voters{namespace="n", name="limit"}', values: '3x60'}
+  - {series: 'productionkafka_cluster_quorum_tolerates{namespace="n", name="single"}', values: '0x60'}
+  - {series: 'productionkafka_cluster_quorum_voters{namespace="n", name="single"}', values: '1x60'}
+  alert_rule_test:
+  - {eval_time: 4m, alertname: KafkaQuorumLost}
+  - eval_time: 6m
+    alertname: KafkaQuorumLost
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: n, name: bad}
+      exp_annotations:
+        summary: no controller of n/bad leads
+        description: Brokers go on with what they know; nothing can be created, elected or restarted. It also fires when the operator can't reach Kafka at all.
+        runbook_url: RUNBOOKS/quorum-loss.md
+  - eval_time: 6m
+    alertname: KafkaQuorumAtItsLimit
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, name: limit}
+      exp_annotations:
+        summary: the quorum of n/limit doesn't survive the loss of another controller
+        description: A voter is down or has fallen behind.
+        runbook_url: RUNBOOKS/quorum-loss.md
+
+- name: volumes that fill, by the thresholds of each cluster
+  interval: 30s
+  input_series:
+  - {series: 'productionkafka_cluster_disk_used_percent{namespace="n", name="bad"}', values: '86x60'}
+  - {series: 'productionkafka_cluster_disk_warning_threshold_percent{namespace="n", name="bad"}', values: '70x60'}
+  - {series: 'productionkafka_cluster_disk_critical_threshold_percent{namespace="n", name="bad"}', values: '85x60'}
+  - {series: 'productionkafka_cluster_disk_days_until_full{namespace="n", name="bad"}', values: '6x100'}
+  - {series: 'productionkafka_cluster_capacity_sufficient{namespace="n", name="bad"}', values: '0x60'}
+  - {series: 'productionkafka_cluster_disk_used_percent{namespace="n", name="good"}', values: '86x60'}
+  - {series: 'productionkafka_cluster_disk_warning_threshold_percent{namespace="n", name="good"}', values: '90x60'}
+  - {series: 'productionkafka_cluster_disk_critical_threshold_percent{namespace="n", name="good"}', values: '95x60'}
+  - {series: 'productionkafka_cluster_tiered_storage_healthy{namespace="n", name="bad"}', values: '0x60'}
+  - {series: 'productionkafka_cluster_tiered_storage_healthy{namespace="n", name="good"}', values: '1x60'}
+  - {series: 'productionkafka_cluster_tiered_storage_hours_until_full{namespace="n", name="bad"}', values: '5x60'}
+  - {series: 'productionkafka_cluster_tiered_storage_hours_until_full{namespace="n", name="good"}', values: '6x60'}
+  - {series: 'productionkafka_cluster_writes_throttled{namespace="n", name="bad"}', values: '1x60'}
+  - {series: 'productionkafka_cluster_writes_throttled{namespace="n", name="good"}', values: '0x60'}
+  - {series: 'productionkafka_cluster_writes_denied{namespace="n", name="bad"}', values: '1x60'}
+  - {series: 'productionkafka_cluster_writes_denied{namespace="n", name="good"}', values: '0x60'}
+  - {series: 'productionkafka_cluster_disk_days_until_full{namespace="n", name="good"}', values: '7x100'}
+  - {series: 'productionkafka_cluster_capacity_sufficient{namespace="n", name="good"}', values: '1x60'}
+  alert_rule_test:
+  - eval_time: 6m
+    alertname: KafkaDiskFilling
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, name: bad}
+      exp_annotations:
+        summary: a volume of n/bad is 86 % full
+        description: status.nodes[].volumes says which, status.capacity.largestTopics what fills it.
+        runbook_url: RUNBOOKS/disk-full.md
+  - eval_time: 6m
+    alertname: KafkaDiskFull
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: n, name: bad}
+      exp_annotations:
+        summary: a volume of n/bad is 86 % full
+        description: A full volume takes its log directory offline, on every broker that fills at the same pace.
+        runbook_url: RUNBOOKS/disk-full.md
+  - eval_time: 6m
+    alertname: KafkaTieredStorageFailing
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, name: bad}
+      exp_annotations:
+        summary: brokers of n/bad can't upload to their bucket, or read from it
+        description: status.tieredStorage names the brokers, the topics and the hours until a volume is full.
+        runbook_url: RUNBOOKS/tiered-storage.md
+  - eval_time: 6m
+    alertname: KafkaTieredStorageDiskFullSoon
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: n, name: bad}
+      exp_annotations:
+        summary: a volume of n/bad will be full in 5 h, while tiered storage fails
+        description: Kafka keeps every segment that isn't uploaded.
+        runbook_url: RUNBOOKS/tiered-storage.md
+  - eval_time: 1m
+    alertname: KafkaWritesThrottled
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: n, name: bad}
+      exp_annotations:
+        summary: n/bad slows producers down, because volumes are nearly full
+        description: The event WritesThrottled names the volumes, and the condition CapacitySufficient the remedy.
+        runbook_url: RUNBOOKS/disk-full.md
+  - eval_time: 1m
+    alertname: KafkaWritesDenied
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: n, name: bad}
+      exp_annotations:
+        summary: n/bad rejects writes, because volumes are nearly full
+        description: status.nextAction names the volumes, their largest topics and the remedy.
+        runbook_url: RUNBOOKS/disk-full.md
+  - eval_time: 31m
+    alertname: KafkaDiskFullSoon
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, name: bad}
+      exp_annotations:
+        summary: a volume of n/bad will be full in 6 days
+        description: At the write rates of the last day, within retention and maxSize.
+        runbook_url: RUNBOOKS/disk-full.md
+  - eval_time: 16m
+    alertname: KafkaCapacityInsufficient
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, name: bad}
+      exp_annotations:
+        summary: n/bad is too small for what is asked of it
+        description: The condition CapacitySufficient says what lacks; productionkafka capacity shows the arithmetic.
+        runbook_url: RUNBOOKS/disk-full.md
+
+- name: a broker's network is busy, in either direction
+  interval: 30s
+  input_series:
+  # Out: 60 MiB/s to clients and 30 MiB/s to followers, which is 90 of 100 MiB/s. In: 20 MiB/s.
+  - {series: 'kafka_server_brokertopicmetrics_bytesout_total{namespace="n", name="bad", node="100"}', values: '0+1887436800x60'}
+  - {series: 'kafka_server_brokertopicmetrics_replicationbytesout_total{namespace="n", name="bad", node="100"}', values: '0+943718400x60'}
+  - {series: 'kafka_server_brokertopicmetrics_bytesin_total{namespace="n", name="bad", node="100"}', values: '0+314572800x60'}
+  - {series: 'kafka_server_brokertopicmetrics_replicationbytesin_total{namespace="n", name="bad", node="100"}', values: '0+314572800x60'}
+  # The metric of a single topic must not be added to the broker's total.
+  - {series: 'kafka_server_brokertopicmetrics_bytesout_total{namespace="n", name="good", node="100", topic="t"}', values: '0+9437184000x60'}
+  - {series: 'kafka_server_brokertopicmetrics_bytesout_total{namespace="n", name="good", node="100"}', values: '0+1887436800x60'}
+  - {series: 'kafka_server_brokertopicmetrics_replicationbytesout_total{namespace="n", name="good", node="100"}', values: '0+314572800x60'}
+  - {series: 'kafka_server_brokertopicmetrics_bytesin_total{namespace="n", name="good", node="100"}', values: '0+1887436800x60'}
+  - {series: 'kafka_server_brokertopicmetrics_replicationbytesin_total{namespace="n", name="good", node="100"}', values: '0+314572800x60'}
+  - {series: 'kafka_server_brokertopicmetrics_bytesin_total{namespace="n", name="writes", node="100"}', values: '0+1887436800x60'}
+  - {series: 'kafka_server_brokertopicmetrics_replicationbytesin_total{namespace="n", name="writes", node="100"}', values: '0+943718400x60'}
+  - {series: 'kafka_server_brokertopicmetrics_bytesout_total{namespace="n", name="writes", node="100"}', values: '0+0x60'}
+  - {series: 'kafka_server_brokertopicmetrics_replicationbytesout_total{namespace="n", name="writes", node="100"}', values: '0+0x60'}
+  - {series: 'productionkafka_cluster_network_limit_bytes_per_second{namespace="n", name="bad"}', values: '104857600x60'}
+  - {series: 'productionkafka_cluster_network_threshold_percent{namespace="n", name="bad"}', values: '80x60'}
+  - {series: 'productionkafka_cluster_network_limit_bytes_per_second{namespace="n", name="good"}', values: '104857600x60'}
+  - {series: 'productionkafka_cluster_network_threshold_percent{namespace="n", name="good"}', values: '80x60'}
+  - {series: 'productionkafka_cluster_network_limit_bytes_per_second{namespace="n", name="writes"}', values: '104857600x60'}
+  - {series: 'productionkafka_cluster_network_threshold_percent{namespace="n", name="writes"}', values: '80x60'}
+  alert_rule_test:
+  - eval_time: 15m
+    alertname: KafkaNetworkBusy
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, name: bad}
+      exp_annotations:
+        summary: a broker of n/bad moves 90MiB/s
+        description: More than thresholds.networkPercent of spec.capacity.broker.networkThroughput.
+        runbook_url: RUNBOOKS/network-busy.md
+    - exp_labels: {severity: warning, namespace: n, name: writes}
+      exp_annotations:
+        summary: a broker of n/writes moves 90MiB/s
+        description: More than thresholds.networkPercent of spec.capacity.broker.networkThroughput.
+        runbook_url: RUNBOOKS/network-busy.md
+
+- name: consumers that are behind
+  interval: 30s
+  input_series:
+  - {series: 'productionkafka_consumer_group_lag_records{namespace="n", name="bad", group="slow"}', values: '20000x60'}
+  - {series: 'productionkafka_consumer_group_lag_records{namespace="n", name="bad", group="stopped"}', values: '200000x60'}
+  - {series: 'productionkafka_consumer_group_lag_records{namespace="n", name="bad", group="well"}', values: '9999x60'}
+  - {series: 'productionkafka_cluster_consumer_lag_warning_threshold{namespace="n", name="bad"}', values: '10000x60'}
+  - {series: 'productionkafka_cluster_consumer_lag_critical_threshold{namespace="n", name="bad"}', values: '100000x60'}
+  - {series: 'productionkafka_consumer_group_lag_records{namespace="n", name="good", group="slow"}', values: '20000x60'}
+  - {series: 'productionkafka_cluster_consumer_lag_warning_threshold{namespace="n", name="good"}', values: '50000x60'}
+  - {series: 'productionkafka_cluster_consumer_lag_critical_threshold{namespace="n", name="good"}', values: '100000x60'}
+  alert_rule_test:
+  - {eval_time: 4m, alertname: KafkaConsumerLag}
+  - eval_time: 6m
+    alertname: KafkaConsumerLag
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, name: bad, group: slow}
+      exp_annotations:
+        summary: consumer group slow of n/bad is 20000 records behind
+        description: It reads more slowly than is written, or not at all.
+        runbook_url: RUNBOOKS/consumer-lag.md
+    - exp_labels: {severity: warning, namespace: n, name: bad, group: stopped}
+      exp_annotations:
+        summary: consumer group stopped of n/bad is 200000 records behind
+        description: It reads more slowly than is written, or not at all.
+        runbook_url: RUNBOOKS/consumer-lag.md
+  - eval_time: 6m
+    alertname: KafkaConsumerLagCritical
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: n, name: bad, group: stopped}
+      exp_annotations:
+        summary: consumer group stopped of n/bad is 200000 records behind
+        description: What it hasn't read when retention ends is lost to it.
+        runbook_url: RUNBOOKS/consumer-lag.md
+
+- name: slow requests
+  interval: 30s
+  input_series:
+  - {series: 'kafka_network_requestmetrics_totaltimems{namespace="n", name="bad", node="100", request="Produce", quantile="0.99"}', values: '250x60'}
+  - {series: 'kafka_network_requestmetrics_totaltimems{namespace="n", name="bad", node="101", request="Produce", quantile="0.99"}', values: '5x60'}
+  - {series: 'kafka_network_requestmetrics_totaltimems{namespace="n", name="good", node="100", request="Produce", quantile="0.99"}', values: '5x60'}
+  - {series: 'kafka_network_requestmetrics_totaltimems{namespace="n", name="good", node="100", request="Fetch", quantile="0.99"}', values: '500x60'}
+  - {series: 'kafka_network_requestmetrics_totaltimems{namespace="n", name="good", node="100", request="Produce", quantile="0.999"}', values: '500x60'}
+  - {series: 'productionkafka_cluster_request_p99_threshold_milliseconds{namespace="n", name="bad"}', values: '100x60'}
+  - {series: 'productionkafka_cluster_request_p99_threshold_milliseconds{namespace="n", name="good"}', values: '100x60'}
+  alert_rule_test:
+  - eval_time: 6m
+    alertname: KafkaRequestsSlow
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, name: bad}
+      exp_annotations:
+        summary: 1 % of the produce requests to n/bad take longer than 250 ms
+        description: At the slowest broker.
+        runbook_url: RUNBOOKS/slow-requests.md
+
+- name: connections
+  interval: 30s
+  input_series:
+  - {series: 'kafka_server_socket_server_metrics_connection_count{namespace="n", name="bad", node="100", listener="SCRAM", network_processor="0"}', values: '5000x60'}
+  - {series: 'kafka_server_socket_server_metrics_connection_count{namespace="n", name="bad", node="100", listener="MTLS", network_processor="1"}', values: '4500x60'}
+  - {series: 'kafka_server_socket_server_metrics_connection_count{namespace="n", name="bad", node="101", listener="SCRAM", network_processor="0"}', values: '9000x60'}
+  - {series: 'kafka_server_socket_server_metrics_connection_count{namespace="n", name="raised", node="100", listener="SCRAM", network_processor="0"}', values: '9500x60'}
+  - {series: 'productionkafka_cluster_max_connections{namespace="n", name="bad"}', values: '10000x60'}
+  - {series: 'productionkafka_cluster_max_connections{namespace="n", name="raised"}', values: '20000x60'}
+  alert_rule_test:
+  - eval_time: 6m
+    alertname: KafkaConnectionsNearLimit
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, name: bad, node: "100"}
+      exp_annotations:
+        summary: node 100 of n/bad has 9500 connections
+        description: That is more than 90 % of max.connections. At the limit, new clients wait without an error.
+        runbook_url: RUNBOOKS/connection-limit.md
+
+- name: certificates, restarts, resources and sight
+  interval: 1m
+  input_series:
+  - {series: 'productionkafka_cluster_certificates_valid{namespace="n", name="bad"}', values: '0x120'}
+  - {series: 'productionkafka_cluster_certificates_valid{namespace="n", name="good"}', values: '1x120'}
+  - {series: 'productionkafka_cluster_rollout_since_timestamp_seconds{namespace="n", name="bad"}', values: '0x120'}
+  - {series: 'productionkafka_cluster_rollout_since_timestamp_seconds{namespace="n", name="good"}', values: '3600x120'}
+  - {series: 'productionkafka_cluster_stalled{namespace="n", name="bad"}', values: '1x120'}
+  - {series: 'productionkafka_cluster_stalled{namespace="n", name="good"}', values: '0x120'}
+  - {series: 'productionkafka_cluster_deletion_held{namespace="n", name="bad"}', values: '1x120'}
+  - {series: 'productionkafka_cluster_deletion_held{namespace="n", name="good"}', values: '0x120'}
+  - {series: 'productionkafka_cluster_leaving_volumes{namespace="n", name="bad"}', values: '2x120'}
+  - {series: 'productionkafka_cluster_leaving_volumes{namespace="n", name="good"}', values: '0x120'}
+  - {series: 'productionkafka_cluster_observed_timestamp_seconds{namespace="n", name="bad"}', values: '0x120'}
+  - {series: 'productionkafka_cluster_observed_timestamp_seconds{namespace="n", name="good"}', values: '0+60x120'}
+  alert_rule_test:
+  - {eval_time: 14m, alertname: KafkaCertificateExpiring}
+  - eval_time: 16m
+    alertname: KafkaCertificateExpiring
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: n, name: bad}
+      exp_annotations:
+        summary: a certificate of n/bad is about to end, or an authority is lost
+        description: It should have been renewed long ago. The condition CertificatesValid says which.
+        runbook_url: RUNBOOKS/certificate-expiry.md
+  - {eval_time: 60m, alertname: KafkaRolloutStuck}
+  - eval_time: 67m
+    alertname: KafkaRolloutStuck
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, name: bad}
+      exp_annotations:
+        summary: restarts of n/bad have waited for 1h 7m 0s
+        description: status.nextAction and status.rollout.blockedBy say what for.
+        runbook_url: RUNBOOKS/upgrade.md
+  - eval_time: 16m
+    alertname: KafkaResourceStalled
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, name: bad}
+      exp_annotations:
+        summary: n/bad must be corrected
+        description: The condition Stalled names each field and what to do; the cluster runs on with the last good resource.
+        runbook_url: RUNBOOKS/operator-down.md
+  - eval_time: 1m
+    alertname: KafkaDeletionHeld
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: n, name: bad}
+      exp_annotations:
+        summary: n/bad was deleted, and is held
+        description: Deletion protection holds it and Kafka runs on. The condition DeletionHeld says what lets it go.
+        runbook_url: RUNBOOKS/deletion.md
+  - {eval_time: 4m, alertname: KafkaVolumeBeingDeleted}
+  - eval_time: 6m
+    alertname: KafkaVolumeBeingDeleted
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: n, name: bad}
+      exp_annotations:
+        summary: 2 volume claims of n/bad were deleted under their pods
+        description: Each volume goes with its pod, whatever ends it. status.nextAction and the nodes' messages name them.
+        runbook_url: RUNBOOKS/deletion.md
+  - eval_time: 12m
+    alertname: KafkaOutOfSight
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, name: bad}
+      exp_annotations:
+        summary: the operator hasn't seen n/bad for 12m 0s
+        description: Without sight it restarts nothing; other alerts on this cluster may be out of date.
+        runbook_url: RUNBOOKS/operator-down.md
+
+- name: an operator at work
+  interval: 1m
+  input_series:
+  - {series: 'productionkafka_leader{pod="a"}', values: '0x20'}
+  - {series: 'productionkafka_leader{pod="b"}', values: '1x20'}
+  alert_rule_test:
+  - {eval_time: 15m, alertname: KafkaOperatorDown}
+
+- name: no operator at work
+  interval: 1m
+  input_series:
+  - {series: 'productionkafka_leader{pod="a"}', values: '1x4 0x16'}
+  alert_rule_test:
+  - {eval_time: 9m, alertname: KafkaOperatorDown}
+  - eval_time: 11m
+    alertname: KafkaOperatorDown
+    exp_alerts:
+    - exp_labels: {severity: critical}
+      exp_annotations:
+        summary: no Kafka operator is at work
+        description: Kafka clusters run on; nothing is repaired, renewed or reported, and no other alert on them can be trusted.
+        runbook_url: RUNBOOKS/operator-down.md
+
+- name: a mirror is behind, has lost something, and its source is gone
+  interval: 30s
+  input_series:
+  - {series: 'productionkafka_mirror_complete_until_timestamp_seconds{namespace="n", name="bad", mirror="east"}', values: '0x60'}
+  - {series: 'productionkafka_mirror_tolerated_delay_seconds{namespace="n", name="bad", mirror="east"}', values: '30x60'}
+  - {series: 'productionkafka_mirror_problems{namespace="n", name="bad", mirror="east"}', values: '2x60'}
+  - {series: 'productionkafka_mirror_source_reachable{namespace="n", name="bad", mirror="east"}', values: '0x60'}
+  - {series: 'productionkafka_mirror_primary{namespace="n", name="bad", mirror="east"}', values: '0x60'}
+  - {series: 'productionkafka_mirror_complete_until_timestamp_seconds{namespace="n", name="good", mirror="east"}', values: '0+30x60'}
+  - {series: 'productionkafka_mirror_tolerated_delay_seconds{namespace="n", name="good", mirror="east"}', values: '30x60'}
+  - {series: 'productionkafka_mirror_problems{namespace="n", name="good", mirror="east"}', values: '0x60'}
+  - {series: 'productionkafka_mirror_source_reachable{namespace="n", name="good", mirror="east"}', values: '1x60'}
+  # A primary cluster works without the other one.
+  - {series: 'productionkafka_mirror_source_reachable{namespace="n", name="alone", mirror="east"}', values: '0x60'}
+  - {series: 'productionkafka_mirror_primary{namespace="n", name="alone", mirror="east"}', values: '1x60'}
+  alert_rule_test:
+  - eval_time: 5m
+    alertname: KafkaMirrorBehind
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: n, name: bad, mirror: east}
+      exp_annotations:
+        summary: mirror east of n/bad is 5m 0s behind
+        description: A failover now would lose what was written since. status.behind names the topics.
+        runbook_url: RUNBOOKS/mirror.md
+  - eval_time: 5m
+    alertname: KafkaMirrorIncomplete
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: n, name: bad, mirror: east}
+      exp_annotations:
+        summary: mirror east of n/bad has 2 problems
+        description: Something isn't copied, or only one of the two clusters has it. status.problems says what to do.
+        runbook_url: RUNBOOKS/mirror.md
+  - eval_time: 5m
+    alertname: KafkaMirrorSourceGone
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: n, name: bad, mirror: east}
+      exp_annotations:
+        summary: the cluster that mirror east of n/bad copies doesn't answer
+        description: If it is lost, decide on a failover.
+        runbook_url: RUNBOOKS/mirror.md
+
+- name: a standby isn't complete up to any time
+  interval: 30s
+  input_series:
+  # The first copy doesn't end.
+  - {series: 'productionkafka_mirror_tolerated_delay_seconds{namespace="n", name="first", mirror="east"}', values: '30x60'}
+  # The first copy takes ten minutes.
+  - {series: 'productionkafka_mirror_tolerated_delay_seconds{namespace="n", name="quick", mirror="east"}', values: '30x60'}
+  - {series: 'productionkafka_mirror_complete_until_timestamp_seconds{namespace="n", name="quick", mirror="east"}', values: '_x20 600+30x40'}
+  # A topic is hidden after five minutes.
+  - {series: 'productionkafka_mirror_tolerated_delay_seconds{namespace="n", name="hidden", mirror="east"}', values: '30x60'}
+  - {series: 'productionkafka_mirror_complete_until_timestamp_seconds{namespace="n", name="hidden", mirror="east"}', values: '0+30x10 stale'}
+  # The cluster takes over after five minutes.
+  - {series: 'productionkafka_mirror_tolerated_delay_seconds{namespace="n", name="promoted", mirror="east"}', values: '30x10 stale'}
+  - {series: 'productionkafka_mirror_complete_until_timestamp_seconds{namespace="n", name="promoted", mirror="east"}', values: '0+30x10 stale'}
+  alert_rule_test:
+  - eval_time: 10m
+    alertname: KafkaMirrorBehind
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: n, name: hidden, mirror: east}
+      exp_annotations:
+        summary: mirror east of n/hidden is 5m 0s behind
+        description: A failover now would lose what was written since. status.behind names the topics.
+        runbook_url: RUNBOOKS/mirror.md
+  - eval_time: 21m
+    alertname: KafkaMirrorBehind
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: n, name: first, mirror: east}
+      exp_annotations:
+        summary: mirror east of n/first is behind by an unknown time
+        description: A failover now would lose what was written since. status.behind names the topics.
+        runbook_url: RUNBOOKS/mirror.md
+    - exp_labels: {severity: critical, namespace: n, name: hidden, mirror: east}
+      exp_annotations:
+        summary: mirror east of n/hidden is behind by an unknown time
+        description: A failover now would lose what was written since. status.behind names the topics.
+        runbook_url: RUNBOOKS/mirror.md
+
+- name: connectors fail again after each restart, recover, or are rejected
+  interval: 1m
+  input_series:
+  - {series: 'productionkafka_connector_failed_tasks{namespace="n", connect="pipes", connector="failing"}', values: '1 0 1 1 0 1x20'}
+  - {series: 'productionkafka_connector_ready{namespace="n", connect="pipes", connector="failing"}', values: '0x25'}
+  - {series: 'productionkafka_connector_failed_tasks{namespace="n", connect="pipes", connector="recovered"}', values: '1 1 0x23'}
+  - {series: 'productionkafka_connector_ready{namespace="n", connect="pipes", connector="recovered"}', values: '0 0 1x23'}
+  - {series: 'productionkafka_connector_failed_tasks{namespace="n", connect="pipes", connector="rejected"}', values: '0x25'}
+  - {series: 'productionkafka_connector_ready{namespace="n", connect="pipes", connector="rejected"}', values: '0x25'}
+  alert_rule_test:
+  - eval_time: 6m
+    alertname: KafkaConnectorFailed
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: n, connect: pipes, connector: failing}
+      exp_annotations:
+        summary: connector n/failing has failed, and restarts don't help
+        description: Its records wait. status.nextAction of the KafkaConnector has the error.
+        runbook_url: RUNBOOKS/connector.md
+  - eval_time: 16m
+    alertname: KafkaConnectorNotReady
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, connect: pipes, connector: rejected}
+      exp_annotations:
+        summary: connector n/rejected doesn't run as its spec says
+        description: A change was rejected, or its tasks don't start. status.nextAction says why.
+        runbook_url: RUNBOOKS/connector.md
+
+- name: skipped records are lost unless they reach the dead letter topic, and a snapshot is no outage
+  interval: 1m
+  input_series:
+  - {series: 'kafka_connect_task_error_records_skipped_total{namespace="n", connect="pipes", connector="kept"}', values: '0+1x9'}
+  - {series: 'kafka_connect_task_error_deadletterqueue_produce_requests_total{namespace="n", connect="pipes", connector="kept"}', values: '0+1x9'}
+  - {series: 'kafka_connect_task_error_deadletterqueue_produce_failures_total{namespace="n", connect="pipes", connector="kept"}', values: '0x9'}
+  - {series: 'kafka_connect_task_error_records_skipped_total{namespace="n", connect="pipes", connector="lost"}', values: '0+1x9'}
+  - {series: 'kafka_connect_task_error_deadletterqueue_produce_requests_total{namespace="n", connect="pipes", connector="lost"}', values: '0+1x9'}
+  - {series: 'kafka_connect_task_error_deadletterqueue_produce_failures_total{namespace="n", connect="pipes", connector="lost"}', values: '0+1x9'}
+  - {series: 'debezium_streaming_connected{namespace="n", connect="pipes", topic_prefix="shop"}', values: '0x9'}
+  - {series: 'debezium_streaming_connected{namespace="n", connect="pipes", topic_prefix="new"}', values: '0x9'}
+  - {series: 'debezium_snapshot_snapshotrunning{namespace="n", connect="pipes", topic_prefix="new"}', values: '1x9'}
+  alert_rule_test:
+  - eval_time: 4m
+    alertname: KafkaConnectorDropsRecords
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, connect: pipes, connector: lost}
+      exp_annotations:
+        summary: connector n/lost skips records that reach no dead letter topic
+        description: errors.tolerance lets it pass them. The worker's log says why.
+        runbook_url: RUNBOOKS/connector.md
+  - eval_time: 4m
+    alertname: KafkaConnectorDisconnected
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, connect: pipes, topic_prefix: shop}
+      exp_annotations:
+        summary: Debezium's connector for shop in n has no connection to its database
+        description: Changes wait in the database's log, and are lost if it deletes them first.
+        runbook_url: RUNBOOKS/connector.md
+
+- name: a team is locked out, and a topic is rejected
+  interval: 1m
+  input_series:
+  - {series: 'productionkafka_cluster_topics_not_ready{namespace="n", name="orders"}', values: '1x20'}
+  - {series: 'productionkafka_cluster_users_not_ready{namespace="n", name="orders"}', values: '3x20'}
+  - {series: 'productionkafka_cluster_users_locked_out{namespace="n", name="orders"}', values: '3x20'}
+  alert_rule_test:
+  - eval_time: 2m
+    alertname: KafkaUsersLockedOut
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: n, name: orders}
+      exp_annotations:
+        summary: 3 users of n/orders have lost their access
+        description: spec.teams doesn't allow them any more, so their applications can't log in.
+        runbook_url: RUNBOOKS/topics-and-users.md
+  - eval_time: 16m
+    alertname: KafkaTopicsOrUsersNotReady
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, name: orders}
+      exp_annotations:
+        summary: 1 topics and users of n/orders aren't ready
+        description: Their specs aren't applied. status.notReady names the first ones.
+        runbook_url: RUNBOOKS/topics-and-users.md
+
+- name: all workers are down, one is, or there should be none
+  interval: 1m
+  input_series:
+  - {series: 'productionkafka_connect_ready{namespace="n", connect="down"}', values: '0x20'}
+  - {series: 'productionkafka_connect_ready_workers{namespace="n", connect="down"}', values: '0x20'}
+  - {series: 'productionkafka_connect_desired_workers{namespace="n", connect="down"}', values: '2x20'}
+  - {series: 'productionkafka_connect_ready{namespace="n", connect="half"}', values: '0x20'}
+  - {series: 'productionkafka_connect_ready_workers{namespace="n", connect="half"}', values: '1x20'}
+  - {series: 'productionkafka_connect_desired_workers{namespace="n", connect="half"}', values: '2x20'}
+  - {series: 'productionkafka_connect_ready{namespace="n", connect="none"}', values: '1x20'}
+  - {series: 'productionkafka_connect_ready_workers{namespace="n", connect="none"}', values: '0x20'}
+  - {series: 'productionkafka_connect_desired_workers{namespace="n", connect="none"}', values: '0x20'}
+  alert_rule_test:
+  - eval_time: 6m
+    alertname: KafkaConnectDown
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: n, connect: down}
+      exp_annotations:
+        summary: no worker of KafkaConnect n/down is ready
+        description: None of its connectors runs. status.nextAction says why.
+        runbook_url: RUNBOOKS/connector.md
+  - eval_time: 16m
+    alertname: KafkaConnectNotReady
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, connect: half}
+      exp_annotations:
+        summary: KafkaConnect n/half doesn't run as its spec says
+        description: A worker is down, or a change was rejected. status.nextAction says why.
+        runbook_url: RUNBOOKS/connector.md
+- name: one backup stands still after a loss, and another keeps up
+  interval: 1m
+  input_series:
+  - {series: 'productionkafka_backup_complete_until_timestamp_seconds{namespace="kafka", name="orders", backup="stuck"}', values: '0x90'}
+  - {series: 'productionkafka_backup_complete_until_timestamp_seconds{namespace="kafka", name="orders", backup="fine"}', values: '0+60x90'}
+  - {series: 'productionkafka_backup_interval_seconds{namespace="kafka", name="orders", backup="stuck"}', values: '300x90'}
+  - {series: 'productionkafka_backup_interval_seconds{namespace="kafka", name="orders", backup="fine"}', values: '300x90'}
+  - {series: 'productionkafka_backup_ready{namespace="kafka", name="orders", backup="stuck"}', values: '0x90'}
+  - {series: 'productionkafka_backup_ready{namespace="kafka", name="orders", backup="fine"}', values: '1x90'}
+  - {series: 'productionkafka_backup_last_loss_timestamp_seconds{namespace="kafka", name="orders", backup="stuck"}', values: '0x90'}
+  alert_rule_test:
+  - {eval_time: 25m, alertname: KafkaBackupOld, exp_alerts: []}
+  - {eval_time: 25m, alertname: KafkaBackupNotReady, exp_alerts: []}
+  - {eval_time: 70m, alertname: KafkaBackupLostRecords, exp_alerts: []}
+  - eval_time: 35m
+    alertname: KafkaBackupOld
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: kafka, name: orders, backup: stuck}
+      exp_annotations:
+        summary: backup stuck of kafka/orders is old
+        description: A disaster would lose everything after status.completeUntil. status.nextAction says why.
+        runbook_url: RUNBOOKS/backup.md
+  - eval_time: 35m
+    alertname: KafkaBackupNotReady
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: kafka, name: orders, backup: stuck}
+      exp_annotations:
+        summary: backup stuck of kafka/orders doesn't run as its spec says
+        description: It fails, was never complete, or a change was rejected. status.nextAction says why.
+        runbook_url: RUNBOOKS/backup.md
+  - eval_time: 35m
+    alertname: KafkaBackupLostRecords
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: kafka, name: orders, backup: stuck}
+      exp_annotations:
+        summary: backup stuck of kafka/orders is missing records
+        description: Records expired before they were saved, or an object is damaged. status.problems names them.
+        runbook_url: RUNBOOKS/backup.md
+- interval: 1m
+  input_series:
+  - series: 'productionkafka_cluster_data_lost{namespace="kafka",name="orders"}'
+    values: 1x10
+  alert_rule_test:
+  - eval_time: 6m
+    alertname: KafkaDataLost
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: kafka, name: orders}
+      exp_annotations:
+        summary: kafka/orders has lost records
+        description: status.dataLoss names the partitions and offsets.
+        runbook_url: RUNBOOKS/lost-replicas.md
+- interval: 1m
+  input_series:
+  - series: 'productionkafka_cluster_ready{namespace="kafka",name="orders"}'
+    values: 1x10
+  - series: 'kubelet_volume_stats_used_bytes{namespace="kafka",persistentvolumeclaim="data-0-orders-controllers-1-0"}'
+    values: 90x10
+  - series: 'kubelet_volume_stats_capacity_bytes{namespace="kafka",persistentvolumeclaim="data-0-orders-controllers-1-0"}'
+    values: 100x10
+  - series: 'kubelet_volume_stats_used_bytes{namespace="kafka",persistentvolumeclaim="data-0-orders-brokers-100-0"}'
+    values: 90x10
+  - series: 'kubelet_volume_stats_capacity_bytes{namespace="kafka",persistentvolumeclaim="data-0-orders-brokers-100-0"}'
+    values: 100x10
+  alert_rule_test:
+  - eval_time: 6m
+    alertname: KafkaControllerDiskFull
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: kafka, persistentvolumeclaim: data-0-orders-controllers-1-0}
+      exp_annotations:
+        summary: volume kafka/data-0-orders-controllers-1-0 is more than 85 % full
+        description: All controllers store the same log, so the quorum stops when their volumes are full.
+        runbook_url: RUNBOOKS/disk-full.md
+- interval: 1m
+  input_series:
+  - series: 'productionkafka_cluster_exception_expiry_seconds{namespace="kafka",name="orders"}'
+    values: 1200x60
+  alert_rule_test:
+  - {eval_time: 19m, alertname: KafkaSecurityExceptionExpired, exp_alerts: []}
+  - eval_time: 40m
+    alertname: KafkaSecurityExceptionExpired
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: kafka, name: orders}
+      exp_annotations:
+        summary: a security exception of kafka/orders is past its end date
+        description: It's still in force. status.exceptions names it, and counts the connections that use it.
+        runbook_url: RUNBOOKS/security-exception.md
+- interval: 1m
+  input_series:
+  - series: 'productionkafka_resource_problem{namespace="kafka",kind="ProductionKafka",resource="orders",health="Unknown",reason="LoadUnknown"}'
+    values: 1x40
+  - series: 'productionkafka_resource_problem{namespace="kafka",kind="ProductionKafka",resource="orders",health="Critical",reason="DataLost"}'
+    values: 1x40
+  - series: 'productionkafka_resource_problem{namespace="kafka",kind="ProductionKafka",resource="orders",health="Unknown",reason="ConsumersUnknown"}'
+    values: 1x40
+  alert_rule_test:
+  - {eval_time: 29m, alertname: KafkaProblemLasts, exp_alerts: []}
+  - eval_time: 31m
+    alertname: KafkaProblemLasts
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: kafka, kind: ProductionKafka, resource: orders, health: Unknown, reason: LoadUnknown}
+      exp_annotations:
+        summary: ProductionKafka kafka/orders has reported LoadUnknown for 30 minutes
+        description: kubectl productionkafka status -n kafka shows the message, and what to do.
+        runbook_url: RUNBOOKS/operator-down.md
+- interval: 1m
+  input_series:
+  - series: 'productionkafka_resource_problem{namespace="kafka",resource="orders",reason="AliasLost"}'
+    values: 1x5
+  alert_rule_test:
+  - {eval_time: 0m, alertname: KafkaAliasLost, exp_alerts: []}
+  - eval_time: 2m
+    alertname: KafkaAliasLost
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: kafka, resource: orders, reason: AliasLost}
+      exp_annotations:
+        summary: A bootstrap alias of Kafka kafka/orders leads elsewhere
+        description: Its clients may write to another cluster. status.lostAliases names the Service.
+        runbook_url: RUNBOOKS/alias-lost.md
