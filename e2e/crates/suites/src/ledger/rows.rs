@@ -199,6 +199,7 @@ mod tests {
             &9u64.to_be_bytes(),
             &[0, 5, 0, 1, 0, 0, 0, 12],
         ]);
+
         let expected = Seen {
             at: Place { topic: 1, partition: 2 },
             offset: 7,
@@ -211,6 +212,7 @@ mod tests {
             sound: false,
             ms: 12,
         };
+
         assert_eq!(seen(&row).unwrap(), [expected]);
     }
 

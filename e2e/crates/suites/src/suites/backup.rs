@@ -41,6 +41,7 @@ fn run(context: &Context) -> Result<Report> {
         report.skip("backups on real Kafka", "it starts brokers on this computer");
         return Ok(report);
     }
+
     let folder = tempfile::tempdir()?;
     let mut program = program(context, "test")?;
     add_third_release(&mut program, folder.path(), Purpose::Suites)?;
@@ -54,6 +55,7 @@ fn run(context: &Context) -> Result<Report> {
             .arg("--node-modules")
             .arg(servers::azurite()?);
     }
+
     mirror_faults::scenarios(program, report)
 }
 

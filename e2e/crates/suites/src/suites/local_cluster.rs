@@ -30,12 +30,14 @@ fn run(context: &Context) -> Result<Report> {
     context.restricted_namespace(NAMESPACE)?;
     let since = Timestamp::now();
     context.apply(&manifest())?;
+
     report.test("a restricted pod with a volume runs as uid 1000", || {
         context.wait_ready_pods(NAMESPACE, "app=probe", 1, Duration::from_mins(1))?;
         let user = in_pod(context, "id -u; touch /data/file; stat -c %g /data/file")?;
         ensure!(user == "1000\n1000\n", "user and group are {user:?}");
         Ok(())
     });
+
     report.test("cluster DNS finds a Service", || {
         let answer = in_pod(context, "nslookup kubernetes.default.svc.cluster.local")?;
         let service = [
@@ -51,9 +53,11 @@ fn run(context: &Context) -> Result<Report> {
         ensure!(answer.contains(&address), "DNS said {answer}, not {address}");
         Ok(())
     });
+
     report.test("a watch with bookmarks begins with the current objects", || {
         watch_lists_objects(context)
     });
+
     if context.is_local() {
         report.test("the kubeconfig reaches no address outside of the cluster", || {
             kubeconfig_fails_outside(context)
@@ -63,6 +67,7 @@ fn run(context: &Context) -> Result<Report> {
     } else {
         report.skip("volumes grow and go", "depends on the storage class of this cluster");
     }
+
     match &context.audit {
         None => report.skip("the audit log names users", "not a local cluster"),
         Some(audit) => {
@@ -76,6 +81,7 @@ fn run(context: &Context) -> Result<Report> {
             });
         }
     }
+
     context.delete_namespace(NAMESPACE)?;
     Ok(report)
 }

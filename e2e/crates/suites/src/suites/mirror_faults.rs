@@ -92,6 +92,7 @@ pub(super) fn program(context: &Context, command: &str) -> Result<Command> {
     packages::for_cluster()?;
     let built = build::mirror::program()?;
     build::remove(&work())?;
+
     let mut program = Command::new("unshare");
     program.args(["--net", "--pid", "--fork", "--kill-child", "--mount-proc"]);
     program.arg(jdk::home()?.join("bin/java"));

@@ -59,10 +59,13 @@ fn run(context: &Context) -> Result<Report> {
         report.skip(name, "they create a cluster with kind: cargo e2e readme");
         return Ok(report);
     }
+
     remove(context)?;
     // The nodes of kind have none.
     context.kubectl(&["label", "nodes", "--all", &format!("{ZONE}-")])?;
+
     let passed = report.test(name, || install_and_use(context));
+
     for node in Spec::read(&context.target().name)?.node_list() {
         context.kubectl(&["label", "node", &node.name, &format!("{ZONE}={}", node.zone)])?;
     }

@@ -43,10 +43,12 @@ fn run(context: &Context) -> Result<Report> {
         report.skip("the release", "its registry runs on the nodes of the local cluster");
         return Ok(report);
     }
+
     packages::for_release()?;
     let work = tempfile::tempdir()?;
     let (address, _registry) = registry(context, work.path())?;
     let files = work.path().join("release");
+
     if report.test("release: the image and the charts are pushed", || {
         publish(context, &address, work.path())
     }) {
@@ -70,6 +72,7 @@ fn run(context: &Context) -> Result<Report> {
         report.test("release: install.yaml installs the operator, up to a record", || {
             install_with(context, &files, "kubectl apply --server-side -f install.yaml")
         });
+
         resources::clean(context, readme::NAMESPACE)?;
         context.kubectl(&[
             "delete",
@@ -78,6 +81,7 @@ fn run(context: &Context) -> Result<Report> {
             &files.join("install.yaml").to_string_lossy(),
         ])?;
     }
+
     report.test("the Dockerfile's command links a binary for arm64 that starts", arm64);
     Ok(report)
 }
@@ -147,6 +151,7 @@ fn install_with(context: &Context, files: &Path, commands: &str) -> Result<()> {
 fn arm64() -> Result<()> {
     let folder = paths::cache()?.join("operator-arm64");
     sources::copy(&folder)?;
+
     let dockerfile = fs::read_to_string(folder.join(operator::DOCKERFILE))?.replace("\\\n", "");
     let line = dockerfile
         .lines()
@@ -162,6 +167,7 @@ fn arm64() -> Result<()> {
         .envs(UNOPTIMISED)
         .env_remove("CARGO_TARGET_DIR");
     exec::quietly(shell.current_dir(&folder))?;
+
     let mut emulated = Command::new(debian::program("qemu-user-static", "qemu-aarch64-static")?);
     emulated
         .arg(folder.join("productionkafka"))

@@ -123,6 +123,7 @@ fn measure(context: &Context, programs: &Programs, name: &str, arguments: &str) 
             platform: Platform::default(),
         },
     )?;
+
     let measured = Context::new(target.clone(), false, Vec::new())
         .and_then(|empty| print_figures(&empty, programs, name, arguments));
     down::down(&target.name)?;

@@ -40,6 +40,7 @@ fn tests(context: &Context, report: &mut Report) -> Result<()> {
     }) {
         return Ok(());
     }
+
     let plugin = Plugin::install(context, "kafka")?;
     let shop = Client::start(context, "shop", "app", &["shop-app-kafka-credentials"])?;
     let login = "--bootstrap-server $(cat /secrets/*/bootstrap.servers) --command-config /secrets/*/client.properties";
@@ -53,11 +54,13 @@ fn tests(context: &Context, report: &mut Report) -> Result<()> {
     let state = || {
         plugin.expect("shell dev -- sh -c 'L=\"--bootstrap-server $BOOTSTRAP --command-config $CONFIG\"; kafka-acls.sh $L --list; kafka-topics.sh $L --describe; kafka-configs.sh $L --describe --entity-type users' | grep -v shell- | sort", 0, &["User:bank-app"])
     };
+
     report.test("a team writes to its own topic only", || {
         let own = write("shop.carts")?;
         ensure!(own.succeeded, "{}", own.tail());
         write("bank.accounts")?.refused_with(&["TopicAuthorizationException"])
     });
+
     report.test(
         "each attempt is rejected with its reason, and changes nothing in Kafka",
         || {
@@ -68,6 +71,7 @@ fn tests(context: &Context, report: &mut Report) -> Result<()> {
             Ok(())
         },
     );
+
     report.test(
         "a removed team loses its password, its ACLs and the network, and no topic",
         || {
@@ -82,6 +86,7 @@ fn tests(context: &Context, report: &mut Report) -> Result<()> {
                 r#"[{"op":"remove","path":"/spec/teams/0"}]"#,
             ])?;
             context.kubectl(&["-n", "shop", "delete", "pkt", "shop.carts", "--timeout=90s"])?;
+
             resources::wait_message(context, "shop", "pku/shop-app", &["NotAllowed"])?;
             let (left, attempt) = (state()?, write("shop.carts")?);
             ensure!(
@@ -122,6 +127,7 @@ fn start(context: &Context, table: &Value) -> Result<()> {
     let listener = json!({"name": "scram", "port": 9094, "authentication": {"type": "ScramSha512"}, "allowedPeers": [{"podSelector": {"matchLabels": {"app": "other"}}}]});
     let spec = json!({"teams": table.get("teams"), "listeners": [listener], "defaultUserQuotas": {"producerByteRate": 1_000_000}});
     context.apply(&resources::example("dev.yaml", "dev", &json!({"spec": spec}))?.to_string())?;
+
     for (team, topic) in [("shop", "shop.carts"), ("bank", "bank.accounts")] {
         context.restricted_namespace(team)?;
         context.kubectl(&[
@@ -134,6 +140,7 @@ fn start(context: &Context, table: &Value) -> Result<()> {
             "--user",
             team,
         ])?;
+
         apply(
             context,
             team,
@@ -146,6 +153,7 @@ fn start(context: &Context, table: &Value) -> Result<()> {
             ["KafkaUser", &format!("{team}-app")],
             &json!({"roles": [{"type": "Producer", "topic": {"name": topic}}]}),
         )?;
+
         resources::wait_ready(context, team, &format!("pku/{team}-app"), READY)?;
         resources::wait_ready(context, team, &format!("pkt/{topic}"), READY)?;
     }
@@ -160,6 +168,7 @@ fn attempts(context: &Context, table: &Value) -> Result<()> {
         resources::wait_message(context, "shop", &format!("{kind}/{name}"), &[says, "False"])?;
         context.kubectl(&["-n", "shop", "delete", kind, name, "--timeout=90s"])?;
     }
+
     for (patch, says) in [
         (
             r#"pkt shop.carts -p '{"spec":{"topicName":"bank.accounts"}}'"#,

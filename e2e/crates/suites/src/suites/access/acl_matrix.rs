@@ -131,6 +131,7 @@ fn cases() -> Vec<Case> {
         line,
         allowed,
     };
+
     let mut all = Vec::new();
     for (operation, others, line) in TOPIC {
         let mut beside: Vec<Rule> = others.iter().map(|other| prefixed(allow(Kind::Topic, other))).collect();
@@ -142,6 +143,7 @@ fn cases() -> Vec<Case> {
             wanted
         };
         let with = |rule: Rule| [beside.clone(), vec![rule]].concat();
+
         all.push(case(format!("{operation} allowed"), with(literal), line, true));
         all.push(case(
             format!("{operation} allowed by prefix"),
@@ -149,6 +151,7 @@ fn cases() -> Vec<Case> {
             line,
             true,
         ));
+
         beside.push(prefixed(wanted));
         let denied = if operation == "Create" {
             prefixed(deny(Kind::Topic, operation))
@@ -163,9 +166,11 @@ fn cases() -> Vec<Case> {
             false,
         ));
     }
+
     for (name, line) in [("Write", WRITE), ("Read", READ), ("Create", CREATE)] {
         all.push(case(format!("{name} without a right"), Vec::new(), line, false));
     }
+
     all.extend(
         hosts()
             .into_iter()
@@ -198,6 +203,7 @@ fn hosts() -> Vec<Row> {
             false,
         ));
     }
+
     let right = allow(Kind::Topic, "Write");
     for (host, allowed) in [(Host::Own, false), (Host::Other, true)] {
         let rules = vec![right, from(host, deny(Kind::Topic, "Write"))];
@@ -212,6 +218,7 @@ fn others() -> Vec<Row> {
     let (write, transaction) = (allow(Kind::Topic, "Write"), allow(Kind::TransactionalId, "Write"));
     let brokers = "{bin}/kafka-configs.sh {b} --command-config {c} --describe --entity-type brokers --entity-name 100";
     let acls = "{bin}/kafka-acls.sh {b} --command-config {c} --list";
+
     vec![
         row("group", &[read, group], GROUP, true),
         row("group by prefix", &[read, prefixed(group)], GROUP, true),
@@ -332,6 +339,7 @@ fn judge(cases: &[Case], outcomes: &Outcomes) -> Result<()> {
             ));
         }
     }
+
     ensure!(
         wrong.is_empty(),
         "{} of {} cases: {}",
@@ -339,6 +347,7 @@ fn judge(cases: &[Case], outcomes: &Outcomes) -> Result<()> {
         cases.len(),
         wrong.join("; ")
     );
+
     let allowed = cases.iter().filter(|case| case.allowed).count();
     say(&format!(
         "{} cases, of which {allowed} allowed: the same by the operator and by kafka-acls.sh",
@@ -359,6 +368,7 @@ fn topics(context: &Context, cases: &[Case]) -> Result<()> {
             );
         }
     }
+
     context.apply(&yaml)?;
     let words = [
         "-n",
@@ -394,6 +404,7 @@ fn user(cases: &[Case], own: &str) -> String {
             );
         }
     }
+
     format!(
         "apiVersion: productionkafka.dev/v1alpha1\nkind: KafkaUser\n\
          metadata: {{name: {OURS}, namespace: {NAMESPACE}}}\n\
@@ -407,12 +418,14 @@ fn theirs(admin: &Admin<'_>, cases: &[Case], own: &str) -> Result<()> {
         "--alter --entity-type users --entity-name {THEIRS} --add-config 'SCRAM-SHA-512=[iterations=4096,password={PASSWORD}]'"
     );
     admin.tool("kafka-configs.sh", &credential)?;
+
     let mut alike = BTreeMap::<Rule, Vec<String>>::new();
     for (number, case) in cases.iter().enumerate() {
         for rule in &case.rules {
             alike.entry(*rule).or_default().push(rule.name("theirs", number));
         }
     }
+
     for (rule, names) in alike {
         let permission = if rule.allow { "allow" } else { "deny" };
         let mut words = format!(
@@ -434,6 +447,7 @@ fn theirs(admin: &Admin<'_>, cases: &[Case], own: &str) -> Result<()> {
         if let Some(host) = rule.address(own) {
             let _ = write!(words, " --{permission}-host {host}");
         }
+
         admin.tool("kafka-acls.sh", &words)?;
     }
     Ok(())
@@ -482,6 +496,7 @@ fn script(cases: &[Case]) -> String {
             let _ = writeln!(lane, "({line}) > /tmp/out-{id} 2>&1 || true");
         }
     }
+
     let refusal = "AuthorizationException|[Nn]ot authorized|Authorization failed|does not exist|doesn.t exist|UnknownTopicOrPartition";
     format!(
         "(\n{}) &\n(\n{}) &\nwait\ncd /tmp\nfor file in out-*; do\n\

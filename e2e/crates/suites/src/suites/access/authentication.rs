@@ -39,6 +39,7 @@ fn token(context: &Context) -> Result<()> {
     let settings = format!("/secrets/{secret}/client.properties");
     let servers = bootstrap(context, "scram")?;
     let tool = format!("{BIN}/kafka-delegation-tokens.sh --bootstrap-server {servers} --command-config {settings}");
+
     let made = client.run(40, &format!("{tool} --create --max-life-time-period -1"))?;
     // The output has a header line, TOKENID HMAC OWNER REQUESTER RENEWERS ISSUEDATE EXPIRYDATE MAXDATE, and a row
     // below it.
@@ -47,6 +48,7 @@ fn token(context: &Context) -> Result<()> {
     let mut words = row.with_context(|| made.clone())?.split_whitespace();
     let (id, hmac) = (words.next().unwrap_or_default(), words.next().unwrap_or_default());
     ensure!(made.contains(&format!("User:{APP}")) && hmac.len() > 20, "{made}");
+
     let module = "org.apache.kafka.common.security.scram.ScramLoginModule required";
     let jaas = format!("sasl.jaas.config={module} tokenauth=\"true\" username=\"{id}\" password=\"{hmac}\";");
     client.run(
@@ -54,6 +56,7 @@ fn token(context: &Context) -> Result<()> {
         &format!("(grep -v '^sasl.jaas' {settings}; cat <<'END'\n{jaas}\nEND\n) > /tmp/token.properties"),
     )?;
     round_trip(&client, &servers, "/tmp/token.properties", ("token", ""))?;
+
     client.run(40, &format!("{tool} --expire --hmac {hmac} --expiry-time-period -1"))?;
     let attempt = |_| {
         refused(
@@ -63,6 +66,7 @@ fn token(context: &Context) -> Result<()> {
             "SaslAuthenticationException",
         )
     };
+
     // Brokers apply the expiry with a short delay.
     let mut ended = (0..3).map(attempt);
     ensure!(ended.any(|ended| ended.is_ok()), "the token is still good");
@@ -104,22 +108,26 @@ fn oauth(context: &Context) -> Result<()> {
         "stranger.properties",
         &by_secret("stranger", "stranger-secret"),
     )?;
+
     for id in IMPOSTORS {
         let settings = by_secret(id, &format!("{id}-secret"));
         file(&client, &format!("{id}.properties"), &settings)?;
     }
+
     for algorithm in ["none", "RS256"] {
         let token = format!("file:///tmp/{algorithm}.jwt");
         let settings = format!("{common}sasl.oauthbearer.token.endpoint.url={token}");
         file(&client, &format!("{algorithm}.properties"), &settings)?;
         client.run(10, &format!("printf %s '{}' > /tmp/{algorithm}.jwt", forged(algorithm)))?;
     }
+
     let urls = format!(
         "KAFKA_OPTS='-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls={TOKENS},file:///tmp/none.jwt,file:///tmp/RS256.jwt \
          -Dorg.apache.kafka.sasl.oauthbearer.allowed.files=/tmp/none.jwt,/tmp/RS256.jwt'"
     );
     let servers = bootstrap(context, "oauth")?;
     round_trip(&client, &servers, "/tmp/shop.properties", ("oauth", &urls))?;
+
     for (who, what) in [
         ("stranger", "a token for another audience"),
         ("none", "a token that nobody signed"),
@@ -129,6 +137,7 @@ fn oauth(context: &Context) -> Result<()> {
         refused(&client, &servers, (&settings, &urls), "SaslAuthenticationException")?;
         say(&format!("{what} is refused"));
     }
+
     for id in IMPOSTORS {
         let settings = format!("/tmp/{id}.properties");
         refused(&client, &servers, (&settings, &urls), "TopicAuthorizationException")?;
@@ -158,12 +167,15 @@ fn kerberos(context: &Context) -> Result<()> {
         );
         file(&client, &format!("{who}.properties"), &text)?;
     }
+
     let realm = format!("KAFKA_OPTS='-Djava.security.krb5.conf=/secrets/{TICKETS}/krb5.conf'");
     let servers = bootstrap(context, "krb")?;
     round_trip(&client, &servers, "/tmp/carol.properties", ("kerberos", &realm))?;
+
     let mallory = ("/tmp/mallory.properties", realm.as_str());
     refused(&client, &servers, mallory, "TopicAuthorizationException")?;
     say("a principal without rights gets in and may do nothing");
+
     rekey(context, "mallory")?;
     refused(&client, &servers, mallory, "LoginException")?;
     say("a key that was replaced gets nowhere");
@@ -183,13 +195,16 @@ fn edge(context: &Context) -> Result<()> {
         10,
         &settings("edge.properties", &format!("/secrets/{AUTHORITY}/ca.crt")),
     )?;
+
     let servers = bootstrap(context, "edge")?;
     round_trip(&client, &servers, "/tmp/edge.properties", ("edge", ""))?;
+
     let resource = context.kubectl_json(&["-n", NAMESPACE, "get", "pk", super::fixture::CLUSTER])?;
     ensure!(
         resource.to_string().contains("\"certificateAuthority\":\"edge\""),
         "the status names whom to trust"
     );
+
     // The cluster CA didn't sign the listener's certificate, so a client that trusts only this CA must fail.
     client.run(
         10,

@@ -47,12 +47,14 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
             topics: 300,
         }
     };
+
     resources::clean(context, NAMESPACE)?;
     let result = measure(context, &size, &mut figures);
     if let Err(error) = result {
         diagnosis::print(context, NAMESPACE, install::NAMESPACE);
         return Err(error);
     }
+
     resources::clean(context, NAMESPACE)?;
     Ok(figures.0)
 }
@@ -123,6 +125,7 @@ struct Times {
 /// Runs kubectl, and waits until there are `count` users and all are ready.
 fn times_of_users(context: &Context, words: &[&str], count: usize) -> Result<Times> {
     let audit = context.audit.as_ref().context("the cluster has an audit log")?;
+
     let since = Timestamp::now();
     context.kubectl(words)?;
     // Asking earlier would take CPU time from what is measured.
@@ -134,6 +137,7 @@ fn times_of_users(context: &Context, words: &[&str], count: usize) -> Result<Tim
             .count();
         Ok((all == count && ready(context, "pku")? == count).then_some(()))
     })?;
+
     let is_of_user = |entry: &Entry| entry.is_write() && entry.resource().starts_with("kafkausers");
     let (kubectl, operator) = (audit.since(since, "admin")?, audit.since(since, install::ACCOUNT)?);
     let first = kubectl.iter().find(|entry| is_of_user(entry));
@@ -142,6 +146,7 @@ fn times_of_users(context: &Context, words: &[&str], count: usize) -> Result<Tim
         let entry = entries.iter().rfind(|entry| is(entry))?;
         Some(entry.stage_timestamp.duration_since(begun).as_secs_f64())
     };
+
     Ok(Times {
         sent: last(&kubectl, &is_of_user).context("kubectl's request")?,
         job: last(&operator, &|entry| entry.is_created() && entry.resource() == "jobs"),
@@ -168,6 +173,7 @@ fn create(context: &Context, what: &str, count: usize, one: fn(usize) -> String)
     let folder = paths::cache()?.join("bench-access").join(what);
     let _ = std::fs::remove_dir_all(&folder);
     std::fs::create_dir_all(&folder)?;
+
     for first in (0..count).step_by(CHUNK) {
         let mut text = String::new();
         for number in first..(first + CHUNK).min(count) {
@@ -175,6 +181,7 @@ fn create(context: &Context, what: &str, count: usize, one: fn(usize) -> String)
         }
         std::fs::write(folder.join(format!("{first}.yaml")), text)?;
     }
+
     let line = format!(
         "ls {}/*.yaml | xargs -P {MAX_CONCURRENT_COMMANDS} -I FILE kubectl create --validate=false -f FILE > /dev/null",
         folder.display()
@@ -210,6 +217,7 @@ fn until_ready(context: &Context, mut kind: Told, begun: Timestamp, figures: &mu
     for entry in audit.since(begun, install::ACCOUNT)? {
         kind.hear(&entry);
     }
+
     let mut peak: f64 = 0.0;
     context.wait_until("all are Ready", Duration::from_mins(40), || {
         peak = peak.max(process::operator(context)?.resident_mib);
@@ -219,6 +227,7 @@ fn until_ready(context: &Context, mut kind: Told, begun: Timestamp, figures: &mu
         kind.is_done(context)?;
         Ok(Some(()))
     })?;
+
     let seconds = kind.last.duration_since(begun).as_secs_f64();
     let rate = f64::from(u32::try_from(kind.count)?) / seconds;
     say(&format!(
@@ -295,9 +304,11 @@ fn ready(context: &Context, kind: &str) -> Result<usize> {
 fn calm(context: &Context, figures: &mut Figures) -> Result<()> {
     sleep(Duration::from_mins(1));
     let audit = context.audit.as_ref().context("the cluster has an audit log")?;
+
     let (since, before) = (Timestamp::now(), process::operator(context)?);
     sleep(CALM);
     let after = process::operator(context)?;
+
     let entries = audit.since(since, install::ACCOUNT)?;
     let writes: Vec<_> = entries.iter().filter(|entry| entry.is_write_except_lease()).collect();
     let first: Vec<String> = writes
@@ -306,6 +317,7 @@ fn calm(context: &Context, figures: &mut Figures) -> Result<()> {
         .map(|entry| format!("{} {}", entry.verb, entry.request_uri))
         .collect();
     ensure!(writes.is_empty(), "{} writes: {first:?}", writes.len());
+
     figures.add("calm_writes", 0.0, "writes");
     let reads = entries.iter().filter(|entry| !entry.is_write()).count();
     figures.add(
@@ -329,6 +341,7 @@ fn ceiling(context: &Context, size: &Size, figures: &mut Figures) -> Result<()> 
     admin.put(&client::jar()?.to_string_lossy(), "/tmp/ledger.jar")?;
     let arguments = format!("{} {}", size.users.min(3_000), size.topics.min(1_000));
     let text = admin.java("/tmp/ledger.jar", "ledger.Main ceiling", &arguments)?;
+
     for line in text.lines() {
         let Some((name, value)) = line.split_once(' ') else {
             continue;

@@ -49,6 +49,7 @@ fn turned(context: &Context, name: &str, authentication: Authentication) -> Resu
         &format!("cp /secrets/{secret}/client.properties /tmp/old.properties"),
     )?;
     let topic = ledger.topic(0)?.to_owned();
+
     let rotation = json!({"authentication": {"rotation": {"request": "1", "overlap": format!("{OVERLAP}s")}}});
     change(context, &format!("pku/{name}"), &rotation)?;
     let user = phase(context, name, Some("Overlapping"))?;
@@ -56,6 +57,7 @@ fn turned(context: &Context, name: &str, authentication: Authentication) -> Resu
         "principal {} while both work",
         text(&user, "/status/principal")
     ));
+
     ledger.wait_written(4_000, Duration::from_mins(1))?;
     let new = Client::start(context, NAMESPACE, "new", &[&secret])?;
     new.run(
@@ -64,10 +66,12 @@ fn turned(context: &Context, name: &str, authentication: Authentication) -> Resu
     )?;
     works(&new, "/tmp/new.properties", &topic).context("the new credentials")?;
     works(&old, "/tmp/old.properties", &topic).context("the old credentials, while they overlap")?;
+
     let trouble = ledger.grep(TROUBLE)?;
     ensure!(trouble.is_empty(), "the running application was told: {trouble}");
     let report = ledger.finish_keeping()?;
     report.verdict()?;
+
     phase(context, name, None)?;
     works(&new, "/tmp/new.properties", &topic).context("the new credentials, after the overlap")?;
     let refused = old.attempt(30, &produce("/tmp/old.properties", &topic))?;
@@ -85,6 +89,7 @@ fn turned(context: &Context, name: &str, authentication: Authentication) -> Resu
         "the old ones, after the overlap: {}",
         said.trim().chars().take(140).collect::<String>()
     ));
+
     for client in [old, new] {
         client.delete()?;
     }

@@ -43,6 +43,7 @@ fn changed_by_hand(context: &Context) -> Result<()> {
     });
     user(context, APP, &spec)?;
     let admin = Admin::start(context, NAMESPACE, CLUSTER, BROKER)?;
+
     let before = rights(&admin, APP)?;
     ensure!(before.len() == 4, "{before:?}");
     let quotas = quotas(&admin)?;
@@ -50,6 +51,7 @@ fn changed_by_hand(context: &Context) -> Result<()> {
         quotas.contains("producer_byte_rate=1048576.0") && quotas.contains("request_percentage=50.0"),
         "{quotas}"
     );
+
     let hand = format!("--add --allow-principal User:{APP} --operation Read --topic secrets");
     // The tool prints the new ACLs. A later query would be too late if the operator has already reverted them.
     let told = admin.tool("kafka-acls.sh", &hand)?;
@@ -62,6 +64,7 @@ fn changed_by_hand(context: &Context) -> Result<()> {
     )?;
     let no_password = format!("--alter --entity-type users --entity-name {APP} --delete-config SCRAM-SHA-512");
     admin.tool("kafka-configs.sh", &no_password)?;
+
     let started = std::time::Instant::now();
     context.wait_until("the rights and the credential are back", FOUND, || {
         let (now, credential) = (rights(&admin, APP)?, scram(&admin)?);
@@ -82,6 +85,7 @@ fn pruned(context: &Context) -> Result<()> {
         &format!("pk/{CLUSTER}"),
         &json!({"security": {"authorization": {"prune": true}}}),
     )?;
+
     context.wait_until("a stranger's right goes where that's asked for", FOUND, || {
         let left = rights(&admin, "stranger")?;
         if left.is_empty() {
@@ -90,6 +94,7 @@ fn pruned(context: &Context) -> Result<()> {
             bail!("{left:?}")
         }
     })?;
+
     change(
         context,
         &format!("pk/{CLUSTER}"),

@@ -24,6 +24,7 @@ pub fn run(context: &Context, report: &mut Report) {
     if !ready {
         return;
     }
+
     report.test("a user of SASL/PLAIN writes and reads; a wrong password fails", || {
         plain(context)
     });
@@ -33,6 +34,7 @@ pub fn run(context: &Context, report: &mut Report) {
             || reach(context, listener),
         );
     }
+
     authentication::run(context, report);
     mirror_logins::run(context, report);
     report.long(
@@ -54,6 +56,7 @@ fn come(context: &Context) -> Result<()> {
     });
     context.apply(&secret.to_string())?;
     identity_providers::start(context)?;
+
     user(context, APP, &json!({"roles": rights()}))?;
     user(
         context,
@@ -65,6 +68,7 @@ fn come(context: &Context) -> Result<()> {
         "apiVersion: productionkafka.dev/v1alpha1\nkind: KafkaTopic\nmetadata: {{name: {TOPIC}, namespace: {NAMESPACE}}}\n\
          spec: {{cluster: {CLUSTER}, partitions: 6, replicationFactor: 3}}\n"
     ))?;
+
     let scram = json!({"type": "ScramSha512"});
     let mut listeners = vec![
         json!({"name": "plain", "port": 9096, "authentication": {"type": "Plain", "plain": {"secretName": "plain-users-of-mine"}}}),
@@ -76,6 +80,7 @@ fn come(context: &Context) -> Result<()> {
     gateway::define(context)?;
     listeners.push(gateway::listener());
     listen(context, listeners)?;
+
     context.wait_until("the status says what is waited for", Duration::from_mins(2), || {
         let resource = context.kubectl_json(&["-n", NAMESPACE, "get", "pk", CLUSTER])?;
         let next = resource
@@ -88,6 +93,7 @@ fn come(context: &Context) -> Result<()> {
         }
         bail!("{next}")
     })?;
+
     gateway::start(context)?;
     assign(context, &format!("{CLUSTER}-balanced-bootstrap"), BOOTSTRAP)?;
     for broker in 100..103 {
@@ -129,8 +135,10 @@ fn plain(context: &Context) -> Result<()> {
     };
     client.run(10, &settings("good.properties", &quoted))?;
     client.run(10, &settings("bad.properties", "wrong"))?;
+
     let servers = bootstrap(context, "plain")?;
     round_trip(&client, &servers, "/tmp/good.properties", ("plain", ""))?;
+
     refused(
         &client,
         &servers,
@@ -145,11 +153,13 @@ fn reach(context: &Context, listener: &str) -> Result<()> {
     let client = Client::start(context, NAMESPACE, "outside-client", &[&secret])?;
     let servers = bootstrap(context, listener)?;
     ensure!(!servers.contains(".svc"), "{servers} is an address inside");
+
     client.run(
         10,
         &format!("grep -v '^bootstrap.servers' /secrets/{secret}/client.properties > /tmp/outside.properties"),
     )?;
     round_trip(&client, &servers, "/tmp/outside.properties", (listener, ""))?;
+
     if listener == "services" {
         // This tool tries once, and gives a login only five seconds.
         let list = format!(

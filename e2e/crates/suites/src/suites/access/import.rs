@@ -23,6 +23,7 @@ fn imported(context: &Context) -> Result<()> {
         "kafka-topics.sh",
         "--create --if-not-exists --topic Import_Me --partitions 2 --config retention.ms=3600000",
     )?;
+
     check(
         context,
         "yaml",
@@ -39,6 +40,7 @@ fn imported(context: &Context) -> Result<()> {
         "json",
         &[r#""topicName": "Import_Me""#, r#""name": "imported""#],
     )?;
+
     context
         .kubectl(&["-n", NAMESPACE, "delete", "pku/imported", "--grace-period=1"])
         .map(drop)
@@ -90,12 +92,14 @@ fn check(context: &Context, format: &str, parts: &[&str]) -> Result<()> {
         }
     };
     context.wait_until("the command has ended", Duration::from_mins(1), phase)?;
+
     let text = context.kubectl(&["-n", NAMESPACE, "logs", "import"])?;
     let resources: Vec<&str> = text.lines().filter(|line| !line.starts_with("note: ")).collect();
     let manifests = resources.join("\n");
     for part in parts {
         ensure!(manifests.contains(part), "{part} isn't in {text}");
     }
+
     let words = [
         "sh",
         "-c",
@@ -104,5 +108,6 @@ fn check(context: &Context, format: &str, parts: &[&str]) -> Result<()> {
     let said = local_cluster::exec::output_with_input(&mut context.command(&words)?, &manifests)?;
     let notes = text.lines().filter(|line| line.starts_with("note: ")).count();
     say(&format!("{} resources accepted, {notes} notes", said.lines().count()));
+
     context.kubectl(&["-n", NAMESPACE, "delete", "pod/import"]).map(drop)
 }

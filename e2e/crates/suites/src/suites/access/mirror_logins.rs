@@ -83,10 +83,12 @@ fn log_in(context: &Context) -> Result<()> {
     let provider = context.kubectl_json(&["-n", NAMESPACE, "get", "secret", AUTHORITY])?;
     // One file has the CA certificates of the brokers and of the OAuth provider.
     let trusted = text(&credentials(context, APP)?, "ca.crt")? + &text(&provider, "ca.crt")?;
+
     let logins = logins(context)?;
     for login in &logins {
         create(context, login, &trusted)?;
     }
+
     for Login { name, .. } in &logins {
         context.wait_until(&format!("mirror {name} has tried to log in"), START, || {
             let mirror = context.kubectl_json(&["-n", NAMESPACE, "get", "pkm", name])?;
@@ -110,9 +112,11 @@ fn log_in(context: &Context) -> Result<()> {
             Ok(Some(()))
         })?;
     }
+
     logins
         .iter()
         .try_for_each(|login| as_mirror_maker(context, login.name))?;
+
     context
         .kubectl(&["-n", NAMESPACE, "delete", "pkm", "--all", "--wait=false"])
         .map(drop)
@@ -142,6 +146,7 @@ fn create(context: &Context, login: &Login, trusted: &str) -> Result<()> {
         kind,
         keys,
     } = login;
+
     let mut keys = keys.clone();
     if let Some(keys) = keys.as_object_mut() {
         keys.insert("ca.crt".to_owned(), json!(trusted));
@@ -150,6 +155,7 @@ fn create(context: &Context, login: &Login, trusted: &str) -> Result<()> {
     let secret = json!({"apiVersion": "v1", "kind": "Secret",
         "metadata": {"name": name, "namespace": NAMESPACE, "annotations": allowed}, "stringData": keys});
     context.apply(&secret.to_string())?;
+
     let authentication = if *kind == "OAuth" {
         json!({"type": kind, "secretName": name, "tokenEndpoint": TOKENS})
     } else {

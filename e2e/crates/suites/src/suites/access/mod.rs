@@ -40,6 +40,7 @@ pub const SUITE: Suite = Suite {
 fn run(context: &Context) -> Result<Report> {
     let mut report = Report::of(context);
     resources::clean(context, NAMESPACE)?;
+
     let up = report.setup("one controller and three brokers are Ready", || start(context));
     if up {
         report.test(
@@ -55,5 +56,6 @@ fn run(context: &Context) -> Result<Report> {
         external_listeners::run(context, &mut report);
         secret_leaks::run(context, &mut report);
     }
+
     resources::end(context, NAMESPACE, report)
 }

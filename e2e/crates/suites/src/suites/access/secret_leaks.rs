@@ -33,6 +33,7 @@ pub fn run(context: &Context, report: &mut Report) {
 fn told(context: &Context) -> Result<()> {
     let secrets = secrets(context)?;
     ensure!(secrets.len() > 10, "only {} secrets to look for", secrets.len());
+
     let mut places = BTreeMap::new();
     for namespace in [NAMESPACE, install::NAMESPACE] {
         logs(context, namespace, &mut places)?;
@@ -46,10 +47,12 @@ fn told(context: &Context) -> Result<()> {
         let processes = "for dir in /proc/[0-9]*; do tr '\\0' ' ' < $dir/cmdline; tr '\\0' ' ' < $dir/environ; echo; done 2>/dev/null";
         places.insert("processes".to_owned(), context.sh(processes)?);
     }
+
     let control = places
         .values()
         .any(|text| text.contains("payments") || text.contains(super::fixture::CLUSTER));
     ensure!(control, "there is nothing to read");
+
     let mut found = Vec::new();
     for (place, text) in &places {
         for (name, value) in &secrets {
@@ -59,6 +62,7 @@ fn told(context: &Context) -> Result<()> {
         }
     }
     ensure!(found.is_empty(), "{found:?}");
+
     let bytes: usize = places.values().map(String::len).sum();
     say(&format!(
         "{} values looked for in {} places, {} MB",
@@ -82,6 +86,7 @@ fn logs(context: &Context, namespace: &str, places: &mut BTreeMap<String, String
 fn secrets(context: &Context) -> Result<BTreeMap<String, String>> {
     let list = context.kubectl_json(&["-n", NAMESPACE, "get", "secrets"])?;
     let mut all = BTreeMap::new();
+
     for secret in diagnosis::items(&list) {
         let name = secret
             .pointer("/metadata/name")

@@ -65,6 +65,7 @@ fn lives(context: &Context) -> Result<()> {
         }
         Ok(())
     };
+
     // Each kill costs the time of a leader election.
     let deaths = if context.full {
         &LIVES[..]
@@ -72,16 +73,20 @@ fn lives(context: &Context) -> Result<()> {
         LIVES.get(..3).unwrap_or_default()
     };
     let (first, rest) = deaths.split_at(deaths.len() / 3);
+
     apply(context, 0..USERS, "life-one")?;
     live(first)?;
+
     apply(context, 0..USERS / 2, "life-two")?;
     let (second, third) = rest.split_at(rest.len() / 2);
     live(second)?;
+
     let leaving: Vec<String> = (0..10).map(name).collect();
     let mut words = vec!["-n", NAMESPACE, "delete", "pku", "--wait=false"];
     words.extend(leaving.iter().map(String::as_str));
     context.kubectl(&words)?;
     live(third)?;
+
     context.wait_until("those that were deleted are gone", Duration::from_mins(2), || {
         let left = context.kubectl(&["-n", NAMESPACE, "get", "pku", "-l", "suite=life", "-o", "name"])?;
         Ok((left.lines().count() == USERS - 10).then_some(()))
@@ -97,8 +102,10 @@ fn lives(context: &Context) -> Result<()> {
         "--timeout=180s",
     ];
     context.kubectl(&wait)?;
+
     compare(context)?;
     say(&format!("{USERS} users, the operator killed {kills} times"));
+
     context
         .kubectl(&["-n", NAMESPACE, "delete", "pku", "-l", "suite=life", "--timeout=120s"])
         .map(drop)
@@ -112,6 +119,7 @@ fn compare(context: &Context) -> Result<()> {
         .into_iter()
         .filter(|right| right.starts_with("User:life-"))
         .collect();
+
     let topic = |number: usize| if number < USERS / 2 { "life-two" } else { "life-one" };
     let rights = |number| {
         let line = |operation| {
@@ -130,6 +138,7 @@ fn compare(context: &Context) -> Result<()> {
         found.difference(&wanted).collect::<Vec<_>>(),
         wanted.difference(&found).collect::<Vec<_>>()
     );
+
     let described = admin.tool("kafka-configs.sh", "--describe --entity-type users")?;
     for number in 0..USERS {
         let own: Vec<&str> = described

@@ -13,6 +13,7 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
     resources::clean(context, super::fixture::NAMESPACE)?;
     start(context)?;
     let mut serials = all_shown(context, &BTreeMap::new())?;
+
     let mut took = Vec::new();
     for number in 1..=TIMES {
         let start = Instant::now();
@@ -23,8 +24,10 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
         took.push(seconds);
         settled(context)?;
     }
+
     took.sort_by(f64::total_cmp);
     let at = |part: usize| took.get((took.len() - 1) * part / 2).copied().unwrap_or_default();
+
     resources::clean(context, super::fixture::NAMESPACE)?;
     let figure = |name: &str, value: f64| Measurement::new(name, value, "s");
     Ok(vec![

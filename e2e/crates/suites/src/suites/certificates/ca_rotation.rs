@@ -53,6 +53,7 @@ fn clients(context: &Context) -> Result<()> {
     let old = Client::start(context, NAMESPACE, "old", &[credentials])?;
     old.run(10, &format!("cp -r /secrets/{credentials} /tmp/old && sed 's#/secrets/{credentials}#/tmp/old#g' /tmp/old/client.properties > /tmp/old.properties"))?;
     let before = pods(context)?;
+
     let start = Instant::now();
     external_ca::replace(context)?;
     // Makes the operator read the Secret at once.
@@ -62,6 +63,7 @@ fn clients(context: &Context) -> Result<()> {
         "the new one signs after {:.1} s",
         start.elapsed().as_secs_f64()
     ));
+
     let issuer = |texts: &std::collections::BTreeMap<String, String>| -> Result<String> {
         said(context, texts.get("user.crt").context("user.crt")?, "issuer")
     };
@@ -75,16 +77,20 @@ fn clients(context: &Context) -> Result<()> {
     )?;
     say(&format!("{}, was {}", issuer(&renewed)?, issuer(&former)?));
     works(&old, "/tmp/old.properties").context("the former certificate while they overlap")?;
+
     stage(context, &secret, None)?;
     settled(context)?;
     all_shown(context, &std::collections::BTreeMap::new())?;
+
     let fresh = Client::start(context, NAMESPACE, "fresh", &[credentials])?;
     works(&fresh, &format!("/secrets/{credentials}/client.properties")).context("the new certificate")?;
     old.attempt(60, &listing("/tmp/old.properties"))?
         .refused_with(&["SslAuthenticationException"])
         .context("the former certificate once they overlap no more")?;
+
     ensure!(before == pods(context)?, "something was restarted");
     blameless(ledger)?;
+
     old.delete()?;
     fresh.delete()
 }
@@ -107,6 +113,7 @@ fn works(client: &Client<'_>, properties: &str) -> Result<()> {
 fn cluster(context: &Context, number: usize) -> Result<()> {
     let secret = format!("{CLUSTER}-cluster-ca");
     let first = pods(context)?;
+
     let start = Instant::now();
     ask(context, "replace-cluster-ca")?;
     stage(context, &secret, Some("next.crt"))?;
@@ -117,8 +124,10 @@ fn cluster(context: &Context, number: usize) -> Result<()> {
             .is_some_and(|pem| pem.matches("BEGIN").count() == 2))
         .then_some(()))
     })?;
+
     let scram = load(context, &format!("roots-scram-{number}"), Authentication::ScramSha512)?;
     let mtls = load(context, &format!("roots-mtls-{number}"), Authentication::Mtls)?;
+
     stage(context, &secret, Some("former.crt"))?;
     let second = pods(context)?;
     stage(context, &secret, None)?;
@@ -132,6 +141,7 @@ fn cluster(context: &Context, number: usize) -> Result<()> {
         others(&second, &third),
         others(&third, &last)
     ));
+
     all_shown(context, &std::collections::BTreeMap::new())?;
     blameless(scram)?;
     blameless(mtls)?;

@@ -101,6 +101,7 @@ fn manifests() -> String {
         format!("{CLUSTER}-scram-bootstrap.{NAMESPACE}.svc"),
         format!("*.{CLUSTER}-nodes.{NAMESPACE}.svc"),
     ]);
+
     [
         object("Issuer", "self-signed", &json!({"selfSigned": {}})),
         certificate(
@@ -137,6 +138,7 @@ fn point(context: &Context, authority: &str, listener: Option<&str>) -> Result<(
         patch.push(json!({"op": "remove", "path": own}));
     }
     let patch = Value::Array(patch);
+
     let words = [
         "-n",
         NAMESPACE,
@@ -184,20 +186,24 @@ fn issued(context: &Context) -> Result<()> {
         ];
         context.kubectl(&words)?;
     }
+
     point(context, USERS, Some(LISTENER))?;
     let scram = load(context, "company-scram", Authentication::ScramSha512)?;
     let mtls = load(context, "company-mtls", Authentication::Mtls)?;
+
     let user = texts(context, "company-mtls-kafka-credentials")?;
     let by = said(context, user.get("user.crt").context("user.crt")?, "issuer")?;
     ensure!(
         by.contains("Example Company Kafka Users"),
         "the user's certificate is by {by}"
     );
+
     let before = pods(context)?;
     let first = listener(context, &BTreeMap::new())?;
     renew(context, LISTENER)?;
     let second = listener(context, &first)?;
     say(&format!("listener: serials {first:?}, renewed {second:?}"));
+
     renew(context, USERS)?;
     // Makes the operator read the Secret at once.
     ask(context, "replace-clients-ca")?;
@@ -207,6 +213,7 @@ fn issued(context: &Context) -> Result<()> {
         now.get("user.crt") != user.get("user.crt"),
         "the user's certificate is still the former one"
     );
+
     ensure!(before == pods(context)?, "something was restarted");
     let resource = context.kubectl_json(&["-n", NAMESPACE, "get", "pk", CLUSTER])?;
     ensure!(reason(&resource, "CertificatesValid") == "Current");
@@ -217,6 +224,7 @@ fn issued(context: &Context) -> Result<()> {
 /// Renews a certificate as `cmctl renew` does, and waits until that is done.
 fn renew(context: &Context, name: &str) -> Result<()> {
     let former = texts(context, name)?;
+
     let condition = json!({
         "type": "Issuing", "status": "True", "reason": "ManuallyTriggered", "message": "asked for",
         "lastTransitionTime": jiff::Timestamp::now().strftime("%FT%TZ").to_string(),
@@ -233,6 +241,7 @@ fn renew(context: &Context, name: &str) -> Result<()> {
         "-p",
         &patch,
     ])?;
+
     context.wait_until("cert-manager has renewed it", ISSUED, || {
         Ok((texts(context, name)?.get("tls.crt") != former.get("tls.crt")).then_some(()))
     })
@@ -250,6 +259,7 @@ fn listener(context: &Context, other_than: &BTreeMap<String, String>) -> Result<
                 texts(context, LISTENER)?.get("tls.crt").context("tls.crt")?,
                 "serial",
             )?;
+
             let mut all = BTreeMap::new();
             for (pod, (_, address)) in pods(context)?.iter().filter(|(pod, _)| pod.contains("brokers")) {
                 let serial = shown(context, address, PORTS[0], "serial")?;

@@ -100,6 +100,7 @@ pub fn all_shown(context: &Context, other_than: &BTreeMap<String, String>) -> Re
             if other_than.get(pod) == Some(&serial) {
                 bail!("{pod}: not made anew yet");
             }
+
             for port in PORTS {
                 let at_port = shown(context, address, port, "serial")?;
                 if at_port != serial {
@@ -108,6 +109,7 @@ pub fn all_shown(context: &Context, other_than: &BTreeMap<String, String>) -> Re
             }
             all.insert(pod.clone(), serial);
         }
+
         ensure!(all.len() == 3, "{all:?}");
         Ok(Some(all))
     })

@@ -61,6 +61,7 @@ fn refused(context: &Context) -> Result<()> {
     let nodes = issuer(context, &format!("{CLUSTER}-cluster-ca"))?;
     let namesake = namesake()?;
     let (root, sibling, chain) = external_ca::relatives(context)?;
+
     let good = (-1, 1);
     let all = [
         ("good", leaf(Some(&clients), good)?),
@@ -72,6 +73,7 @@ fn refused(context: &Context) -> Result<()> {
         ("expired", leaf(Some(&clients), (-3, -1))?),
         ("early", leaf(Some(&clients), (1, 3))?),
     ];
+
     let files: serde_json::Map<_, _> = all
         .iter()
         .map(|(name, pem)| (format!("{name}.pem"), json!(pem)))
@@ -82,6 +84,7 @@ fn refused(context: &Context) -> Result<()> {
     context.apply(&secret.to_string())?;
     let public = format!("{CLUSTER}-cluster-ca-cert");
     let client = Client::start(context, NAMESPACE, "hostile", &["hostile", &public])?;
+
     for (name, _) in &all {
         let line = format!(
             "printf 'security.protocol=SSL\\nssl.keystore.type=PEM\\nssl.keystore.location=/secrets/hostile/{name}.pem\\n\
@@ -96,6 +99,7 @@ fn refused(context: &Context) -> Result<()> {
             ensure!(let_in, "the good one isn't let in: {}", attempt.tail());
             continue;
         }
+
         let words = ["SslAuthenticationException", "SSLHandshakeException"];
         let said = attempt
             .text
@@ -109,5 +113,6 @@ fn refused(context: &Context) -> Result<()> {
             _ => bail!("{name} wasn't refused for its certificate: {}", attempt.tail()),
         }
     }
+
     client.delete()
 }

@@ -23,6 +23,7 @@ fn renewed(context: &Context, times: usize) -> Result<()> {
     let mtls = load(context, "renew-mtls", Authentication::Mtls)?;
     let before = pods(context)?;
     let mut serials = all_shown(context, &BTreeMap::new())?;
+
     let mut took = Vec::new();
     for _ in 0..times {
         let start = Instant::now();
@@ -31,6 +32,7 @@ fn renewed(context: &Context, times: usize) -> Result<()> {
         took.push(start.elapsed().as_secs_f64());
     }
     settled(context)?;
+
     took.sort_by(f64::total_cmp);
     let at = |part: usize| took.get((took.len() - 1) * part / 2).copied().unwrap_or_default();
     say(&format!(
@@ -39,6 +41,7 @@ fn renewed(context: &Context, times: usize) -> Result<()> {
         at(1),
         at(2)
     ));
+
     let after = pods(context)?;
     ensure!(before == after, "processes are others: {before:?}, then {after:?}");
     blameless(scram)?;

@@ -20,6 +20,7 @@ pub fn resource() -> Value {
         "leafLifetime": "1h", "nodeLeafLifetime": "2h", "renewBefore": "20m", "caLifetime": "30d",
         "trustOverlap": format!("{OVERLAP}s"), "clientsAuthority": {"secretName": external_ca::SECRET},
     });
+
     json!({
         "apiVersion": "productionkafka.dev/v1alpha1",
         "kind": "ProductionKafka",

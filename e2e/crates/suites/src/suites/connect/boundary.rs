@@ -44,6 +44,7 @@ impl<'a> Rest<'a> {
             self.it.namespace,
             self.folder.path().join("client.pem"),
         );
+
         let mut login = String::new();
         if let Some(secret) = secret {
             std::fs::write(
@@ -53,6 +54,7 @@ impl<'a> Rest<'a> {
             )?;
             login = format!("--cert {}", file.display());
         }
+
         let host = format!("any.connect-pipes.{namespace}.svc:19443");
         context.sh(&format!(
             "curl -ksS -m 30 --noproxy '*' --resolve {host}:127.0.0.1 {login} https://{host}{path}"
@@ -71,6 +73,7 @@ pub fn rest_api(it: &Pipeline<'_>) -> Result<()> {
             "{stranger:?} got {answer:?}"
         );
     }
+
     let [first, second] = WORKERS;
     let line = format!(
         "nc -w 3 {} 9443 -e true 2>&1 && echo open; true",
@@ -114,6 +117,7 @@ pub fn grants(it: &Pipeline<'_>) -> Result<()> {
         it.apply("shop", "curious", &json!({"config": {key: value}}))?;
         it.says("pkcr/curious", &[key, refusal])?;
     }
+
     // The database is no longer one of the pods that `spec.egress` names.
     it.kubectl(&["label", "pod", "postgres", "role-"])?;
     std::thread::sleep(std::time::Duration::from_secs(3));
@@ -122,7 +126,9 @@ pub fn grants(it: &Pipeline<'_>) -> Result<()> {
     it.kubectl(&["label", "pod", "postgres", "role=server"])?;
     it.kubectl(&["delete", "pkcr", "curious"])?;
     blocked?;
+
     without_the_operator(it)?;
+
     it.patch("pkc/pipes", &json!({"secrets": ["shop-db", "lake", "dev-cluster-ca"]}))?;
     it.says("pkc/pipes", &["InvalidSpec", "dev-cluster-ca"])?;
     it.patch("pkc/pipes", &json!({"secrets": ["shop-db", "lake"]}))

@@ -15,6 +15,7 @@ pub fn rejected(it: &Pipeline<'_>) -> Result<()> {
     it.wait_for_readers("1")?;
     let reader = || it.sql("select pid from pg_stat_replication");
     let before = reader()?;
+
     for (spec, words) in [
         (
             json!({"config": {"snapshot.mode": "sometimes"}}),
@@ -35,6 +36,7 @@ pub fn rejected(it: &Pipeline<'_>) -> Result<()> {
             "the status has the password"
         );
     }
+
     it.apply("shop", "shop", &json!({}))?;
     it.ready("pkcr/shop")?;
     ensure!(reader()? == before, "the connector has restarted");
@@ -72,6 +74,7 @@ pub fn failure(it: &Pipeline<'_>) -> Result<()> {
         "pkcr/other",
         &["TaskFailed", "other.public.orders", "spec.roles", "next restart"],
     )?;
+
     let roles =
         ["shop.", "other."].map(|name| json!({"type": "Producer", "topic": {"name": name, "patternType": "Prefixed"}}));
     it.patch("pkc/pipes", &json!({"roles": roles}))?;
@@ -81,6 +84,7 @@ pub fn failure(it: &Pipeline<'_>) -> Result<()> {
         "no restart is counted"
     );
     it.wait_for_readers("2")?;
+
     it.kubectl(&["delete", "pkcr", "other"])?;
     it.wait_for_readers("1")
 }
@@ -94,10 +98,12 @@ pub fn offsets(it: &Pipeline<'_>) -> Result<()> {
             input,
         )?)?)
     };
+
     let refusal = command(&["reset", "shop"], "")
         .err()
         .context("the offsets of a running connector were reset")?;
     ensure!(format!("{refusal:#}").contains("isn't stopped"), "{refusal:#}");
+
     for name in ["shop", "lake"] {
         let object = format!("pkcr/{name}");
         for state in ["Paused", "Stopped"] {
@@ -105,14 +111,17 @@ pub fn offsets(it: &Pipeline<'_>) -> Result<()> {
             it.ready(&object)?;
             ensure!(it.field(&object, ".status.state")? == state, "{name} isn't {state}");
         }
+
         let former = command(&["reset", name], "")?;
         ensure!(
             former.pointer("/offsets/0").is_some() && command(&["get", name], "")? == json!({"offsets": []}),
             "{former} wasn't reset"
         );
+
         command(&["set", name, "-f", "-"], &former.to_string())?;
         it.patch(&object, &json!({"state": "Running"}))?;
     }
+
     it.sql("insert into orders (item) values ('after the offsets were set')")?;
     it.topic_has_each_row_once()?;
     it.table_has_all_rows()
@@ -121,6 +130,7 @@ pub fn offsets(it: &Pipeline<'_>) -> Result<()> {
 /// They are stopped, because each running one would need clients and threads of its own.
 pub fn many(it: &Pipeline<'_>) -> Result<()> {
     let (context, before) = (it.context, process::operator(it.context)?);
+
     let items: Result<Vec<Value>> = (0..200)
         .map(|number| it.manifest("lake", &format!("many-{number}"), &json!({"state": "Stopped"})))
         .collect();
@@ -134,8 +144,10 @@ pub fn many(it: &Pipeline<'_>) -> Result<()> {
         ensure!(ready == 202, "{ready} are");
         Ok(Some(()))
     })?;
+
     let since = Timestamp::now();
     std::thread::sleep(Duration::from_secs(40));
+
     let requests = context
         .audit
         .as_ref()

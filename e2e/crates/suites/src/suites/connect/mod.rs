@@ -52,6 +52,7 @@ fn tests(context: &Context, mut report: Report) -> Result<Report> {
         namespace: NAMESPACE,
         cluster: "dev",
     };
+
     if report.setup(
         "two workers download one plugin, copy another, and run both connectors",
         || start(it),
@@ -96,6 +97,7 @@ fn tests(context: &Context, mut report: Report) -> Result<Report> {
             || workers::scale_and_account(it),
         );
     }
+
     resources::end(context, NAMESPACE, report)
 }
 
@@ -103,6 +105,7 @@ fn start(it: &Pipeline<'_>) -> Result<()> {
     let context = it.context;
     resources::clean(context, NAMESPACE)?;
     containerd::load(&context.target().name, &servers::iceberg()?)?;
+
     let patch = json!({"metadata": {"namespace": NAMESPACE}, "spec": {"tuning": {"jvm": {"options": rolling_updates::fixture::JVM}}}});
     resources::start(
         context,
@@ -110,8 +113,10 @@ fn start(it: &Pipeline<'_>) -> Result<()> {
         ("dev", &resources::example("dev.yaml", "dev", &patch)?.to_string()),
         READY,
     )?;
+
     server_pod::start(context, NAMESPACE, &[S3, SILENT])?;
     it.start(&json!({}))?;
+
     it.apply(
         "shop.lake-control",
         "shop.lake-control",
@@ -123,5 +128,6 @@ fn start(it: &Pipeline<'_>) -> Result<()> {
     });
     it.apply("lake", "lake", &json!({"config": config}))?;
     it.ready("pkcr/lake")?;
+
     it.table_has_all_rows()
 }

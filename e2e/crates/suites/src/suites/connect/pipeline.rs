@@ -52,6 +52,7 @@ impl Pipeline<'_> {
         self.sql("create table orders (id serial primary key, item text)")?;
         server_pod::s3_keys(self.context, self.namespace, "lake")?;
         self.create_database_secret()?;
+
         let mut spec = json!({
             "cluster": self.cluster, "plugins": plugins(None)?, "jvm": {"options": JVM},
             "resources": {"requests": {"cpu": "50m"}, "limits": {"memory": "1536Mi"}},
@@ -65,10 +66,12 @@ impl Pipeline<'_> {
             &json!({"cluster": self.cluster}),
         )?;
         self.ready("pkc/pipes")?;
+
         let begun = Instant::now();
         self.apply("shop", "shop", &json!({}))?;
         self.ready("pkcr/shop")?;
         println!("          the first connector is Ready after {:.1?}", begun.elapsed());
+
         self.wait_for_readers("1")?;
         self.sql("insert into orders (item) select 'first' from generate_series(1, 100)")
             .map(drop)
@@ -142,6 +145,7 @@ impl Pipeline<'_> {
             .lines()
             .map(str::parse)
             .collect::<Result<_, _>>()?;
+
         let secret = "connect-pipes-kafka-credentials";
         let client = Client::start(self.context, self.namespace, "reader", &[secret])?;
         let read = format!(
@@ -149,6 +153,7 @@ impl Pipeline<'_> {
              --bootstrap-server $(sed -n 's/^bootstrap.servers=//p' client.properties) --group connect-pipes.reader-$(date +%s) \
              --topic shop.public.orders --from-beginning --timeout-ms 10000 --isolation-level read_committed"
         );
+
         self.context
             .wait_until("the topic has each row once", Duration::from_mins(2), || {
                 let id = |line: &str| {
@@ -175,6 +180,7 @@ impl Pipeline<'_> {
             )?;
             let table: Value =
                 serde_json::from_str(&self.exec("s3", &format!("cat /data/{}", url.trim_start_matches("s3://")))?)?;
+
             let last = table
                 .get("snapshots")
                 .and_then(Value::as_array)
@@ -182,6 +188,7 @@ impl Pipeline<'_> {
             let records = last
                 .and_then(|last| last.pointer("/summary/total-records")?.as_str())
                 .context("no snapshot")?;
+
             ensure!(records == rows, "it has {records} records for {rows} rows");
             println!("          {records} records in the Iceberg table");
             Ok(Some(()))

@@ -49,6 +49,7 @@ fn request(cluster: &TestCluster<'_>, words: &str) -> Result<String> {
 fn play<'a>(cluster: &TestCluster<'a>, step: &str, frozen: &mut BTreeMap<i32, Processes<'a>>) -> Result<String> {
     let (verb, argument) = step.split_once(' ').unwrap_or((step, ""));
     let broker = || argument.parse::<i32>();
+
     match verb {
         "create" => cluster.create_topic(TOPIC, &argument.replace(',', ":"), 2)?,
         "write" => cluster.write(TOPIC, argument.parse()?)?,

@@ -89,6 +89,7 @@ impl<'c, 'a> Pipelines<'c, 'a> {
             let arguments = format!(
                 "--topic {topic} --from-beginning --timeout-ms 8000 2>/dev/null | cut -d ' ' -f 1 | sort -u | grep -c ^line-"
             );
+
             self.cluster
                 .context
                 .wait_until(&format!("{topic} has all lines"), TIMEOUT, || {
@@ -102,6 +103,7 @@ impl<'c, 'a> Pipelines<'c, 'a> {
                     Ok(Some(()))
                 })?;
         }
+
         println!("          all {expected} lines are in {}", topics.join(", "));
         Ok(())
     }

@@ -30,16 +30,19 @@ fn frozen(context: &Context) -> Result<()> {
     })?;
     let (leader, followers) = roles(&healthy)?;
     let mut stopped = brokers(context, &followers)?;
+
     stopped.stop()?;
     wait_state(context, &ledger, "the leader is alone in sync", |state| {
         state.isr == [leader]
     })?;
     std::thread::sleep(Duration::from_secs(3));
+
     stopped.go_on()?;
     wait_state(context, &ledger, "all replicas are in sync again", |state| {
         state.isr.len() == 3
     })?;
     ledger.wait_written(500, TIME_LIMIT).context("writing goes on")?;
+
     let report = ledger.finish()?;
     evidence(&report);
     report.verdict()?;

@@ -34,24 +34,29 @@ fn unclean(context: &Context) -> Result<()> {
     })?;
     let (leader, followers) = roles(&healthy)?;
     let (mut old, mut new) = (brokers(context, &[leader])?, brokers(context, &followers)?);
+
     new.stop()?;
     wait_state(context, &ledger, "the leader is alone in sync", |state| {
         state.isr == [leader]
     })?;
     ledger.wait_written(DOOMED, TIME_LIMIT)?;
+
     old.stop()?;
     wait_state(context, &ledger, "the partition has no leader", |state| {
         state.leader.is_none()
     })?;
+
     new.go_on()?;
     let taken = |state: &ledger::State| state.leader.is_some_and(|now| now != leader);
     wait_state(context, &ledger, "the follower leads", taken)?;
     ledger.wait_leader_serves(0, TIME_LIMIT)?;
+
     old.go_on()?;
     wait_state(context, &ledger, "both replicas are in sync again", |state| {
         state.isr.len() == 2
     })?;
     ledger.wait_written(500, TIME_LIMIT).context("writing goes on")?;
+
     reported(ledger, DOOMED)
 }
 
@@ -73,17 +78,20 @@ fn acks_of_the_leader(context: &Context) -> Result<()> {
     })?;
     let (leader, followers) = roles(&healthy)?;
     let (mut old, mut new) = (brokers(context, &[leader])?, brokers(context, &followers)?);
+
     let (freeze, thaw) = (new.line("STOP"), new.line("CONT"));
     context.sh(&format!("{freeze}; sleep 3; {}; {thaw}", old.line("STOP")))?;
     new.go_on()?;
     let taken = |state: &ledger::State| state.leader.is_some_and(|now| now != leader);
     wait_state(context, &ledger, "a follower leads", taken)?;
     ledger.wait_leader_serves(0, TIME_LIMIT)?;
+
     old.go_on()?;
     wait_state(context, &ledger, "all replicas are in sync again", |state| {
         state.isr.len() == 3
     })?;
     ledger.wait_written(500, TIME_LIMIT).context("writing goes on")?;
+
     reported(ledger, 1)
 }
 

@@ -53,6 +53,7 @@ fn cluster() -> String {
     let pool = "replicas: 1, storage: {volumes: [{size: 1Gi}]}, \
         resources: {requests: {cpu: 50m, memory: 512Mi}, limits: {memory: 1Gi}}";
     let brokers = pool.replace("replicas: 1", "replicas: 3");
+
     format!(
         r#"
 apiVersion: productionkafka.dev/v1alpha1

@@ -40,10 +40,12 @@ pub fn new_topic(sites: &Sites<'_>) -> Result<()> {
         connect()
     );
     sites.east.run(60, &create)?;
+
     let list = format!("{BIN}/kafka-topics.sh {} --list", connect());
     timed(sites, "the topic is on west", || {
         Ok(sites.west.run(60, &list)?.contains("pay-new"))
     })?;
+
     for (compression, header) in [
         ("none", "a:1,a:2"),
         ("gzip", "b:1"),
@@ -59,8 +61,10 @@ pub fn new_topic(sites: &Sites<'_>) -> Result<()> {
         );
         sites.east.run(60, &line)?;
     }
+
     let count = sites.same_records("pay-new", Duration::from_mins(1))?;
     ensure!(count == 15, "{count} of 15 records are there");
+
     let described = sites.west.run(
         60,
         &format!("{BIN}/kafka-topics.sh {} --describe --topic pay-new", connect()),
@@ -69,6 +73,7 @@ pub fn new_topic(sites: &Sites<'_>) -> Result<()> {
         described.contains("retention.ms=86400000"),
         "the settings are missing: {described}"
     );
+
     let mirror = sites::wait(sites.context, WEST, "Complete", Duration::from_mins(1))?;
     let copied = mirror.pointer("/status/copied/partitions");
     ensure!(copied == Some(&3.into()), "{copied:?} partitions are counted");
@@ -86,6 +91,7 @@ fn exactly_once(sites: &Sites<'_>) -> Result<()> {
         "{BIN}/kafka-producer-perf-test.sh {} --topic payments --num-records {count} --record-size 100 --throughput {RATE}",
         connect()
     );
+
     thread::scope(|scope| {
         let writing = scope.spawn(|| sites.east.run(120, &produce));
         for _ in 0..3 {
@@ -106,6 +112,7 @@ fn exactly_once(sites: &Sites<'_>) -> Result<()> {
             Err(_) => bail!("the producer's thread ended early"),
         }
     })?;
+
     let copied = sites.same_records("payments", Duration::from_mins(1))?;
     ensure!(copied == count, "{copied} of {count} records are there");
     evidence(format!(
@@ -122,6 +129,7 @@ fn groups(sites: &Sites<'_>) -> Result<()> {
             read += sites::read_on(&sites.east, "payments")?;
             Ok((read == RATE * SECONDS).then_some(()))
         })?;
+
     // Column 4 is the position.
     let positions = format!(
         "{BIN}/kafka-consumer-groups.sh {} --describe --group app | awk '$2 == \"payments\" && $4 != \"-\"' | wc -l",
@@ -130,6 +138,7 @@ fn groups(sites: &Sites<'_>) -> Result<()> {
     timed(sites, "the group's positions are on west", || {
         Ok(sites.west.run(60, &positions)?.trim() == "6")
     })?;
+
     // The consumer may have stored earlier positions first. The mirror copies them every 3 s.
     thread::sleep(Duration::from_secs(6));
     let again = sites::read_on(&sites.west, "payments")?;

@@ -110,6 +110,7 @@ fn fail_over(sites: &Sites<'_>) -> Result<()> {
 fn come_back(sites: &Sites<'_>) -> Result<()> {
     scale(sites, false)?;
     crate::harness::resources::wait_ready(sites.context, EAST, "pk/orders", Duration::from_mins(3))?;
+
     let begun = Instant::now();
     sites
         .context
@@ -128,6 +129,7 @@ fn come_back(sites: &Sites<'_>) -> Result<()> {
             }
             bail!("its phase is {phase}, writes are {writes}")
         })?;
+
     let lost = format!("{TOO_LARGE}: {LOST} records");
     sites::wait_problem(sites.context, EAST, &[&lost, "exist only here"])?;
     sites::rejects_writes(&sites.east, TOO_LARGE)?;
@@ -135,12 +137,14 @@ fn come_back(sites: &Sites<'_>) -> Result<()> {
         "east rejects writes {:.0} s after it was Ready",
         begun.elapsed().as_secs_f64()
     ));
+
     let delete = format!("{BIN}/kafka-topics.sh {} --delete --topic {TOO_LARGE}", connect());
     sites.east.run(60, &delete)?;
     let [follow, switch] = runbook("\n## Come back\n")?;
     by_hand(sites, &follow)?;
     sites::wait(sites.context, EAST, "Ready", Duration::from_mins(1))?;
     sites.same_records("payments", Duration::from_mins(1))?;
+
     acknowledge(sites)?;
     sites::wait(sites.context, EAST, "SwitchReady", Duration::from_mins(1))?;
     with_json(sites, &switch, "writes", "Allowed")?;

@@ -49,6 +49,7 @@ fn migrate(sites: &Sites<'_>) -> Result<()> {
     let read = |connect: &str| {
         format!("{BIN}/kafka-console-consumer.sh {connect} --group {GROUP} --timeout-ms 5000 2>/dev/null | wc -l")
     };
+
     old.run(
         90,
         &format!(
@@ -58,14 +59,17 @@ fn migrate(sites: &Sites<'_>) -> Result<()> {
     )?;
     let all = old.run(60, &read(&format!("{local} --from-beginning")))?;
     ensure!(all.trim() == COUNT.to_string(), "the group has read {all} records");
+
     let open =
         json!({"bootstrapServers": ["old.east.svc:9095"], "tls": "Disabled", "authentication": {"type": "None"}});
     follow(context, &open, false)?;
     let secure =
         json!({"bootstrapServers": ["old.east.svc:9092"], "authentication": {"type": "Plain", "secretName": OLD}});
     follow(context, &secure, true)?;
+
     role(context, "Primary", &secure)?;
     wait(context, "applications may write here", "/status/writes", "Allowed")?;
+
     let new = format!("{} --topic {MOVED}", connect());
     sites::wait_writable(context, &sites.west, MOVED, "new")?;
     let more = sites.west.run(60, &read(&new))?;
@@ -73,6 +77,7 @@ fn migrate(sites: &Sites<'_>) -> Result<()> {
         more.trim() == "1",
         "the group reads {more} records instead of the new one"
     );
+
     let there = format!(
         "{BIN}/kafka-console-consumer.sh {new} --group {GROUP}-again --from-beginning --timeout-ms 5000 2>/dev/null | wc -l"
     );
@@ -81,6 +86,7 @@ fn migrate(sites: &Sites<'_>) -> Result<()> {
     evidence(format!(
         "{COUNT} records and the group's position moved; it reads on with the new one"
     ));
+
     context.kubectl(&["-n", WEST, "delete", "pkm", OLD])?;
     old.delete()
 }
@@ -103,6 +109,7 @@ fn start(context: &Context) -> Result<Client<'_>> {
     for object in secrets {
         context.apply(&object.to_string())?;
     }
+
     let pod = Client::start(context, EAST, OLD, &[OLD])?;
     let settings = format!("/secrets/{OLD}/server.properties");
     let start = format!(
@@ -111,6 +118,7 @@ fn start(context: &Context) -> Result<Client<'_>> {
          ({BIN}/kafka-server-start.sh {settings} > /tmp/server.log 2>&1 < /dev/null &)"
     );
     pod.run(60, &start)?;
+
     context.wait_until("the old Kafka answers", Duration::from_mins(1), || {
         let asked = pod.attempt(
             20,

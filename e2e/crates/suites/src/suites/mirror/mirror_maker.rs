@@ -21,6 +21,7 @@ pub fn run(sites: &Sites<'_>, report: &mut Report) {
             sites
                 .east
                 .run(60, &format!("{BIN}/kafka-topics.sh {} {create}", sites::connect()))?;
+
             copy_with(
                 sites,
                 &json!({"jvm": {"options": JVM}, "resources": {"limits": {"memory": "1Gi"}}}),
@@ -31,9 +32,11 @@ pub fn run(sites: &Sites<'_>, report: &mut Report) {
                     "{pod} has no task"
                 );
             }
+
             switch(sites, (EAST, &sites.east), (WEST, &sites.west))?;
             context.wait_ready_pods(WEST, WORKERS, 0, LIMIT)?;
             switch(sites, (WEST, &sites.west), (EAST, &sites.east))?;
+
             copy_with(sites, &Value::Null)?;
             context.wait_until("nothing is left of the workers", LIMIT, || {
                 let left = context.kubectl(&[

@@ -36,6 +36,7 @@ fn run(context: &Context) -> Result<Report> {
     for namespace in [EAST, WEST] {
         resources::clean(context, namespace)?;
     }
+
     let is_up = report.setup("two clusters are Ready, and west mirrors east", || {
         sites::start(context, &rolling_updates::fixture::JVM)
     });
@@ -51,6 +52,7 @@ fn run(context: &Context) -> Result<Report> {
         failover::run(&sites, &mut report);
         migration::run(&sites, &mut report);
     }
+
     if report.failed.is_empty() {
         for namespace in [EAST, WEST] {
             resources::discard(context, namespace)?;

@@ -41,6 +41,7 @@ fn reported(sites: &Sites<'_>) -> Result<()> {
         "{BIN}/kafka-producer-perf-test.sh {} --topic {TOPIC} --num-records {count} --record-size 100 --throughput {RATE}",
         connect()
     );
+
     let (until, missing) = scope(|scope| {
         let writing = scope.spawn(|| sites.east.run(120, &produce));
         sleep(Duration::from_secs(SECONDS as u64 / 2));
@@ -50,6 +51,7 @@ fn reported(sites: &Sites<'_>) -> Result<()> {
             bail!("the producer's thread ended early")
         };
         written?;
+
         sleep(TOLD);
         let until = install::metric(sites.context, POINT)?;
         let (all, there) = sites.records(TOPIC)?;
@@ -61,6 +63,7 @@ fn reported(sites: &Sites<'_>) -> Result<()> {
             .collect();
         Ok((until, missing))
     })?;
+
     let until = i64::try_from(until.context("the operator has no recovery point")?)? * 1000;
     let first = missing
         .iter()

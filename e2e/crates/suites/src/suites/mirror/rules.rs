@@ -19,6 +19,7 @@ fn cases() -> Vec<(Value, Option<&'static str>)> {
     let anonymous = json!({"type": "None", "secretName": null});
     let oauth = |extensions: Value| json!({"type": "OAuth", "tokenEndpoint": "https://idp.invalid", "scope": "kafka", "extensions": extensions});
     let (secret, extension) = (Some("secretName is required"), Some("name of an extension"));
+
     vec![
         (source(Some("Disabled"), &anonymous), None),
         (source(Some("PublicCa"), &anonymous), None),
@@ -57,6 +58,7 @@ fn rules(context: &Context) -> Result<()> {
             "-p",
             &patch,
         ];
+
         match (context.kubectl(&words), expected) {
             (Ok(_), None) => {}
             (Ok(_), Some(_)) => bail!("{patch} is accepted"),

@@ -107,17 +107,20 @@ pub fn start(context: &Context, jvm: &[&str]) -> Result<()> {
         context.restricted_namespace(namespace)?;
         context.apply(&cluster(namespace, jvm))?;
     }
+
     for namespace in [EAST, WEST] {
         resources::wait_ready(context, namespace, "pk/orders", START)?;
         for user in ["pku/app", "pku/mirror"] {
             resources::wait_ready(context, namespace, user, START)?;
         }
     }
+
     for namespace in [EAST, WEST] {
         lend_credentials(context, namespace)?;
     }
     context.apply(&mirror(EAST, "Primary", "{}"))?;
     context.apply(&mirror(WEST, "Standby", "{}"))?;
+
     for namespace in [EAST, WEST] {
         wait(context, namespace, "Ready", Duration::from_mins(2))?;
     }

@@ -35,6 +35,7 @@ pub fn switch(sites: &Sites<'_>, (from, old): (&str, &Client<'_>), (to, new): (&
         .wait_until("the group has read all records", Duration::from_mins(1), || {
             Ok((sites::read_on(old, "payments")? > 0).then_some(()))
         })?;
+
     let begun = Instant::now();
     sites.apply(from, "Standby", "{}")?;
     sites.apply(to, "Primary", "{}")?;
@@ -43,6 +44,7 @@ pub fn switch(sites: &Sites<'_>, (from, old): (&str, &Client<'_>), (to, new): (&
     write(new, "payments", &format!("first-on-{to}"), 101)?;
     let pause = begun.elapsed();
     evidence(format!("writes paused for {:.0} s", pause.as_secs_f64()));
+
     let mut read = 0;
     sites
         .context
@@ -54,6 +56,7 @@ pub fn switch(sites: &Sites<'_>, (from, old): (&str, &Client<'_>), (to, new): (&
         read == 101,
         "the group has read {read} records on {to}, but 101 are new"
     );
+
     sites::wait(sites.context, from, "Ready", Duration::from_mins(1))?;
     let count = sites.same_records("payments", Duration::from_mins(1))?;
     ensure!(count >= before + 101, "{count} records, there were {before}");
@@ -66,8 +69,10 @@ fn switch_with_kills(sites: &Sites<'_>, from: &str) -> Result<()> {
     let client = |side| if side == EAST { &sites.east } else { &sites.west };
     write(client(from), "payments", &format!("before-kills-on-{from}"), 100)?;
     let before = records(client(from), "payments")?.len();
+
     sites.apply(to, "Primary", "{}")?;
     sites.apply(from, "Standby", "{}")?;
+
     let state = |side| {
         context.kubectl(&[
             "-n",
@@ -79,6 +84,7 @@ fn switch_with_kills(sites: &Sites<'_>, from: &str) -> Result<()> {
             "jsonpath={.status.phase}/{.status.writes}",
         ])
     };
+
     let mut steps = BTreeSet::new();
     loop {
         let step = context.wait_until("the next step", Duration::from_mins(2), || {
@@ -86,6 +92,7 @@ fn switch_with_kills(sites: &Sites<'_>, from: &str) -> Result<()> {
             ensure!(!steps.contains(&step), "still {step:?}");
             Ok(Some(step))
         })?;
+
         operator_faults::kill_at_once(context)?;
         for side in [from, to] {
             let pod = format!("mirror-{}-0", sites::other(side));
@@ -100,6 +107,7 @@ fn switch_with_kills(sites: &Sites<'_>, from: &str) -> Result<()> {
                 "--ignore-not-found",
             ])?;
         }
+
         let [old, new] = &step;
         evidence(format!("killed at {from} {old}, {to} {new}"));
         if !new.ends_with("/Denied") {
@@ -110,6 +118,7 @@ fn switch_with_kills(sites: &Sites<'_>, from: &str) -> Result<()> {
         }
         steps.insert(step);
     }
+
     write(client(to), "payments", &format!("after-kills-on-{to}"), 100)?;
     sites::wait(context, from, "Ready", Duration::from_mins(2))?;
     let count = sites.same_records("payments", Duration::from_mins(1))?;

@@ -19,6 +19,7 @@ pub fn check(context: &Context) -> Result<()> {
     let prometheus = Client::start(context, PROMETHEUS.0, PROMETHEUS.1, &[])?;
     let leader = install::leader(context)?.unwrap_or_default();
     let operator = (install::NAMESPACE, leader.as_str());
+
     for (pod, port, metric) in [
         (BROKER, 9404, "kafka_server"),
         (CONTROLLER, 9404, "kafka_controller"),
@@ -30,6 +31,7 @@ pub fn check(context: &Context) -> Result<()> {
         )?;
         ensure!(metrics.contains(metric), "{pod:?} has no metric {metric}");
     }
+
     let open = [
         (APPLICATION, BROKER, 9094),
         (APPLICATION, PROVIDER, 88),
@@ -42,6 +44,7 @@ pub fn check(context: &Context) -> Result<()> {
             "{from:?} doesn't reach port {port} of {to:?}"
         );
     }
+
     for (from, to, port) in [
         (PROMETHEUS, BROKER, 9094),
         (APPLICATION, BROKER, 9091),

@@ -18,6 +18,7 @@ pub fn run(context: &Context, report: &mut Report) -> Result<()> {
     for namespace in [NAMESPACE, "closed"] {
         context.restricted_namespace(namespace)?;
     }
+
     let is_up = report.setup("dual stack: the tutorial leads to a record", || {
         install::operator(context, WATCHED)?;
         context.kubectl(&["apply", "-f", &example()])?;
@@ -40,6 +41,7 @@ pub fn run(context: &Context, report: &mut Report) -> Result<()> {
             },
         );
     }
+
     if !report.failed.is_empty() {
         diagnosis::print(context, NAMESPACE, install::NAMESPACE);
     }
@@ -74,8 +76,10 @@ fn proxy(context: &Context) -> Result<()> {
             example()
         ))
     };
+
     plan(server)?;
     ensure!(plan("127.0.0.1").is_err(), "the proxy isn't used");
+
     let config = tempfile::NamedTempFile::new()?;
     fs::write(&config, "Listen 127.0.0.1\nPort 3128\n")?;
     let program = debian::program("tinyproxy-bin", "tinyproxy")?;
@@ -84,6 +88,7 @@ fn proxy(context: &Context) -> Result<()> {
             .command(&[&program.to_string_lossy(), "-d", "-c"])?
             .arg(config.path()),
     )?;
+
     context.wait_until("plan works through the proxy", Duration::from_secs(30), || {
         plan("127.0.0.1").map(|_| Some(()))
     })
@@ -123,6 +128,7 @@ fn replace_cas(context: &Context) -> Result<()> {
     let secrets = ["dev-cluster-ca", "dev-clients-ca"];
     let read = |secret: &str, key: &str| resources::secret_text(context, NAMESPACE, secret, key);
     let before = secrets.map(|secret| read(secret, "ca.key").ok());
+
     let now = jiff::Timestamp::now().strftime("%Y-%m-%dT%H:%M:%SZ").to_string();
     let requests =
         json!({"productionkafka.dev/replace-cluster-ca": now, "productionkafka.dev/replace-clients-ca": now});
@@ -131,6 +137,7 @@ fn replace_cas(context: &Context) -> Result<()> {
         "pk/dev",
         &json!({"metadata": {"annotations": requests}, "spec": {"security": {"tls": {"trustOverlap": "10s"}}}}),
     )?;
+
     context.wait_until("only the new CAs are trusted", Duration::from_mins(6), || {
         for (secret, before) in secrets.iter().zip(&before) {
             ensure!(
@@ -140,6 +147,7 @@ fn replace_cas(context: &Context) -> Result<()> {
         }
         Ok(Some(()))
     })?;
+
     context.wait_until("a client connects", Duration::from_mins(3), || {
         connect(context).map(|_| Some(()))
     })

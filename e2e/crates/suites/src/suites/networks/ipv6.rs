@@ -28,10 +28,12 @@ pub fn run(context: &Context, report: &mut Report) -> Result<()> {
             recovery::with_waiting_edit(context, &application)
         });
     }
+
     if !report.failed.is_empty() {
         diagnosis::print(context, NAMESPACE, install::NAMESPACE);
     }
     resources::discard(context, NAMESPACE)?;
+
     report.test("IPv6: a mirror copies a topic of another cluster", || {
         mirror::copy_one_topic(context)
     });

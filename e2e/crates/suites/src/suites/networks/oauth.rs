@@ -23,6 +23,7 @@ pub fn listener(context: &Context) -> Result<Value> {
         "-p",
         &ports,
     ])?;
+
     let ca = resources::secret_text(context, access::fixture::NAMESPACE, AUTHORITY, "ca.crt")?;
     context.kubectl(&[
         "-n",
@@ -33,6 +34,7 @@ pub fn listener(context: &Context) -> Result<Value> {
         AUTHORITY,
         &format!("--from-literal=ca.crt={ca}"),
     ])?;
+
     let oauth = json!({"jwksEndpoint": format!("https://idp.access{KEYS}"), "morePorts": [8443], "issuer": ISSUER, "audience": ["kafka"],
         "principalClaim": "kafka_user", "caSecretName": AUTHORITY});
     Ok(json!({"name": "oauth", "port": 9099, "authentication": {"type": "OAuth", "oauth": oauth}}))

@@ -16,6 +16,7 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
     start(context)?;
     let prometheus = Prometheus::start(context)?;
     let mut figures = Figures::default();
+
     let (mut status, mut metric, mut alert) = (Vec::new(), Vec::new(), Vec::new());
     for number in 1..=TIMES {
         let seen = failure_detection::detect(context, &prometheus)?;
@@ -30,6 +31,7 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
     figures.add_spread("broker_killed_to_status", status, "s");
     figures.add_spread("broker_killed_to_metric", metric, "s");
     figures.add_spread("broker_killed_to_alert_pending", alert, "s");
+
     let mut delays = Vec::new();
     for number in 1..=TIMES {
         let (kafka, status) = failure_detection::fenced(context)?;
@@ -40,6 +42,7 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
         delays.push(status - kafka);
     }
     figures.add_spread("broker_fenced_to_status", delays, "s");
+
     figures.add("scrape_interval", f64::from(u32::try_from(INTERVAL)?), "s");
     for (name, job) in [("scrape_operator", "operator"), ("scrape_kafka_node", "kafka")] {
         let seconds = prometheus.value(&format!("max(scrape_duration_seconds{{job=\"{job}\"}})"))?;
@@ -47,10 +50,12 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
         let samples = prometheus.value(&format!("max(scrape_samples_scraped{{job=\"{job}\"}})"))?;
         figures.add(&format!("{name}_samples"), samples, "samples");
     }
+
     size(context, &mut figures, "status_size")?;
     if context.full {
         many(context, &mut figures)?;
     }
+
     resources::clean(context, NAMESPACE)?;
     Ok(figures.0)
 }
@@ -77,8 +82,10 @@ fn many(context: &Context, figures: &mut Figures) -> Result<()> {
         resources::wait_ready(context, NAMESPACE, &format!("pkt/{name}"), Duration::from_mins(10))?;
     }
     figures.add("many_partitions_ready_in", begun.elapsed().as_secs_f64(), "s");
+
     counted(context, "/status/replication/partitions", PARTITIONS)?;
     size(context, figures, "status_size_at_10000_partitions")?;
+
     let mut broker = Processes::of(context, NAMESPACE, &[&format!("{CLUSTER}-brokers-100-0")])?;
     broker.stop()?;
     counted(context, "/status/replication/offline", PARTITIONS / 4)?;

@@ -40,16 +40,19 @@ fn configured(context: &Context) -> Result<()> {
         text.lines().any(|line| line == "linger.ms=20"),
         "not the settings of profile Throughput"
     );
+
     let file = tempfile::NamedTempFile::new()?;
     std::fs::write(file.path(), &text)?;
     let client = client(context)?;
     client.put(&file.path().display().to_string(), "/tmp/own.properties")?;
+
     let records = numbered("r", WRITTEN);
     let connect = format!("--bootstrap-server \"$(cat /secrets/{USER}-kafka-credentials/bootstrap.servers)\"");
     let produce = format!(
         "{records} | {BIN}/kafka-console-producer.sh {connect} --command-config /tmp/own.properties --topic {TOPIC}"
     );
     client.run(90, &produce)?;
+
     let consume = format!(
         "{BIN}/kafka-console-consumer.sh {connect} --command-config /tmp/own.properties --topic {TOPIC} \
          --group readers --from-beginning --max-messages {READ}"
@@ -129,6 +132,7 @@ fn full(context: &Context) -> Result<()> {
         ensure!(fullest.is_some(), "the fullest isn't named");
         Ok(Some(()))
     })?;
+
     let resource = resource(context)?;
     let conditions = resource.pointer("/status/conditions").and_then(Value::as_array);
     let mut conditions = conditions.into_iter().flatten();

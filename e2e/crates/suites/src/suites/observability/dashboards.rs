@@ -79,6 +79,7 @@ fn await_data(context: &Context, prometheus: &Prometheus<'_>, mut left: Vec<&(St
             }
         }
         left = empty;
+
         let named: Vec<String> = left
             .iter()
             .map(|(panel, expression)| format!("{panel}: {expression}"))
@@ -86,6 +87,7 @@ fn await_data(context: &Context, prometheus: &Prometheus<'_>, mut left: Vec<&(St
         ensure!(left.is_empty(), "no data: {}", named.join("; "));
         Ok(Some(()))
     })?;
+
     say(&format!("{count} queries"));
     Ok(())
 }

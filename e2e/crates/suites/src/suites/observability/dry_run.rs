@@ -121,6 +121,7 @@ fn set(value: &mut Value, pointer: &str, new: Value) {
             }
         };
     }
+
     *at = new;
 }
 
@@ -202,6 +203,7 @@ fn objects(context: &Context) -> Result<Objects> {
         "json",
     ];
     let list: Value = serde_json::from_str(&exec::output(&mut context.command(&words)?)?)?;
+
     let mut all = Objects::new();
     let of_user = |object: &&Value| {
         object
@@ -229,6 +231,7 @@ fn objects(context: &Context) -> Result<Objects> {
             said.to_string(),
         );
     }
+
     // Only the finalizers of the `ProductionKafka` itself are compared.
     let own = resource(context)?.pointer("/metadata/finalizers").map(Value::to_string);
     all.insert(format!("ProductionKafka {CLUSTER}"), own.unwrap_or_default());
@@ -250,12 +253,14 @@ fn same_objects(plan: &Planned, before: &Objects, after: &Objects) -> Result<()>
             .filter(|name| !after.contains_key(*name))
             .map(|name| format!("Delete {name}")),
     );
+
     let listed = plan.document.pointer("/objects").and_then(Value::as_array);
     let planned = listed.into_iter().flatten().map(|one| {
         let text = |field: &str| one.get(field).and_then(Value::as_str).unwrap_or_default();
         format!("{} {} {}", text("action"), text("kind"), text("name"))
     });
     let mut planned: Vec<String> = planned.collect();
+
     planned.sort();
     happened.sort();
     let missing: Vec<&String> = happened.iter().filter(|one| !planned.contains(one)).collect();

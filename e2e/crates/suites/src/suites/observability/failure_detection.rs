@@ -32,6 +32,7 @@ pub fn run(context: &Context, prometheus: &Prometheus<'_>, report: &mut Report) 
         "five minutes, and the suite smoke counts the writes of a steady cluster",
         || steady(context),
     );
+
     report.test("a broker that is killed is told, and its alert is pending", || {
         let detected = detect(context, prometheus)?;
         say(&format!(
@@ -40,6 +41,7 @@ pub fn run(context: &Context, prometheus: &Prometheus<'_>, report: &mut Report) 
         ));
         Ok(())
     });
+
     report.long(
         "a broker that Kafka fences is told, although its pod still looks well",
         "a minute and a half",
@@ -52,6 +54,7 @@ pub fn run(context: &Context, prometheus: &Prometheus<'_>, report: &mut Report) 
             Ok(())
         },
     );
+
     report.test("alerts that should be silent are", || silent(context, prometheus));
 }
 
@@ -60,6 +63,7 @@ pub fn detect(context: &Context, prometheus: &Prometheus<'_>) -> Result<Detected
     let mut processes = Processes::of(context, NAMESPACE, &[POD])?;
     processes.kill()?;
     let start = Instant::now();
+
     // If its next process runs, the broker is back after 13 s, and a check may miss the report.
     let mut frozen = None;
     let mut seen = || {
@@ -75,6 +79,7 @@ pub fn detect(context: &Context, prometheus: &Prometheus<'_>) -> Result<Detected
             })?;
             Ok::<f64, anyhow::Error>(start.elapsed().as_secs_f64())
         };
+
         let status = told("the status says it", &|| Ok(down(&resource(context)?)))?;
         let down = format!(
             "productionkafka_cluster_brokers_desired{{name=\"{CLUSTER}\"}} - productionkafka_cluster_brokers_ready > 0"
@@ -84,6 +89,7 @@ pub fn detect(context: &Context, prometheus: &Prometheus<'_>) -> Result<Detected
         let alert = told("the alert is pending", &|| Ok(!prometheus.query(pending)?.is_empty()))?;
         Ok(Detected { status, metric, alert })
     };
+
     let detected = seen();
     drop(frozen);
     resources::wait_ready(context, NAMESPACE, &format!("pk/{CLUSTER}"), READY)?;
@@ -103,12 +109,14 @@ fn freeze_next<'a>(context: &'a Context, killed: &Processes<'a>) -> Result<Proce
 pub fn fenced(context: &Context) -> Result<(f64, f64)> {
     std::thread::sleep(CALM);
     let mut processes = Processes::of(context, NAMESPACE, &[POD])?;
+
     let stopped = Timestamp::now();
     processes.stop()?;
     let told = context.wait_until("the status says it", TIME_LIMIT, || {
         Ok(down(&resource(context)?).then(Timestamp::now))
     });
     processes.go_on()?;
+
     let log = [
         "-n",
         NAMESPACE,
@@ -121,6 +129,7 @@ pub fn fenced(context: &Context) -> Result<(f64, f64)> {
     ];
     let log = context.kubectl(&log)?;
     resources::wait_ready(context, NAMESPACE, &format!("pk/{CLUSTER}"), READY)?;
+
     let fenced = log
         .lines()
         .filter(|line| line.contains("Fencing broker 102 "))

@@ -28,12 +28,14 @@ pub fn start(context: &Context) -> Result<()> {
 pub fn manifest() -> String {
     let meta = |name: &str| json!({"name": name, "namespace": NAMESPACE});
     let of = |kind: &str, name: &str, spec: Value| json!({"apiVersion": "productionkafka.dev/v1alpha1", "kind": kind, "metadata": meta(name), "spec": spec});
+
     let cluster = of("ProductionKafka", CLUSTER, spec());
     let topic = of(
         "KafkaTopic",
         TOPIC,
         json!({"cluster": CLUSTER, "partitions": 6, "replicationFactor": 3}),
     );
+
     let roles = json!([
         {"type": "Producer", "topic": {"name": TOPIC}},
         {"type": "Consumer", "topic": {"name": TOPIC}, "group": {"name": "readers", "patternType": "Prefixed"}},
@@ -44,6 +46,7 @@ pub fn manifest() -> String {
         USER,
         json!({"cluster": CLUSTER, "authentication": authentication, "roles": roles}),
     );
+
     [cluster, topic, user].map(|object| object.to_string()).join("\n---\n")
 }
 

@@ -40,8 +40,10 @@ fn full(context: &Context, prometheus: &Prometheus<'_>) -> Result<()> {
     };
     let ledger = Ledger::start(context, NAMESPACE, CLUSTER, load)?;
     let volumes = volumes(context)?;
+
     each(context, &volumes, &format!("fallocate -l {BALLAST} ballast"))?;
     told(context, prometheus)?;
+
     let before = ledger.written()?;
     each(context, &volumes, "head -c 2G /dev/zero >rest 2>/dev/null || true")?;
     context.wait_until("no broker has room to run", TOLD, || down(context))?;
@@ -50,11 +52,13 @@ fn full(context: &Context, prometheus: &Prometheus<'_>) -> Result<()> {
         ledger.written()? - before,
         summary(context)?
     ));
+
     context.apply(&manifest("2Gi"))?;
     context.wait_until("every volume has grown", TOLD, || grown(context))?;
     let ready = resources::wait_ready(context, NAMESPACE, &format!("pk/{CLUSTER}"), BACK);
     ready.context("brokers start once there is room")?;
     each(context, &volumes, "rm ballast rest")?;
+
     ledger.wait_written(200, TOLD).context("writing goes on")?;
     let report = ledger.finish()?;
     for figure in report.figures() {

@@ -49,7 +49,9 @@ fn body(context: &Context, report: &mut Report) {
         );
         return;
     }
+
     node_tuning::run(context, report);
+
     let mut prometheus = None;
     let scrapes = report.setup("Prometheus scrapes the operator and every Kafka node", || {
         prometheus = Some(Prometheus::start(context)?);
@@ -61,5 +63,6 @@ fn body(context: &Context, report: &mut Report) {
         full_disks::run(context, &prometheus, report);
         runbooks::run(context, &prometheus, report);
     }
+
     dry_run::run(context, report);
 }

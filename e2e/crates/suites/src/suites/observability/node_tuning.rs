@@ -31,16 +31,20 @@ fn tuned(context: &Context, (limit, swappiness): (u64, u64)) -> Result<()> {
         "vm.dirty_background_ratio": number(context, "vm.dirty_background_ratio")?,
     });
     let files = number(context, "fs.nr_open")?;
+
     context.install_chart(CHART, CHART, &json!({"sysctls": sysctls}).to_string())?;
+
     context.wait_until("the limit is raised", TIME_LIMIT, || {
         let now = number(context, RAISED)?;
         ensure!(now == limit + 1, "{RAISED} is {now}, was {limit}");
         Ok(Some(()))
     })?;
     ensure!(number(context, "fs.nr_open")? == files, "a limit was lowered");
+
     let nodes = diagnosis::items(&context.kubectl_json(&["get", "nodes"])?).len();
     let pods = diagnosis::items(&context.kubectl_json(&["-n", CHART, "get", "pods"])?).len();
     ensure!(pods == nodes, "{pods} pods on {nodes} nodes");
+
     let log = context.kubectl(&[
         "-n",
         CHART,

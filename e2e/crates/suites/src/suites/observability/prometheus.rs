@@ -44,11 +44,13 @@ impl<'a> Prometheus<'a> {
     fn start_with(context: &'a Context, namespace: &str, program: impl Fn(&str) -> Result<PathBuf>) -> Result<Self> {
         let server = program("prometheus")?;
         let promtool = program("promtool")?;
+
         let folder = tempfile::tempdir().context("make a folder for Prometheus")?;
         let targets = targets(context, namespace)?;
         let config = folder.path().join("prometheus.json");
         // JSON is valid YAML.
         fs::write(&config, config_of(&targets).to_string()).context("write Prometheus's configuration")?;
+
         let log = fs::File::create(folder.path().join("log")).context("create Prometheus's log")?;
         let words = [
             server.display().to_string(),
@@ -67,6 +69,7 @@ impl<'a> Prometheus<'a> {
             process: process.context("start Prometheus")?,
             _folder: folder,
         };
+
         context.wait_until("every target is scraped", Duration::from_mins(3), || {
             let up = prometheus.query("up == 1")?;
             ensure!(
@@ -160,6 +163,7 @@ fn config_of(targets: &[Target]) -> Value {
             "scrape_interval": interval, "scrape_timeout": interval,
         })
     };
+
     json!({
         "global": {"evaluation_interval": format!("{INTERVAL}s")},
         "rule_files": [local_cluster::paths::alert_rules()],

@@ -31,6 +31,7 @@ fn lag(context: &Context, prometheus: &Prometheus<'_>) -> Result<()> {
     let (client, secret) = (client(context)?, format!("/secrets/{USER}-kafka-credentials"));
     let connect =
         format!("--bootstrap-server \"$(cat {secret}/bootstrap.servers)\" --command-config {secret}/client.properties");
+
     let records = numbered("late", UNREAD);
     client.run(
         90,
@@ -41,14 +42,17 @@ fn lag(context: &Context, prometheus: &Prometheus<'_>) -> Result<()> {
         ensure!(!prometheus.query(alert)?.is_empty(), "no alert");
         Ok(Some(()))
     })?;
+
     let told = group(context, "--state")?;
     ensure!(told.contains("Empty"), "the runbook's first look: {told}");
     let unread = behind(context)?;
     ensure!(unread >= UNREAD as u64, "{unread} records are unread");
+
     let consume = format!(
         "{BIN}/kafka-console-consumer.sh {connect} --topic {TOPIC} --group readers --max-messages {unread} >/dev/null"
     );
     client.run(120, &consume)?;
+
     context.wait_until("nothing is unread", TOLD, || {
         let seen = install::metric(context, r#"group="readers"}"#)?;
         ensure!(seen == Some(0), "the operator says {seen:?}");

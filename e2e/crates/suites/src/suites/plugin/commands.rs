@@ -25,11 +25,13 @@ pub fn inspect(plugin: &Plugin<'_>, namespace: &str) -> Result<()> {
         "{status}"
     );
     println!("{status}{}", plugin.expect("topics orders", 0, &["PARTITIONS"])?);
+
     plugin.expect("status other", 1, &["nothing is named other"])?;
     plugin.expect("status --context other", 1, &["kubeconfig"])?;
     plugin.expect("quorum orders -o json", 0, &["leaderEpoch"])?;
     // On a busy machine a container may have restarted, and that blocks a rolling restart for two minutes.
     plugin.eventually("restart orders --dry-run", 0, &["not requested", "6 restarts"])?;
+
     let logs = plugin.expect("logs orders --tail 20 -o json", 0, &["\"node\":0", "\"node\":102"])?;
     let time = |line| {
         serde_json::from_str::<Value>(line)
@@ -43,6 +45,7 @@ pub fn inspect(plugin: &Plugin<'_>, namespace: &str) -> Result<()> {
         logs.lines().filter_map(time).count() == 120 && logs.lines().map(time).is_sorted(),
         "{logs}"
     );
+
     ensure!(
         plugin
             .sh("kubectl __complete productionkafka hib")?
@@ -50,14 +53,17 @@ pub fn inspect(plugin: &Plugin<'_>, namespace: &str) -> Result<()> {
         "kubectl doesn't complete"
     );
     plugin.sh("productionkafka completion bash > completion && bash -n completion")?;
+
     let error = plugin.sh(r#"printf 'apiVersion: productionkafka.dev/v1alpha1\nkind: ProductionKafka\nmetadata: {name: a}\nspec: {"\\e[2J": 1}' | productionkafka render - 2>&1 || true"#)?;
     ensure!(error.contains("[2J") && !error.contains('\x1b'), "{error:?}");
+
     report(plugin, namespace)
 }
 
 fn report(plugin: &Plugin<'_>, namespace: &str) -> Result<()> {
     plugin.expect("report orders --file report.tar.gz", 0, &[])?;
     plugin.expect("report orders --file report.tar.gz", 1, &["exists"])?;
+
     let content = plugin.sh("tar -xzOf report.tar.gz")?;
     ensure!(
         [
@@ -70,6 +76,7 @@ fn report(plugin: &Plugin<'_>, namespace: &str) -> Result<()> {
         .all(|part| content.contains(part)),
         "a part is missing"
     );
+
     let template = r#"go-template={{range .items}}{{range $k, $v := .data}}{{if eq $k "password" "tls.key" "ca.key"}}{{println $v}}{{base64decode $v | println}}{{end}}{{end}}{{end}}"#;
     let secrets = plugin
         .context
@@ -84,6 +91,7 @@ fn report(plugin: &Plugin<'_>, namespace: &str) -> Result<()> {
 pub fn shell_and_groups(plugin: &Plugin<'_>) -> Result<()> {
     let produce = format!("seq 100 | kafka-console-producer.sh {LOGIN} --topic payments");
     let reset = format!("kafka-consumer-groups.sh {LOGIN} --group billing --topic payments --reset-offsets --execute");
+
     plugin.expect(
         &format!("shell orders --admin -- sh -c '{produce}; {reset} --to-earliest; exit 7'"),
         7,
@@ -94,6 +102,7 @@ pub fn shell_and_groups(plugin: &Plugin<'_>) -> Result<()> {
         0,
         &["AuthorizationException"],
     )?;
+
     let groups = plugin.json("groups orders --lagging")?;
     ensure!(groups.pointer("/items/0/lag") == Some(&json!(100)), "{groups}");
     plugin.eventually(
@@ -101,15 +110,18 @@ pub fn shell_and_groups(plugin: &Plugin<'_>) -> Result<()> {
         3,
         &["(ConsumerLag): consumer group billing is more than 50 records behind"],
     )?;
+
     plugin.expect(&format!("shell orders --admin -- sh -c '{reset} --to-latest'"), 0, &[])?;
     ensure!(
         plugin.json("groups orders --lagging")? == json!({"items": []}),
         "a group is behind"
     );
+
     // Killed, the command can't delete anything.
     plugin.sh(&format!(
         "timeout -s KILL 4 productionkafka shell orders -n {NAMESPACE} --minutes 1 -- sleep 9 || true"
     ))?;
+
     let left = || {
         plugin.context.kubectl(&[
             "-n",
@@ -137,6 +149,7 @@ pub fn restart(plugin: &Plugin<'_>, page: &StatusPage<'_>) -> Result<()> {
         3,
         &["nothing was deleted", "all records of partition audit-"],
     )?;
+
     print!(
         "{}",
         plugin.expect(
@@ -147,6 +160,7 @@ pub fn restart(plugin: &Plugin<'_>, page: &StatusPage<'_>) -> Result<()> {
     );
     print!("{}", plugin.eventually("status", 3, &["Warning (RolloutWaiting)"])?);
     page.visit("real-blocked", "RolloutWaiting")?;
+
     plugin.expect("pause orders --wait", 0, &["done"])?;
     plugin.context.kubectl(&["-n", NAMESPACE, "delete", "pkt", "audit"])?;
     plugin.expect(
@@ -154,6 +168,7 @@ pub fn restart(plugin: &Plugin<'_>, page: &StatusPage<'_>) -> Result<()> {
         3,
         &["not done", "paused"],
     )?;
+
     // `grep` ends once the new pod has logged its start.
     let mut logs = plugin.shell(&format!("timeout 200 productionkafka logs orders -n {NAMESPACE} --node 101 --tail 1 -f | grep -q 'Kafka Server started'"))?.spawn()?;
     plugin.expect("resume orders", 0, &["1 restart"])?;
@@ -179,12 +194,14 @@ pub fn replace(plugin: &Plugin<'_>) -> Result<()> {
             ])
         };
         let before = claim()?;
+
         plugin.eventually(&format!("replace orders --node {node}"), 0, &["add --yes"])?;
         plugin.expect(
             &format!("replace orders --node {node} --volume 1 --yes"),
             1,
             &["no such volume"],
         )?;
+
         plugin.expect(
             &format!("replace orders --node {node} --volume 0 --yes"),
             0,
@@ -195,6 +212,7 @@ pub fn replace(plugin: &Plugin<'_>) -> Result<()> {
             3,
             &["nothing was deleted"],
         )?;
+
         plugin
             .context
             .wait_until("the PVC is new", Duration::from_mins(2), || {

@@ -17,6 +17,7 @@ pub fn of_cluster(plugin: &Plugin<'_>) -> Result<()> {
     resources::wait_ready(plugin.context, NAMESPACE, "pku/shop", Duration::from_mins(2))?;
     plugin.eventually("status", 0, &["Healthy"])?;
     plugin.sh(&format!("kubectl -n {NAMESPACE} get pk/orders -o yaml > orders.yaml"))?;
+
     check(
         plugin,
         &format!("-n {NAMESPACE}"),
@@ -37,6 +38,7 @@ pub fn of_cluster(plugin: &Plugin<'_>) -> Result<()> {
             ("quorum orders -o json", 0, "", "leaderEpoch"),
         ],
     )?;
+
     let page = plugin.sh("timeout 5 productionkafka ui -o json || true")?;
     has(&page, "/url", "http://")
 }
@@ -52,6 +54,7 @@ pub fn of_files(plugin: &Plugin<'_>) -> Result<()> {
             plugin.folder().join(name),
         )?;
     }
+
     check(
         plugin,
         "",

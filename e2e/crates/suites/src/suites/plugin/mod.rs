@@ -33,8 +33,10 @@ fn run(context: &Context) -> Result<Report> {
         report.skip("the plugin", "needs the binary and the audit log of the local cluster");
         return Ok(report);
     }
+
     resources::clean(context, NAMESPACE)?;
     let plugin = &Plugin::install(context, NAMESPACE)?;
+
     if report.setup("three controllers and three brokers are Ready", || start(context)) {
         let page = &StatusPage::start(plugin, "real", &format!("-n {NAMESPACE}"))?;
         report.test("status, topics, logs, report and completion", || {
@@ -78,6 +80,7 @@ fn run(context: &Context) -> Result<Report> {
             install::scale(context, 1).and(told.map(drop))
         });
     }
+
     resources::end(context, NAMESPACE, report)
 }
 

@@ -67,11 +67,13 @@ impl<'a> StatusPage<'a> {
     pub fn healthy(&self) -> Result<()> {
         self.plugin.eventually("status", 0, &["Healthy"])?;
         self.visit("real-healthy", "all 6 nodes run")?;
+
         let code = self.plugin.sh(&format!(
             "curl -s -o /dev/null -w '%{{http_code}}' -H 'Host: other.example' {}",
             self.url
         ))?;
         ensure!(code == "403", "another host name gets {code}");
+
         let forward = [
             "kubectl",
             "-n",
@@ -98,6 +100,7 @@ pub fn situations(plugin: &Plugin<'_>) -> Result<()> {
     context.delete_namespace(UNWATCHED)?;
     context.restricted_namespace(UNWATCHED)?;
     create_resources(context)?;
+
     plugin.sh(&format!(
         "set -e; kubectl -n {UNWATCHED} create serviceaccount viewer
         kubectl -n {UNWATCHED} create rolebinding viewer --clusterrole productionkafka-view --serviceaccount {UNWATCHED}:viewer
@@ -105,8 +108,10 @@ pub fn situations(plugin: &Plugin<'_>) -> Result<()> {
         kubectl --kubeconfig viewer config set-credentials viewer --token $(kubectl -n {UNWATCHED} create token viewer)
         kubectl --kubeconfig viewer config set-context --current --user viewer --namespace {UNWATCHED}"
     ))?;
+
     plugin.expect("status --kubeconfig viewer", 1, &["forbidden"])?;
     plugin.sh("productionkafka status rolling --kubeconfig viewer | grep 'unknown whether the operator runs'")?;
+
     let begun = jiff::Timestamp::now();
     let page = StatusPage::start(plugin, "viewer", "--kubeconfig viewer")?;
     let visit = |kind: &str, name: &str, shows: &str| json!({"name": name, "url": format!("{}?show={kind}/{UNWATCHED}/{name}", page.url), "shows": shows});
@@ -124,6 +129,7 @@ pub fn situations(plugin: &Plugin<'_>) -> Result<()> {
         visit("ProductionKafka", "markup", "<img id=injected"),
         visit("KafkaMirror", "east", "12,400 records behind"), visit("KafkaConnector", "shop", "<debezium>"),
     ]))?;
+
     let mut requests = BTreeMap::<String, usize>::new();
     for entry in context
         .audit
@@ -140,6 +146,7 @@ pub fn situations(plugin: &Plugin<'_>) -> Result<()> {
         requests.contains_key("watch productionkafkas") && requests.values().all(|count| *count == 1),
         "more than one request of a kind"
     );
+
     context.delete_namespace(UNWATCHED)
 }
 
@@ -156,6 +163,7 @@ fn create_resources(context: &Context) -> Result<()> {
         resources::merge(&mut copy, &json!({"metadata": {"name": format!("cluster-{index}")}}));
         all.push(copy);
     }
+
     let list = json!({"apiVersion": "v1", "kind": "List", "items": all})
         .to_string()
         .replace('\u{9b}', "");

@@ -17,6 +17,7 @@ pub fn resources(namespace: &str) -> anyhow::Result<Vec<Value>> {
                 file.pointer(&format!("/healthy/{kind}")).unwrap_or_default(),
             );
             merge(&mut resource, &json!({"status": patch}));
+
             let conditions = fields(resource.pointer("/status/conditions")).map(|(kind, one)| {
                 json!({"type": kind, "status": one.get(0), "reason": one.get(1), "message": one.get(2), "lastTransitionTime": "2026-12-01T09:00:00Z"})
             });

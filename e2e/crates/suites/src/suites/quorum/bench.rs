@@ -14,14 +14,17 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
     let mut figures = Figures::default();
     resources::clean(context, NAMESPACE)?;
     start(context)?;
+
     let (mut lost, mut grown, mut shrunk, mut gaps) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
     for number in 0..ROUNDS {
         let before = voters(context)?;
         let load = Load::new(&format!("quorum-{number}"));
         let ledger = Ledger::start(context, NAMESPACE, CLUSTER, load)?;
+
         lost.push(replaced(context, &before)?.1);
         grown.push(repooled(context, |pools| set(pools, "replicas", &json!(5)))?);
         shrunk.push(repooled(context, |pools| set(pools, "replicas", &json!(3)))?);
+
         let report = ledger.finish()?;
         report.verdict()?;
         eprintln!("round {number}: {}", report.where_longest());
@@ -29,10 +32,12 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
         let voters = voters(context)?;
         ensure!(voters.len() == 3, "voters: {voters:?}");
     }
+
     figures.add_spread("quorum_lost_disk_votes_again", lost, "s");
     figures.add_spread("quorum_from_3_to_5", grown, "s");
     figures.add_spread("quorum_from_5_to_3", shrunk, "s");
     figures.add_spread("quorum_longest_ack_gap", gaps, "s");
+
     resources::clean(context, NAMESPACE)?;
     Ok(figures.0)
 }

@@ -21,12 +21,14 @@ pub fn run(context: &Context, report: &mut Report) {
 
 fn cold_start(context: &Context) -> Result<()> {
     let before = voters(context)?;
+
     let dns = Dns { context };
     dns.signal("STOP")?;
     let nodes = ["-l", "productionkafka.dev/node-id"];
     let delete = ["-n", NAMESPACE, "delete", "pod", "--force", "--grace-period=0"];
     context.kubectl(&[&delete[..], &nodes].concat())?;
     sleep(WITHOUT_DNS);
+
     let resource = rolling_updates::fixture::resource(context)?;
     let summary = diagnosis::summary(&resource);
     ensure!(
@@ -34,6 +36,7 @@ fn cold_start(context: &Context) -> Result<()> {
         "it works without DNS: {summary}"
     );
     say(&summary);
+
     drop(dns);
     let begun = Instant::now();
     context.wait_until("the cluster is back", BACK, || {
@@ -41,6 +44,7 @@ fn cold_start(context: &Context) -> Result<()> {
         Ok(is_settled(&resource, generation(&resource)).then_some(()))
     })?;
     say(&format!("back {:.1} s after DNS", begun.elapsed().as_secs_f64()));
+
     ensure!(voters(context)? == before, "the voters are others than {before:?}");
     Ok(())
 }

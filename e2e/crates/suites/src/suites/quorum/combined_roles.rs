@@ -35,6 +35,7 @@ fn separated(context: &Context) -> Result<()> {
     let (before, since) = (pod_history::pods(context)?, Timestamp::now());
     let first = before.keys().next().cloned().unwrap_or_default();
     let voted = voters_by(context, &first)?;
+
     under_load(context, "separated", |_| {
         let begun = Instant::now();
         let mut pools = pools(context)?;
@@ -48,6 +49,7 @@ fn separated(context: &Context) -> Result<()> {
         say(&format!("separated after {:.1} s", begun.elapsed().as_secs_f64()));
         Ok(())
     })?;
+
     let vote = voters_by(context, &first)?;
     ensure!(
         vote.len() == 3 && !vote.keys().any(|id| voted.contains_key(id)),

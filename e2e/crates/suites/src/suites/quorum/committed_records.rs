@@ -40,12 +40,14 @@ fn nameless(context: &Context) -> Result<()> {
         .keys()
         .map(|id| format!("{CLUSTER}-controllers-{id}-0"))
         .collect();
+
     under_load(context, "nameless", |_| {
         let mut silence = Silence::begin(context)?;
         let mut words = vec!["-n", NAMESPACE, "delete", "pod", "--force", "--grace-period=0"];
         words.extend(pods.iter().map(String::as_str));
         context.kubectl(&words)?;
         sleep(Duration::from_secs(20));
+
         let ready = context.kubectl(&[
             "-n",
             NAMESPACE,
@@ -57,6 +59,7 @@ fn nameless(context: &Context) -> Result<()> {
             "jsonpath={.items[*].status.containerStatuses[*].ready}",
         ])?;
         ensure!(!ready.contains("true"), "ready without names: {ready}");
+
         silence.end()?;
         let begun = Instant::now();
         back(context, before.len())?;
@@ -66,6 +69,7 @@ fn nameless(context: &Context) -> Result<()> {
         ));
         Ok(())
     })?;
+
     ensure!(voters(context)? == before, "the voters are others than {before:?}");
     Ok(())
 }
@@ -111,12 +115,14 @@ fn blank(context: &Context) -> Result<()> {
     let ids = in_turn(context)?;
     let [leader, second, third] = ids.map(|id| format!("{CLUSTER}-controllers-{id}-0"));
     let before = voters(context)?;
+
     under_load(context, "blank", |_| {
         let mut paused = Processes::of(context, NAMESPACE, &[&third])?;
         paused.stop()?;
         let committed = commit(context);
         let node = node_of(context, &leader)?;
         context.kubectl(&["cordon", &node])?;
+
         let blocked = committed.and_then(|()| {
             lose_claim(context, &second)?;
             let force = [
@@ -138,12 +144,14 @@ fn blank(context: &Context) -> Result<()> {
                     .map(drop))
             })
         });
+
         paused.go_on()?;
         let blocked = blocked.and_then(|()| stays_leaderless(context));
         context.kubectl(&["uncordon", &node])?;
         blocked?;
         back(context, 3)
     })?;
+
     let after = voters(context)?;
     let changed: Vec<i64> = after
         .iter()
@@ -223,6 +231,7 @@ fn vote(context: &Context) -> Result<()> {
     let read = || -> Result<Value> { Ok(serde_json::from_str(&context.sh(&format!("cat {file}"))?)?) };
     let before = read()?;
     let mut process = Processes::of(context, NAMESPACE, &[&pod])?;
+
     under_load(context, "vote", |_| {
         process.kill()?;
         context.kubectl(&["-n", NAMESPACE, "delete", "pod", &pod, "--force", "--grace-period=0"])?;
@@ -233,6 +242,7 @@ fn vote(context: &Context) -> Result<()> {
         })?;
         settled(context, generation(&resource(context)?)).map(drop)
     })?;
+
     let after = read()?;
     let number = |state: &Value, name: &str| state.get(name).and_then(Value::as_i64).unwrap_or(-1);
     let [then, now] = [&before, &after].map(|state| (number(state, "leaderEpoch"), number(state, "votedId")));

@@ -78,9 +78,11 @@ pub fn replaced(context: &Context, before: &Voters) -> Result<(i64, f64)> {
         .copied()
         .context("a voter that doesn't lead")?;
     let pod = format!("{CLUSTER}-controllers-{id}-0");
+
     let begun = Instant::now();
     lose_claim(context, &pod)?;
     context.kubectl(&["-n", NAMESPACE, "delete", "pod", &pod])?;
+
     context.wait_until("the other disk votes", MOVED, || {
         let resource = resource(context)?;
         let voters = resource

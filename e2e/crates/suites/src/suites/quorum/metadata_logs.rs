@@ -44,12 +44,14 @@ fn held(context: &Context, admin: &Admin<'_>, id: i64) -> Result<BTreeSet<String
     ])?;
     let folder = folder(context, &claim_of(context, pods.trim())?)?;
     let log = format!("{folder}/kafka-log/__cluster_metadata-0/00000000000000000000.log");
+
     // The volumes may be mounted only in the cluster's namespaces. The folder above them is shared.
     let (shared, _) = folder
         .rsplit_once("/volumes/")
         .context("the volume is in the cluster's folder")?;
     let copy = format!("{shared}/metadata.log");
     context.sh(&format!("cp {log} {copy}"))?;
+
     admin.put(&copy, COPY)?;
     Ok(names(&admin.metadata(COPY, "ls /image/topics/byName")?))
 }

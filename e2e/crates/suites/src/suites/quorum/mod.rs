@@ -43,6 +43,7 @@ fn run(context: &Context) -> Result<Report> {
         );
         return Ok(report);
     }
+
     resources::clean(context, NAMESPACE)?;
     if report.setup("three controllers and three brokers are Ready", || start(context)) {
         report.long(
@@ -85,6 +86,7 @@ fn run(context: &Context) -> Result<Report> {
             );
         }
     }
+
     resources::end(context, NAMESPACE, report)
 }
 
@@ -111,6 +113,7 @@ fn leader(context: &Context) -> Result<()> {
 
 fn moved(context: &Context) -> Result<()> {
     let before = voters(context)?;
+
     let after = voting(context, "moved", 3, |pools| {
         let mut other = pools.first().cloned().unwrap_or_default();
         if let Some(fields) = other.as_object_mut() {
@@ -121,10 +124,12 @@ fn moved(context: &Context) -> Result<()> {
         set(pools, "replicas", &json!(0));
         pools.push(other);
     })?;
+
     ensure!(
         !after.keys().any(|id| before.contains_key(id)),
         "voters: {after:?}, before {before:?}"
     );
+
     let generation = {
         let mut all = asked_pools(context)?;
         let emptied = all.remove(0);
@@ -155,22 +160,26 @@ fn away(context: &Context) -> Result<()> {
         .take(2)
         .map(|id| format!("{CLUSTER}-controllers-{id}-0"))
         .collect();
+
     under_load(context, "away", |_| {
         let nodes = (1..=3).map(|number| format!("node-{number}"));
         let nodes: Vec<String> = nodes.collect();
         for node in &nodes {
             context.kubectl(&["cordon", node])?;
         }
+
         let mut words = vec!["-n", NAMESPACE, "delete", "pod", "--force", "--grace-period=0"];
         words.extend(lost.iter().map(String::as_str));
         let told = context.kubectl(&words).and_then(|_| leaderless(context));
         for node in &nodes {
             context.kubectl(&["uncordon", node])?;
         }
+
         say(&told?);
         let generation = generation(&resource(context)?);
         settled(context, generation).map(drop)
     })?;
+
     ensure!(voters(context)? == before, "the voters are others than {before:?}");
     Ok(())
 }
@@ -183,6 +192,7 @@ fn given_up(context: &Context) -> Result<()> {
         let mut ids = before.keys().copied();
         (ids.next_back().context("a voter")?, ids.collect::<Vec<_>>())
     };
+
     under_load(context, "given-up", |_| {
         for id in &lost {
             let pod = format!("{CLUSTER}-controllers-{id}-0");
@@ -197,6 +207,7 @@ fn given_up(context: &Context) -> Result<()> {
             let logs = resource.pointer("/status/quorum/survivors").and_then(Value::as_array);
             Ok(logs.is_some_and(|logs| logs.len() == before.len()).then_some(()))
         })?;
+
         say(&explained(context, &[])?);
         let id = survivor.to_string();
         ensure!(
@@ -206,6 +217,7 @@ fn given_up(context: &Context) -> Result<()> {
         let other = lost.first().map(ToString::to_string).unwrap_or_default();
         let wrong = explained(context, &["--go-on-with", &other, "--accept-metadata-loss"]);
         ensure!(wrong.is_err(), "an empty disk was chosen");
+
         let begun = Instant::now();
         say(&explained(context, &["--go-on-with", &id, "--accept-metadata-loss"])?);
         committed_records::back(context, before.len())?;
@@ -215,6 +227,7 @@ fn given_up(context: &Context) -> Result<()> {
         ));
         Ok(())
     })?;
+
     let after = voters(context)?;
     ensure!(
         after.get(&survivor) == before.get(&survivor),

@@ -60,10 +60,12 @@ fn killed(context: &Context, begin: impl FnOnce() -> Result<i64>) -> Result<usiz
         .as_ref()
         .context("the cluster has an audit log")?
         .follow()?;
+
     let generation = begin()?;
     let started = Instant::now();
     let mut quiet = Instant::now();
     let mut kills: Vec<String> = Vec::new();
+
     while kills.len() < MOST && started.elapsed() < LONGEST {
         if let Some(write) = follower.news(install::ACCOUNT)?.into_iter().find(changes_cluster) {
             operator_faults::kill_at_once(context)?;
@@ -79,6 +81,7 @@ fn killed(context: &Context, begin: impl FnOnce() -> Result<i64>) -> Result<usiz
         }
         sleep(LOOK);
     }
+
     let last: Vec<&String> = kills.iter().rev().take(6).collect();
     bail!("not over after {} kills; the last writes: {last:?}", kills.len())
 }

@@ -26,8 +26,10 @@ fn upgraded(context: &Context) -> Result<()> {
     let known = registered(context)?;
     say(&format!("registered: {known:?}"));
     ensure!(known.len() >= 5, "Kafka 4.2 has forgotten a controller: {known:?}");
+
     restarts::upgrade(context, &json!({"version": "4.3.2"}), 30)?;
     restarts::upgrade(context, &json!({"version": "4.4.0"}), 33)?;
+
     under_load(context, "forgotten", |_| {
         context.wait_until("Kafka has forgotten those that have left", FORGOTTEN, || {
             let map = context.kubectl_json(&["-n", NAMESPACE, "get", "cm", &format!("{CLUSTER}-identity")])?;
@@ -39,6 +41,7 @@ fn upgraded(context: &Context) -> Result<()> {
             bail!("left: {left}")
         })
     })?;
+
     let voters: BTreeSet<i64> = voters(context)?.into_keys().collect();
     let known: BTreeSet<i64> = registered(context)?.into_iter().map(i64::from).collect();
     ensure!(known == voters, "registered: {known:?}, voters: {voters:?}");

@@ -36,6 +36,7 @@ fn formed(context: &Context) -> Result<()> {
         Ok(pods.trim().is_empty().then_some(()))
     })?;
     context.kubectl(&["-n", NAMESPACE, "delete", "pvc", "-l", &selector])?;
+
     let map = format!("{CLUSTER}-identity");
     let held = context.kubectl_json(&["-n", NAMESPACE, "get", "cm", &map])?;
     let text = held.pointer("/data/identity.json").and_then(Value::as_str);
@@ -50,7 +51,9 @@ fn formed(context: &Context) -> Result<()> {
     identity_of.insert("staticVoters".into(), json!([0, 1, 2]));
     let patch = json!({"data": {"identity.json": identity.to_string()}}).to_string();
     context.kubectl(&["-n", NAMESPACE, "patch", "cm", &map, "--type=merge", "-p", &patch])?;
+
     start(context)?;
+
     let resource = resource(context)?;
     let healthy = diagnosis::condition(&resource, "QuorumHealthy").map(Value::to_string);
     ensure!(

@@ -56,19 +56,23 @@ fn roll(context: &Context, number: usize, samples: &mut Samples) -> Result<Vec<S
     let ledger = warm_load(context, &format!("roll-{number}"))?;
     let (since, before, begun) = (Timestamp::now(), pod_history::pods(context)?, Instant::now());
     let waited_before = waited_for_cpu();
+
     let generation = ask_for_restart(context)?;
     context.wait_until("the roll is over", super::fixture::ROLLED, || {
         Ok(all_new(context, &before, generation)?.then_some(()))
     })?;
+
     let whole = begun.elapsed().as_secs_f64();
     samples.add("roll_of_6_nodes", whole, "s");
     if let Some((now, before)) = waited_for_cpu().zip(waited_before) {
         samples.add("roll_time_without_a_free_core", (now - before) / whole * 100.0, "%");
     }
+
     let report = ledger.finish()?;
     report.verdict()?;
     samples.add("roll_longest_ack_gap", report.longest_ack_gap().as_secs_f64(), "s");
     samples.add_latency("roll", report.latency);
+
     let steps = steps(context, since)?;
     ensure!(
         steps.len() == before.len(),
@@ -90,11 +94,13 @@ fn add_step(step: &Step, report: &Report, samples: &mut Samples) {
     } else {
         "broker"
     };
+
     samples.add("restart_from_eviction_to_ready", seconds(step.evicted, step.ready), "s");
     // A controller has caught up once it is ready. A broker's replicas may still have to, which takes Kafka's time.
     if let Some(pause) = step.pause() {
         samples.add(&format!("{role}_from_ready_to_next_eviction"), pause, "s");
     }
+
     for (phase, from, to) in [
         ("stops", step.evicted, step.stopped),
         ("starts", step.stopped, step.ready),
@@ -164,10 +170,12 @@ fn steps(context: &Context, since: Timestamp) -> Result<Vec<Step>> {
         .into_iter()
         .filter(|entry| entry.resource() == "pods/eviction" && !entry.is_dry_run() && code(entry) < 300)
         .collect();
+
     let mut of_kubelets = Vec::new();
     for number in 1..=3 {
         of_kubelets.extend(audit.since(since, &format!("system:node:node-{number}"))?);
     }
+
     let mut steps = Vec::new();
     for (index, eviction) in evictions.iter().enumerate() {
         let (pod, evicted) = (eviction.name(), eviction.request_received_timestamp);

@@ -70,20 +70,26 @@ fn nothing_goes(context: &Context, before: &pod_history::Pods) -> Result<()> {
 fn lagging(context: &Context) -> Result<()> {
     let admin = admin(context)?;
     let (before, since) = (pod_history::pods(context)?, Timestamp::now());
+
     under_load(context, "lagging", |_| {
         throttled_follower(context, &admin)?;
         slow_move(&admin)?;
+
         let config = json!({"group.initial.rebalance.delay.ms": "2750"});
         let generation = change(context, &json!({"tuning": {"config": config}}))?;
         held(context, "lagging-0")?;
         nothing_goes(context, &before)?;
+
         freed_follower(&admin)?;
         held(context, "being reassigned: moving-0")?;
         nothing_goes(context, &before)?;
+
         end_move(context, &admin)?;
         settled(context, generation).map(drop)
     })?;
+
     each_once(context, since, 3)?;
+
     for topic in ["lagging", "moving"] {
         admin.tool("kafka-topics.sh", &format!("--delete --topic {topic}"))?;
     }
@@ -169,17 +175,21 @@ fn recovering(context: &Context) -> Result<()> {
     }
     settled(context, generation(&resource(context)?))?;
     let (before, since) = (pod_history::pods(context)?, Timestamp::now());
+
     under_load(context, "recovering", |_| {
         let disk = SlowDisk::of(context, &format!("{CLUSTER}-brokers-101-0"))?;
         disk.killed()?;
+
         let generation = ask_for_restart(context)?;
         let counted = counted_down(context)?;
         say(&format!("logs left to recover: {counted:?}"));
         let replaced = pod_history::replaced(&before, &pod_history::pods(context)?);
         ensure!(replaced.is_empty(), "replaced while it should wait: {replaced:?}");
+
         disk.read_at(0)?;
         settled(context, generation).map(drop)
     })?;
+
     each_once(context, since, before.len())?;
     admin.tool("kafka-topics.sh", "--delete --topic recovery").map(drop)
 }

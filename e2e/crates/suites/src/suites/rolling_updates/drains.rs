@@ -18,6 +18,7 @@ pub fn run(context: &Context, report: &mut Report) {
 
 fn drained(context: &Context) -> Result<()> {
     let before = pod_history::pods(context)?;
+
     under_load(context, "drains", |_| {
         for number in 1..=3 {
             let (node, begun) = (format!("node-{number}"), Instant::now());
@@ -26,6 +27,7 @@ fn drained(context: &Context) -> Result<()> {
             result?;
             say(&format!("{node} was drained in {:.1} s", begun.elapsed().as_secs_f64()));
         }
+
         context.wait_until("all is back", READY, || {
             let resource = resource(context)?;
             if is_settled(&resource, generation(&resource)) {
@@ -34,6 +36,7 @@ fn drained(context: &Context) -> Result<()> {
             bail!("{}", crate::harness::diagnosis::summary(&resource))
         })
     })?;
+
     let replaced = pod_history::replaced(&before, &pod_history::pods(context)?);
     ensure!(replaced.len() == before.len(), "replaced pods: {replaced:?}");
     Ok(())

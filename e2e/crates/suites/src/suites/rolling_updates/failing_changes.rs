@@ -25,6 +25,7 @@ pub fn run(context: &Context, report: &mut Report) {
             )
         },
     );
+
     report.test(
         "options that the JVM refuses: one pod, halted, reverting recovers",
         || {
@@ -39,6 +40,7 @@ pub fn run(context: &Context, report: &mut Report) {
             )
         },
     );
+
     report.test(
         "memory that doesn't suffice: one pod, halted, reverting recovers",
         || {
@@ -53,6 +55,7 @@ pub fn run(context: &Context, report: &mut Report) {
             )
         },
     );
+
     report.test(
         "an identity provider that isn't there: one pod fails, and the status quotes Kafka's error",
         || {
@@ -62,6 +65,7 @@ pub fn run(context: &Context, report: &mut Report) {
             let oauth = json!({"jwksEndpoint": format!("{issuer}/keys"), "issuer": issuer, "audience": ["kafka"]});
             let oauth = json!({"name": "oauth", "port": 9099, "authentication": {"type": "OAuth", "oauth": oauth}});
             let bad: Vec<Value> = good.iter().cloned().chain([oauth]).collect();
+
             broken(
                 context,
                 &Change {
@@ -73,6 +77,7 @@ pub fn run(context: &Context, report: &mut Report) {
             )
         },
     );
+
     report.test(
         "a value that Kafka refuses while it runs: said in its words, nothing restarts",
         || refused(context),
@@ -89,20 +94,24 @@ fn refused(context: &Context) -> Result<()> {
     // A list of `host:count`. Only Kafka checks its form.
     const KEY: &str = "max.connections.per.ip.overrides";
     let before = pod_history::pods(context)?;
+
     under_load(context, "refused", |_| {
         change(context, &json!({"tuning": {"config": {KEY: "nobody"}}}))?;
         let says = wait(context, "Kafka refuses it", Duration::from_mins(1), |resource| {
             reason(resource).as_deref() == Some("ConfigRefused")
         })?;
+
         let message = diagnosis::condition(&says, "Stalled")
             .map(Value::to_string)
             .unwrap_or_default();
         say(&message);
         ensure!(message.contains(KEY), "{message}");
         sleep(Duration::from_secs(10));
+
         let generation = change(context, &json!({"tuning": {"config": {KEY: null}}}))?;
         settled(context, generation).map(drop)
     })?;
+
     let replaced = pod_history::replaced(&before, &pod_history::pods(context)?);
     ensure!(replaced.is_empty(), "replaced pods: {replaced:?}");
     ensure!(
@@ -131,20 +140,24 @@ struct Change {
 fn broken(context: &Context, change: &Change) -> Result<()> {
     let before = pod_history::pods(context)?;
     let since = Timestamp::now();
+
     under_load(context, &format!("bad-{}", change.name), |_| {
         super::fixture::change(context, &change.bad)?;
         let halted = wait(context, "the roll is halted", Duration::from_mins(3), |resource| {
             reason(resource).as_deref() == Some("RolloutHalted")
         })?;
+
         let told = diagnosis::summary(&halted);
         say(&told);
         ensure!(told.contains(change.says), "{:?} isn't told", change.says);
         sleep(Duration::from_secs(15));
         let replaced = pod_history::replaced(&before, &pod_history::pods(context)?);
         ensure!(replaced.len() == 1, "pods that are hit: {replaced:?}");
+
         let generation = super::fixture::change(context, &change.good)?;
         settled(context, generation).map(drop)
     })?;
+
     let replaced = pod_history::replaced(&before, &pod_history::pods(context)?);
     ensure!(replaced.len() == 1, "replaced pods: {replaced:?}");
     let taken = pod_history::taken(context, since)?;

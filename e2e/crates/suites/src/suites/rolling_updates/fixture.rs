@@ -41,6 +41,7 @@ pub fn resource_to_apply() -> Value {
             "resources": {"requests": {"cpu": "50m", "memory": "512Mi"}, "limits": {"memory": "1Gi"}},
         })
     };
+
     serde_json::json!({
         "apiVersion": "productionkafka.dev/v1alpha1",
         "kind": "ProductionKafka",

@@ -28,6 +28,7 @@ fn lost(context: &Context) -> Result<()> {
     let admin = ["pod", "admin", "--ignore-not-found", "--force", "--grace-period=0"];
     context.kubectl(&[&["-n", NAMESPACE, "delete"][..], &admin].concat())?;
     let since = Timestamp::now();
+
     under_load(context, "lost", |_| {
         let mut machine = Machine::pick(context)?;
         let pods = machine.kafka_pods()?;
@@ -37,6 +38,7 @@ fn lost(context: &Context) -> Result<()> {
         wait(context, "the machine is missed", NOTICED, |resource| {
             nodes(resource).contains(&missed)
         })?;
+
         let generation = ask_for_restart(context)?;
         for pod in &pods {
             context.kubectl(&["-n", NAMESPACE, "delete", "pod", pod, "--wait=false"])?;
@@ -45,20 +47,24 @@ fn lost(context: &Context) -> Result<()> {
             nodes(resource).contains(OUT_OF_SERVICE)
         })?;
         say(&diagnosis::summary(&says));
+
         let replaced = pod_history::replaced(&before, &pod_history::pods(context)?);
         ensure!(replaced.is_empty(), "replaced pods: {replaced:?}");
         let taken = pod_history::taken(context, since)?;
         ensure!(taken.is_empty(), "pods taken away: {taken:?}");
+
         machine.declare_off()?;
         context.wait_until("Kubernetes frees the pods", NOTICED, || {
             let replaced = pod_history::replaced(&before, &pod_history::pods(context)?);
             Ok((replaced.len() == pods.len()).then_some(()))
         })?;
+
         machine.start()?;
         context.wait_until("all is back", ROLLED, || {
             Ok(all_new(context, &before, generation)?.then_some(()))
         })
     })?;
+
     let taken = pod_history::taken(context, since)?;
     ensure!(
         taken.len() == before.len() - 2 && taken.values().all(|times| *times == 1),
@@ -94,6 +100,7 @@ impl<'a> Machine<'a> {
             let name = |pod: &Value| pod.pointer("/spec/nodeName").and_then(Value::as_str).map(str::to_owned);
             taken.extend(diagnosis::items(&list).iter().filter_map(name));
         }
+
         let name = (1..=3)
             .map(|number| format!("node-{number}"))
             .find(|name| !taken.contains(name));

@@ -41,6 +41,7 @@ fn run(context: &Context) -> Result<Report> {
         );
         return Ok(report);
     }
+
     resources::clean(context, NAMESPACE)?;
     let from_release = released_operator::is_selected(&report);
     let mut follows = false;
@@ -48,6 +49,7 @@ fn run(context: &Context) -> Result<Report> {
         follows = from_release && released_operator::start(context, FIRST_RELEASE, &resource_to_apply())?;
         if follows { Ok(()) } else { start(context) }
     });
+
     if up {
         if follows {
             released_operator::run(context, &mut report);
@@ -72,5 +74,6 @@ fn run(context: &Context) -> Result<Report> {
         }
         zones::run(context, &mut report);
     }
+
     resources::end(context, NAMESPACE, report)
 }

@@ -36,6 +36,7 @@ pub fn run(context: &Context, report: &mut Report) {
 fn killed(context: &Context) -> Result<()> {
     let before = pod_history::pods(context)?;
     let since = Timestamp::now();
+
     let kills = under_load(context, "killed", |_| {
         let generation = ask_for_restart(context)?;
         let kills = killed_through(context, KILLS, || all_new(context, &before, generation))?;
@@ -44,6 +45,7 @@ fn killed(context: &Context) -> Result<()> {
         })?;
         Ok(kills)
     })?;
+
     say(&format!("the operator was killed {kills} times"));
     ensure!(kills > 1, "the operator was killed {kills} times only");
     let taken = pod_history::taken(context, since)?;
@@ -78,16 +80,19 @@ fn disturbed(context: &Context) -> Result<()> {
         ..Load::new("disturbed")
     };
     let ledger = Ledger::start(context, NAMESPACE, CLUSTER, load)?;
+
     let generation = ask_for_restart(context)?;
     let killed = kill_others(context, &before);
     let over = context.wait_until("the roll is over", super::fixture::ROLLED, || {
         Ok(all_new(context, &before, generation)?.then_some(()))
     });
+
     let report = ledger.finish()?;
     super::fixture::evidence(&report);
     let killed = killed?;
     over?;
     report.verdict()?;
+
     let evictions = pod_history::evictions(context, since)?;
     for Away { pod, from, to } in killed {
         say(&format!("{pod} was killed and away until {to}"));
@@ -115,11 +120,13 @@ fn kill_others(context: &Context, before: &pod_history::Pods) -> Result<Vec<Away
             let is_new = |pod: &&String| now.get(*pod).is_some_and(|now| before.get(*pod) != Some(now));
             Ok(old.iter().copied().find(is_new))
         })?;
+
         let other = brokers.iter().copied().rfind(|pod| *pod != restarting);
         let pod = other.context("another broker")?;
         old.retain(|name| ![pod, restarting].contains(name));
         let from = Timestamp::now();
         context.kubectl(&["-n", NAMESPACE, "delete", "pod", pod, "--force", "--grace-period=0"])?;
+
         let to = context.wait_until("the killed broker is back", Duration::from_mins(3), || {
             let pod = context.kubectl_json(&["-n", NAMESPACE, "get", "pod", pod])?;
             Ok(ready_since(&pod).filter(|since| *since > from))
@@ -180,6 +187,7 @@ pub(in crate::suites) fn kill_at_once(context: &Context) -> Result<()> {
 fn cut_off(context: &Context) -> Result<()> {
     let before = pod_history::pods(context)?;
     let since = Timestamp::now();
+
     let mut wall = Wall::build(context)?;
     let config = json!({"group.initial.rebalance.delay.ms": "2500"});
     let generation = change(context, &json!({"tuning": {"config": config}}))?;
@@ -192,11 +200,13 @@ fn cut_off(context: &Context) -> Result<()> {
             blocked.is_some_and(|text| text.contains("reached"))
         },
     )?;
+
     sleep(Duration::from_secs(if context.full { 300 } else { 20 }));
     let replaced = pod_history::replaced(&before, &pod_history::pods(context)?);
     ensure!(replaced.is_empty(), "replaced while cut off: {replaced:?}");
     ensure!(pod_history::taken(context, since)?.is_empty(), "pods were taken away");
     say(&diagnosis::summary(&says));
+
     wall.fall()?;
     settled(context, generation)?;
     let replaced = pod_history::replaced(&before, &pod_history::pods(context)?);

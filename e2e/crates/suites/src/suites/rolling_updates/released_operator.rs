@@ -45,6 +45,7 @@ pub fn run(context: &Context, report: &mut Report) {
 /// work together.
 fn reserve_principals(context: &Context) -> Result<()> {
     let since = Timestamp::now();
+
     under_load(context, "principals", |_| {
         let request = "productionkafka.dev/reserve-principals=true";
         context.kubectl(&["-n", NAMESPACE, "annotate", "pk", CLUSTER, request])?;
@@ -60,6 +61,7 @@ fn reserve_principals(context: &Context) -> Result<()> {
         })
         .map(drop)
     })?;
+
     let taken = pod_history::taken(context, since)?;
     ensure!(
         taken.len() == 6 && taken.values().all(|times| *times == 2),
@@ -78,6 +80,7 @@ fn kept(context: &Context) -> Result<Kept> {
         "the cluster id".into(),
         id.context("the status has a cluster id")?.to_string(),
     );
+
     for secret in owned(context, "secrets")? {
         let data = secret.get("data").and_then(Value::as_object).into_iter().flatten();
         // Client settings may change between versions. The credentials are in other keys. The certificate of client
@@ -88,6 +91,7 @@ fn kept(context: &Context) -> Result<Kept> {
             kept.insert(format!("key {key} of Secret {}", name(&secret)), value.to_string());
         }
     }
+
     for claim in owned(context, "persistentvolumeclaims")? {
         let uid = claim.pointer("/metadata/uid").map(Value::to_string).unwrap_or_default();
         kept.insert(format!("claim {}", name(&claim)), uid);
@@ -115,12 +119,14 @@ pub fn upgrade(context: &Context) -> Result<()> {
 pub fn replace_operator(context: &Context, soak: &str, replace: impl Fn() -> Result<()>) -> Result<()> {
     let (before, pods) = (kept(context)?, pod_history::pods(context)?);
     ensure!(before.len() > 12, "too little to keep: {:?}", before.keys());
+
     under_load(context, &format!("released-{soak}"), |_| {
         replace()?;
         // Only the new operator can have observed this generation.
         let generation = change(context, &json!({"upgrade": {"soak": soak}}))?;
         settled(context, generation).map(drop)
     })?;
+
     let after = kept(context)?;
     let lost: Vec<&String> = before
         .iter()
@@ -128,6 +134,7 @@ pub fn replace_operator(context: &Context, soak: &str, replace: impl Fn() -> Res
         .map(|(what, _)| what)
         .collect();
     ensure!(lost.is_empty(), "not as the released operator left it: {lost:?}");
+
     let replaced = pod_history::replaced(&pods, &pod_history::pods(context)?);
     say(&format!("{} of {} pods restarted", replaced.len(), pods.len()));
     let reasons = reasons(context)?;

@@ -80,11 +80,14 @@ fn setting(context: &Context) -> Result<()> {
     removed_user(context)?;
     let before = pod_history::pods(context)?;
     let since = Timestamp::now();
+
     let unchanged = dry_run::merged(context, (NAMESPACE, CLUSTER), &json!({}))?;
     ensure!(unchanged.exit_code == 0, "planned of no change: {}", unchanged.text());
+
     let config = json!({"group.initial.rebalance.delay.ms": "1500"});
     let planned = dry_run::merged(context, (NAMESPACE, CLUSTER), &json!({"tuning": {"config": config}}))?;
     ensure!(planned.exit_code == 2, "planned: {}", planned.text());
+
     let windows = json!({"windows": [tomorrow()]});
     let later = json!({"tuning": {"config": config}, "maintenance": windows});
     let held = dry_run::merged(context, (NAMESPACE, CLUSTER), &later)?;
@@ -93,6 +96,7 @@ fn setting(context: &Context) -> Result<()> {
         "planned for later: {}",
         held.text()
     );
+
     under_load(context, "setting", |_| {
         change(context, &later)?;
         wait(context, "it waits for its window", Duration::from_mins(1), |resource| {
@@ -101,9 +105,11 @@ fn setting(context: &Context) -> Result<()> {
         })?;
         let early = pod_history::replaced(&before, &pod_history::pods(context)?);
         ensure!(early.is_empty(), "replaced before the window opened: {early:?}");
+
         let generation = change(context, &json!({"maintenance": {"windows": null}}))?;
         settled(context, generation).map(drop)
     })?;
+
     let replaced = pod_history::replaced(&before, &pod_history::pods(context)?);
     let brokers = replaced.iter().filter(|pod| pod.contains("-brokers-")).count();
     ensure!((brokers, replaced.len()) == (3, 3), "replaced pods: {replaced:?}");

@@ -28,6 +28,7 @@ pub fn run(context: &Context, report: &mut Report) {
 
 fn grown(context: &Context) -> Result<()> {
     let before = pod_history::pods(context)?;
+
     under_load(context, "grow", |_| {
         let generation = pool(context, 5, &[])?;
         settled(context, generation)?;
@@ -37,6 +38,7 @@ fn grown(context: &Context) -> Result<()> {
             !here.contains_key(&104),
             "replicas moved without being asked for: {here:?}"
         );
+
         let begun = Instant::now();
         ask_for_balance(context)?;
         let done = wait(context, "replicas are spread", MOVED, |resource| {
@@ -47,6 +49,7 @@ fn grown(context: &Context) -> Result<()> {
             begun.elapsed().as_secs_f64(),
             done.pointer("/status/rebalance").unwrap_or(&Value::Null)
         ));
+
         let counts = counts(&admin)?;
         say(&format!("replicas by broker: {counts:?}"));
         let fair = counts.values().sum::<usize>() / counts.len();
@@ -56,6 +59,7 @@ fn grown(context: &Context) -> Result<()> {
         );
         clean(&admin)
     })?;
+
     let replaced = pod_history::replaced(&before, &pod_history::pods(context)?);
     ensure!(replaced.is_empty(), "replaced pods: {replaced:?}");
     Ok(())
@@ -65,6 +69,7 @@ fn grown(context: &Context) -> Result<()> {
 /// but never brokers of two racks.
 fn together(context: &Context) -> Result<()> {
     let since = Timestamp::now();
+
     under_load(context, "together", |_| {
         let config = json!({"group.initial.rebalance.delay.ms": "3500"});
         let begun = Instant::now();
@@ -77,6 +82,7 @@ fn together(context: &Context) -> Result<()> {
         ));
         Ok(())
     })?;
+
     let racks = racks(&resource(context)?);
     let evictions = pod_history::evictions(context, since)?;
     ensure!(evictions.len() == 5, "pods taken away: {evictions:?}");
@@ -91,6 +97,7 @@ fn together(context: &Context) -> Result<()> {
     }
     say(&format!("{pairs} times two at once"));
     ensure!(pairs > 0, "one after the other: {evictions:?}");
+
     change(context, &json!({"highAvailability": {"maxUnavailable": 1}})).map(drop)
 }
 
@@ -124,6 +131,7 @@ fn refused(context: &Context) -> Result<()> {
 
 fn left(context: &Context) -> Result<()> {
     let stay = BTreeSet::from([100, 102, 104]);
+
     under_load(context, "leave", |_| {
         let begun = Instant::now();
         let generation = pool(context, 3, &[101, 103])?;
@@ -133,6 +141,7 @@ fn left(context: &Context) -> Result<()> {
                 && resource.pointer("/status/rebalance/leaving").is_none()
         })?;
         say(&format!("two brokers left in {:.1} s", begun.elapsed().as_secs_f64()));
+
         let admin = admin(context)?;
         let counts = counts(&admin)?;
         ensure!(
@@ -142,6 +151,7 @@ fn left(context: &Context) -> Result<()> {
         ensure!(admin.brokers()? == stay, "registered: {:?}", admin.brokers()?);
         clean(&admin)
     })?;
+
     let pods = pod_history::pods(context)?;
     let gone = ["101", "103"].map(|id| format!("{CLUSTER}-brokers-{id}"));
     let left = pods

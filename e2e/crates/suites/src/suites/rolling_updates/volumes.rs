@@ -110,12 +110,14 @@ fn directories(context: &Context, count: usize) -> Result<()> {
     let said = admin.tool("kafka-log-dirs.sh", "--describe")?;
     let line = said.lines().find(|line| line.starts_with('{')).unwrap_or_default();
     let said: Value = serde_json::from_str(line)?;
+
     let brokers = said
         .pointer("/brokers")
         .and_then(Value::as_array)
         .cloned()
         .unwrap_or_default();
     ensure!(brokers.len() == 3, "brokers that answer: {said}");
+
     for broker in brokers {
         let folders = broker
             .pointer("/logDirs")
@@ -137,6 +139,7 @@ fn failed(context: &Context) -> Result<()> {
         format!("{CLUSTER}-brokers-101-0"),
         format!("data-1-{CLUSTER}-brokers-101-0"),
     );
+
     under_load(context, "failed-disk", |_| {
         let folder = folder(context, &claim)?;
         context.sh(&format!(
@@ -147,6 +150,7 @@ fn failed(context: &Context) -> Result<()> {
                 "chmod 750 {folder}/kafka-log && chown 1000:1000 {folder}/kafka-log"
             ))
         };
+
         let said = wait(
             context,
             "the failed disk is named",
@@ -166,6 +170,7 @@ fn failed(context: &Context) -> Result<()> {
         });
         healed()?;
         ensure!(before == after?, "pods were replaced");
+
         let generation = generation(&resource(context)?);
         let restart = "productionkafka.dev/restart=now";
         context.kubectl(&["-n", NAMESPACE, "annotate", "pod", &pod, restart])?;
@@ -174,6 +179,7 @@ fn failed(context: &Context) -> Result<()> {
         })?;
         settled(context, generation).map(drop)
     })?;
+
     let replaced = pod_history::replaced(&before, &pod_history::pods(context)?);
     ensure!(replaced == [pod], "replaced pods: {replaced:?}");
     directories(context, 2)
@@ -200,8 +206,10 @@ fn other_class(context: &Context) -> Result<()> {
     )?;
     settled(context, generation)?;
     let former = claims(context)?;
+
     let encrypted = json!({"volumes": [{"size": "2Gi", "storageClassName": "encrypted"}], "reclaim": "Delete"});
     rolled(context, "other-class", &encrypted)?;
+
     directories(context, 1)?;
     context.wait_until("the former disks are deleted", Duration::from_mins(1), || {
         let claims = claims(context)?;
@@ -213,6 +221,7 @@ fn other_class(context: &Context) -> Result<()> {
         );
         Ok(Some(()))
     })?;
+
     // Later tests expect that volumes are kept.
     let retained = json!({"volumes": encrypted.get("volumes"), "reclaim": "Retain"});
     settled(context, brokers(context, &json!({"storage": retained}))?).map(drop)
@@ -237,7 +246,9 @@ fn kept(context: &Context, pod: &str) -> Result<()> {
             bail!("it says {next:?}")
         })
     };
+
     says("node 102")?;
+
     context.kubectl(&[
         "-n",
         NAMESPACE,
@@ -247,6 +258,7 @@ fn kept(context: &Context, pod: &str) -> Result<()> {
         "productionkafka.dev/restart=now",
     ])?;
     says("node 102 can't restart now")?;
+
     let replaced = pod_history::replaced(&before, &pod_history::pods(context)?);
     ensure!(replaced.is_empty(), "replaced pods: {replaced:?}");
     Ok(())
@@ -274,9 +286,11 @@ fn lost(context: &Context) -> Result<()> {
         context.kubectl(&words)
     };
     let before = uid()?;
+
     under_load(context, "lost-disk", |_| {
         context.kubectl(&["-n", NAMESPACE, "delete", "pvc", &claim, "--wait=false"])?;
         kept(context, &pod)?;
+
         context.kubectl(&["-n", NAMESPACE, "delete", "pod", &pod])?;
         context.wait_until("there is another disk", Duration::from_mins(2), || {
             let now = uid()?;
@@ -285,5 +299,6 @@ fn lost(context: &Context) -> Result<()> {
         let generation = generation(&resource(context)?);
         settled(context, generation).map(drop)
     })?;
+
     directories(context, 1)
 }

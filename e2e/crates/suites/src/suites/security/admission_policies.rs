@@ -59,11 +59,13 @@ pub fn protected(context: &Context) -> Result<()> {
         format!("configmap/{CLUSTER}-identity"),
     ];
     let delete = |what: &str| ["-n", NAMESPACE, "delete", what, "--dry-run=server"].map(str::to_owned);
+
     for what in needed.iter().chain([&resource]) {
         context
             .kubectl(&delete(what).each_ref().map(String::as_str))
             .context("unprotected")?;
     }
+
     protect(context, true)?;
     holds(context, true)?;
     // The policy sees the new setting only after the API server's own watch has delivered it.
@@ -74,6 +76,7 @@ pub fn protected(context: &Context) -> Result<()> {
             .is_err()
             .then_some(()))
     })?;
+
     for what in &needed {
         let words = delete(what);
         refused(
@@ -94,9 +97,11 @@ pub fn protected(context: &Context) -> Result<()> {
         "is protected from deletion",
     )?;
     kept_from_updates(context)?;
+
     // Objects that the operator recreates may be deleted.
     let words = delete(&format!("secret/{CLUSTER}-operator-tls"));
     context.kubectl(&words.each_ref().map(String::as_str))?;
+
     protect(context, false)?;
     holds(context, false)?;
     context
@@ -124,6 +129,7 @@ fn kept_from_updates(context: &Context) -> Result<()> {
         (&identity, labels("productionkafka.dev/cluster", Value::Null)),
         (&identity, json!({"data": null}).to_string()),
     ];
+
     let patch = |what: &str, patch: &str| {
         let words = [
             "-n",
@@ -137,6 +143,7 @@ fn kept_from_updates(context: &Context) -> Result<()> {
         ];
         words.map(str::to_owned)
     };
+
     for (what, change) in &lost {
         let words = patch(what, change);
         refused(
@@ -145,6 +152,7 @@ fn kept_from_updates(context: &Context) -> Result<()> {
             "belongs to ProductionKafka orders, which is protected",
         )?;
     }
+
     let size = json!({"spec": {"resources": {"requests": {"storage": "9Gi"}}}}).to_string();
     for (what, change) in [
         (&claim, size),
@@ -201,6 +209,7 @@ fn confined(context: &Context) -> Result<()> {
     context.kubectl(&["create", "namespace", OPEN])?;
     context.kubectl(&["-n", OPEN, "create", "serviceaccount", "admin"])?;
     checked(context)?;
+
     let account = format!("--as={}", install::ACCOUNT);
     let all = tries();
     let outcomes = all.iter().map(|(what, object, because)| {
@@ -216,6 +225,7 @@ fn confined(context: &Context) -> Result<()> {
         .map(|error| format!("{error:#}"))
         .collect();
     ensure!(through.is_empty(), "{}", through.join("\n"));
+
     with_file(&job(&[]), |path| {
         let words = ["create", "--dry-run=server", "-f", path, &account];
         context.kubectl(&words).map(drop)
@@ -223,6 +233,7 @@ fn confined(context: &Context) -> Result<()> {
     .context("a harmless Job of its own")?;
     changed_by_others(context, &account).context("an object that somebody has changed")?;
     say(&format!("{} attempts in the operator's name refused", all.len() + 6));
+
     context.delete_namespace(OPEN)
 }
 
@@ -238,15 +249,18 @@ fn foreign_objects(context: &Context, account: &str) -> Result<()> {
         let words = [&["-n", NAMESPACE, "--dry-run=server", account], words].concat();
         refused(context, &words, because)
     };
+
     let foreign = "only touch objects with the label";
     dry(&["delete", "configmap/kube-root-ca.crt"], foreign)?;
     let labelled = json!({"metadata": {"labels": BTreeMap::from(LABELS)}}).to_string();
     dry(&["patch", "configmap", "kube-root-ca.crt", "-p", &labelled], foreign)?;
+
     // The CA of another Kafka operator may have the same name.
     let (name, authority) = ("secret/shop-cluster-ca", "--from-literal=ca.key=x");
     context.kubectl(&["-n", OPEN, "create", "secret", "generic", "shop-cluster-ca", authority])?;
     let words = ["-n", OPEN, "patch", name, "--dry-run=server", "-p", &labelled, account];
     refused(context, &words, foreign)?;
+
     let spec = json!({"spec": {"maintenance": {"paused": true}}}).to_string();
     dry(
         &["patch", &format!("pk/{CLUSTER}"), "--type=merge", "-p", &spec],
@@ -286,12 +300,14 @@ fn changed_by_others(context: &Context, account: &str) -> Result<()> {
     });
     let set = json!({"replicas": 0, "serviceName": "x", "selector": {"matchLabels": selector},
         "template": {"metadata": {"labels": selector}, "spec": pod}});
+
     for (kind, spec) in [(("v1", "Service"), service), (("apps/v1", "StatefulSet"), set)] {
         context.apply(&object(kind, &spec).to_string())?;
         let what = format!("{}/intruder", kind.1);
         let words = ["-n", OPEN, "annotate", &what, "a=b", "--dry-run=server", account];
         context.kubectl(&words)?;
     }
+
     let more = json!({"spec": {"externalIPs": ["192.0.2.1", "192.0.2.2"]}}).to_string();
     let words = [
         "-n",
@@ -320,13 +336,16 @@ fn images(context: &Context) -> Result<()> {
     };
     let digest = "a".repeat(64);
     let others = "images of these registries and repositories only";
+
     context.wait_until("the list is in force", std::time::Duration::from_secs(30), || {
         Ok(run("docker.io/other/kafka").is_err().then_some(()))
     })?;
+
     for image in ["", ":4.3.1", "/x", &format!("@sha256:{digest}")] {
         run(&format!("docker.io/apache/kafka{image}"))?;
     }
     run("docker.io/library/kafka:4.3.1")?;
+
     for image in [
         "docker.io/apache/kafka-x:1",
         "docker.io/apache/kafkas",

@@ -136,6 +136,7 @@ fn held(context: &Context) -> Result<()> {
     for (name, cascade) in CLUSTERS.into_iter().zip(["background", "foreground"]) {
         delete(context, (NAME, name), cascade)?;
     }
+
     for name in CLUSTERS {
         context.wait_until(&format!("{name} is held, with all that it has"), TIME_LIMIT, || {
             let resource = resource(context, name)?.context("it's gone")?;
@@ -144,6 +145,7 @@ fn held(context: &Context) -> Result<()> {
             Ok((said && whole).then_some(()))
         })?;
     }
+
     let sets = owned(context, "orders", "statefulsets")?;
     // Longer than the garbage collector takes, and than the interval of the operator's checks.
     std::thread::sleep(Duration::from_secs(12));
@@ -157,6 +159,7 @@ fn held(context: &Context) -> Result<()> {
             "{name} lost StatefulSets"
         );
     }
+
     let free = json!({"spec": {"maintenance": {"deletionProtection": false}}}).to_string();
     context.kubectl(&["-n", NAME, "patch", "pk", "orders", "--type=merge", "-p", &free])?;
     context.wait_until("it's let go, and its volumes stay", TIME_LIMIT, || {
@@ -164,6 +167,7 @@ fn held(context: &Context) -> Result<()> {
         Ok((gone && owned(context, "orders", "pvc")?.len() == 4).then_some(()))
     })?;
     ensure!(resource(context, "readings")?.is_some(), "the other one went along");
+
     let since = std::time::Instant::now();
     context.delete_namespace(NAME)?;
     say(&format!(
@@ -197,6 +201,7 @@ fn uninstalled(context: &Context) -> Result<()> {
         Ok((fixture::pods(context)?, uids))
     };
     let before = kept()?;
+
     for chart in [RELEASE, "productionkafka-crds"] {
         let words = [
             "helm",
@@ -211,6 +216,7 @@ fn uninstalled(context: &Context) -> Result<()> {
         exec::output(&mut context.command(&words)?)?;
     }
     context.wait_ready_pods(install::NAMESPACE, install::SELECTOR, 0, TIME_LIMIT)?;
+
     ensure!(kept()? == before, "something went along");
     context.kubectl(&["-n", NAMESPACE, "get", "pk", CLUSTER])?;
     by_hand(context)

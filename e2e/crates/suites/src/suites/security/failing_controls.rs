@@ -90,6 +90,7 @@ fn rights(context: &Context) -> Result<()> {
         ],
     });
     create(context, &role)?;
+
     let account = format!("--serviceaccount={}:productionkafka", install::NAMESPACE);
     context.kubectl(&[
         "create",
@@ -131,6 +132,7 @@ fn conditions(context: &Context) -> Result<()> {
             _ => {}
         }
     }
+
     let patch = json!({"status": {"conditions": conditions}}).to_string();
     let words = [
         "-n",
@@ -190,6 +192,7 @@ fn intruder(broker: &Value) -> Result<Value> {
     ] {
         fields.insert(field.to_owned(), value);
     }
+
     for volume in spec
         .pointer_mut("/volumes")
         .and_then(Value::as_array_mut)
@@ -200,6 +203,7 @@ fn intruder(broker: &Value) -> Result<Value> {
             *name = json!(CONFIGURATION);
         }
     }
+
     let container = spec
         .pointer_mut("/containers/0")
         .and_then(Value::as_object_mut)
@@ -211,6 +215,7 @@ fn intruder(broker: &Value) -> Result<Value> {
         {"name": "KAFKA_JMX_OPTS", "value": "-Dcom.sun.management.jmxremote.port=9999"},
     ]);
     container.insert("env".into(), environment);
+
     Ok(json!({
         "apiVersion": "v1", "kind": "Pod",
         "metadata": {"name": INTRUDER, "namespace": NAMESPACE, "labels": broker.pointer("/metadata/labels")},
@@ -241,9 +246,11 @@ fn restore(context: &Context) -> Result<()> {
         .concat();
         context.kubectl(&words).map(drop)
     };
+
     gone(&["pod", INTRUDER])?;
     gone(&["configmap", CONFIGURATION])?;
     context.kubectl(&["delete", "clusterrolebinding,clusterrole", ROLE, "--ignore-not-found"])?;
+
     merge(context, &in_sync(2))?;
     context.restricted_namespace(NAMESPACE)?;
     read_only(context, true)?;

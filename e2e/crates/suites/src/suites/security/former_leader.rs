@@ -89,6 +89,7 @@ fn try_to_delete(context: &Context, token: &str) -> Result<String> {
         "-o",
         "jsonpath={.clusters[0].cluster.server}",
     ])?;
+
     // Pass the token on standard input, because errors include the command's arguments.
     let access = json!({
         "clusters": [{"name": "it", "cluster": {"server": server.trim(), "insecure-skip-tls-verify": true}}],
@@ -96,6 +97,7 @@ fn try_to_delete(context: &Context, token: &str) -> Result<String> {
         "contexts": [{"name": "it", "context": {"cluster": "it", "user": "it"}}],
         "current-context": "it",
     });
+
     let pod = format!("pod/{CLUSTER}-brokers-100-0");
     let words = [
         "kubectl",

@@ -31,6 +31,7 @@ fn freeze(context: &Context) -> Result<()> {
         json!({"apiVersion": "admissionregistration.k8s.io/v1", "kind": kind, "metadata": {"name": POLICY}, "spec": spec})
             .to_string()
     };
+
     let evictions =
         json!({"apiGroups": [""], "apiVersions": ["v1"], "resources": ["pods/eviction"], "operations": ["CREATE"]});
     let policy = json!({
@@ -40,6 +41,7 @@ fn freeze(context: &Context) -> Result<()> {
     context.apply(&named("ValidatingAdmissionPolicy", policy))?;
     let binding = json!({"policyName": POLICY, "validationActions": ["Deny"]});
     context.apply(&named("ValidatingAdmissionPolicyBinding", binding))?;
+
     let pod = format!("{CLUSTER}-brokers-101-0");
     let eviction = json!({"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": pod, "namespace": NAMESPACE},
         "deleteOptions": {"dryRun": ["All"]}});
@@ -65,6 +67,7 @@ type Pods = std::collections::BTreeMap<String, (String, String)>;
 
 fn waits(context: &Context) -> Result<Pods> {
     let (before, pod) = (pods(context)?, format!("{CLUSTER}-brokers-102-0"));
+
     context.kubectl(&[
         "-n",
         NAMESPACE,
@@ -73,17 +76,20 @@ fn waits(context: &Context) -> Result<Pods> {
         &pod,
         "productionkafka.dev/restart=now",
     ])?;
+
     let told = context.wait_until("the refusal is told", TIME_LIMIT, || {
         let next = said(context, "nextAction")?;
         Ok((next.starts_with("wait: ") && next.contains(WORDS)).then_some(next))
     })?;
     say(&told);
+
     std::thread::sleep(WATCHED / 2);
     let since = Timestamp::now();
     std::thread::sleep(WATCHED);
     ensure!(pods(context)? == before, "a pod went");
     let blocked = said(context, "rollout.blockedBy[0]")?;
     ensure!(blocked.contains(WORDS), "blocked by {blocked:?}");
+
     if let Some(audit) = &context.audit {
         let entries = audit.since(since, install::ACCOUNT)?;
         let asked = entries

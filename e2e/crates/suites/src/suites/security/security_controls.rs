@@ -67,6 +67,7 @@ fn verified(context: &Context) -> Result<()> {
     let (code, failed, _) = judged(context, "")?;
     ensure!(failed == BTreeSet::from([8, 21, 43]), "{failed:?} failed");
     ensure!(code == 3, "it ended with {code}");
+
     context.kubectl(&["annotate", "--overwrite", CLASS, &format!("{VOUCHED}=a test")])?;
     // The operator reads StorageClasses when the cluster's resource changes.
     super::admission_policies::protect(context, true)?;
@@ -74,6 +75,7 @@ fn verified(context: &Context) -> Result<()> {
         let resource = context.kubectl_json(&["-n", NAMESPACE, "get", "pk", CLUSTER])?;
         Ok((fixture::reason(&resource, "EncryptedAtRest") == "ShownByStorageClass").then_some(()))
     })?;
+
     let (code, failed, open) = judged(context, "8")?;
     ensure!(
         failed == BTreeSet::from([8]) && code == 0,

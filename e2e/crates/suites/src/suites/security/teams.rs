@@ -25,6 +25,7 @@ fn tries(context: &Context) -> Result<()> {
     let path = paths::repository().join("examples/teams.yaml");
     let text = std::fs::read_to_string(&path).with_context(|| format!("read {}", path.display()))?;
     context.apply(&text.replace("namespace: kafka\n", &format!("namespace: {NAMESPACE}\n")))?;
+
     let topic = |name: &str, spec: &Value| object(NAMESPACE, ("KafkaTopic", name), json!({"cluster": CLUSTER}), spec);
     let scram = json!({"type": "ScramSha512"});
     let user = |name: &str, spec: &Value| {
@@ -34,6 +35,7 @@ fn tries(context: &Context) -> Result<()> {
     let reads = |topic: &str| json!({"roles": [{"type": "Consumer", "topic": {"name": topic}, "group": {"name": "billing-x"}}]});
     let cluster = json!({"acls": [{"resource": {"type": "Cluster"}, "operations": ["Alter"]}]});
     let outsider = json!({"authentication": {"type": "External", "principalName": "shipping-app"}});
+
     let refused = [
         (
             topic("shipping-orders", &json!({})),
@@ -48,11 +50,13 @@ fn tries(context: &Context) -> Result<()> {
         (user("billing-app", &cluster), "spec.acls may name"),
         (user("billing-app", &outsider), "credentials that the operator makes"),
     ];
+
     // A new policy takes effect after a short delay.
     context.wait_until("the policies are in force", std::time::Duration::from_secs(60), || {
         let first = refused.iter().all(|(object, _)| create(context, object).is_err());
         Ok(first.then_some(()))
     })?;
+
     for (object, because) in &refused {
         let said = create(context, object)
             .err()
@@ -60,6 +64,7 @@ fn tries(context: &Context) -> Result<()> {
             .unwrap_or_default();
         ensure!(said.contains(because), "{object}: not {because:?} but {said:?}");
     }
+
     create(context, &topic("billing-orders", &json!({})))?;
     create(context, &user("billing-app", &reads("billing-orders")))?;
     Ok(())

@@ -41,17 +41,21 @@ fn definition(context: &Context) -> Result<()> {
     protect(context, true)?;
     holds(context, true)?;
     let before = fixture::pods(context)?;
+
     context.kubectl(&["delete", DEFINITION, "--wait=false"])?;
     is_held(context)?;
+
     // Longer than the interval of the operator's checks.
     std::thread::sleep(Duration::from_secs(8));
     let cluster = context.kubectl_json(&["-n", NAMESPACE, "get", "pk", CLUSTER])?;
     ensure!(diagnosis::holds(&cluster, "Ready"), "{}", diagnosis::summary(&cluster));
     ensure!(fixture::pods(context)? == before, "pods restarted: {before:?} before");
+
     taken_back(context, || {
         context.kubectl(&["wait", DEFINITION, "--for=delete", "--timeout=60s"])?;
         context.install_chart(CHART, install::NAMESPACE, "")
     })?;
+
     // Policies that refer to resources of the CRD must find those of the new one.
     context.wait_until("the protection is in force again", TIME_LIMIT, || {
         protect(context, false)?;
@@ -72,6 +76,7 @@ fn taken_back(context: &Context, definitions: impl FnOnce() -> Result<()>) -> Re
     let mut saved = context.kubectl_json(&["-n", NAMESPACE, "get", "pk", CLUSTER])?;
     let uid = saved.pointer("/metadata/uid").cloned();
     keep(&mut saved, &["name", "namespace"]);
+
     install::scale(context, 0)?;
     protect(context, false)?;
     delete(context, (NAMESPACE, CLUSTER), "orphan")?;
@@ -80,14 +85,17 @@ fn taken_back(context: &Context, definitions: impl FnOnce() -> Result<()>) -> Re
         let owned = |object: &Value| object.pointer("/metadata/ownerReferences/0/uid") == uid.as_ref();
         Ok((!diagnosis::items(&list).iter().any(owned)).then_some(()))
     })?;
+
     let cluster = format!("pk/{CLUSTER}");
     release(context, NAMESPACE, CLUSTER)?;
     context.kubectl(&["-n", NAMESPACE, "wait", &cluster, "--for=delete", "--timeout=30s"])?;
+
     definitions()?;
     context.apply(&saved.to_string())?;
     protect(context, false)?;
     install::scale(context, 1)?;
     fixture::settled(context)?;
+
     ensure!(fixture::pods(context)? == before, "pods restarted: {before:?} before");
     say(&format!(
         "{} pods run on under the resource that was applied again",

@@ -21,6 +21,7 @@ pub fn judged(context: &Context, except: &str) -> Result<(i64, BTreeSet<u64>, BT
         "--ignore-not-found",
         "--grace-period=1",
     ])?;
+
     context.apply(&pod(except).to_string())?;
     let code = context.wait_until("the command has ended", Duration::from_mins(1), || {
         let pod = context.kubectl_json(&["-n", NAMESPACE, "get", "pod", POD])?;
@@ -32,10 +33,12 @@ pub fn judged(context: &Context, except: &str) -> Result<(i64, BTreeSet<u64>, BT
             None => bail!("{:?}", pod.pointer("/status/phase")),
         }
     })?;
+
     let text = context.kubectl(&["-n", NAMESPACE, "logs", POD])?;
     let output: Value = serde_json::from_str(&text).with_context(|| text.clone())?;
     let controls = output.get("controls").and_then(Value::as_array).context("controls")?;
     ensure!(controls.len() == 52, "{} controls", controls.len());
+
     let of = |verdict: &str| -> BTreeSet<u64> {
         let all = controls.iter().filter(|control| control["verdict"] == verdict);
         all.filter_map(|control| control["id"].as_u64()).collect()

@@ -86,13 +86,16 @@ pub fn run(context: &Context, clients: &Clients<'_>, report: &mut Report) {
         evidence("500 records written and read with SCRAM-SHA-512 over TLS");
         Ok(())
     });
+
     report.test("the mTLS user writes to its listener", || {
         let line = format!("echo mtls | {}", producer(MTLS, "client.properties", "payments"));
         says_nothing_of_errors(&clients.app.attempt(60, &line)?)
     });
+
     report.test("a plaintext connection fails", || {
         refused(&clients.app, "9094", "plaintext.properties", "", &[ALERT_AS_SIZE])
     });
+
     report.test("TLS without credentials fails", || {
         refused(&clients.app, "9094", "anonymous.properties", "", &NO_ANSWER)?;
         refused(
@@ -103,11 +106,14 @@ pub fn run(context: &Context, clients: &Clients<'_>, report: &mut Report) {
             &["certificate_required", "bad_certificate"],
         )
     });
+
     report.test("a wrong password fails", || {
         let reasons = ["SaslAuthenticationException", "invalid credentials"];
         refused(&clients.app, "9094", "wrong.properties", "", &reasons)
     });
+
     report.test("TLS 1.1 fails, refused by the broker", || tls11(&clients.app));
+
     permissions(context, clients, report);
 }
 
@@ -115,6 +121,7 @@ fn permissions(context: &Context, clients: &Clients<'_>, report: &mut Report) {
     report.test("the user may not write to another topic", || {
         context.apply(&other_topic())?;
         super::setup::wait_topics_and_users(context)?;
+
         let attempt = clients.app.attempt(
             60,
             &format!("echo x | {}", producer(SCRAM, "client.properties", "salaries")),
@@ -133,6 +140,7 @@ fn permissions(context: &Context, clients: &Clients<'_>, report: &mut Report) {
         );
         Ok(())
     });
+
     report.test("the user may not join another group", || {
         let line = consumer(SCRAM, "client.properties", "payments", "billing");
         let attempt = clients.app.attempt(60, &format!("{line} --timeout-ms 15000"))?;
@@ -141,6 +149,7 @@ fn permissions(context: &Context, clients: &Clients<'_>, report: &mut Report) {
             &["GroupAuthorizationException", "Not authorized to access group: billing"],
         )
     });
+
     report.test("the user may not create topics", || {
         let line = format!(
             "{BIN}/kafka-topics.sh --bootstrap-server $(cat {SCRAM}/bootstrap.servers) \
@@ -172,6 +181,7 @@ fn tls11(app: &Client<'_>) -> Result<()> {
         "the same without TLS 1.1 fails too: {}",
         control.tail()
     );
+
     let attempt = app.attempt(60, &api_versions("9094", "tls11.properties", java))?;
     if attempt.text.contains("No appropriate protocol") {
         bail!(
@@ -180,6 +190,7 @@ fn tls11(app: &Client<'_>) -> Result<()> {
         );
     }
     attempt.refused_with(&["protocol_version"])?;
+
     let alert = attempt
         .text
         .lines()

@@ -63,6 +63,7 @@ pub fn run(context: &Context, report: &mut Report) {
         );
         return;
     }
+
     for shape in &SHAPES {
         let check = || {
             let result = runs(context, shape);
@@ -86,14 +87,17 @@ fn runs(context: &Context, shape: &Shape) -> Result<()> {
     let applied = Instant::now();
     let resource = resources::wait_ready(context, NAMESPACE, &format!("pk/{}", shape.cluster), READY)?;
     let seconds = applied.elapsed().as_secs_f64();
+
     ensure!(
         resource.pointer("/status/kafkaVersion").and_then(Value::as_str) == Some(shape.version),
         "status.kafkaVersion: {:?}",
         resource.pointer("/status/kafkaVersion")
     );
+
     context.apply(&topic(shape))?;
     resources::wait_ready(context, NAMESPACE, "pkt/used", READY)?;
     let replicas = replicas_per_disk(context, shape)?;
+
     evidence(format!(
         "{} settings of brokers, each as the operator knows it",
         settings(context, shape)?
@@ -111,6 +115,7 @@ fn settings(context: &Context, shape: &Shape) -> Result<usize> {
     let known = include_str!("../../../../../../src/model/broker_keys.tsv");
     let refused = include_str!("../../../../../../src/api/forbidden_settings.rs");
     let synonyms = include_str!("../../../../../../src/model/config_values.rs");
+
     let nodes = context.kubectl_json(&["-n", NAMESPACE, "get", "pods", "-l", NODES])?;
     let pod = diagnosis::items(&nodes)
         .first()
@@ -124,6 +129,7 @@ fn settings(context: &Context, shape: &Shape) -> Result<usize> {
         .lines()
         .filter_map(|line| line.strip_prefix("  ")?.split_once('='));
     let names: Vec<&str> = names.map(|(name, _)| name.trim()).collect();
+
     let is_known = |name: &str| known.lines().any(|line| line.split('\t').next() == Some(name));
     let is_refused = |name: &str| {
         let families = name.match_indices('.').filter_map(|(dot, _)| name.get(..=dot));
@@ -143,6 +149,7 @@ fn settings(context: &Context, shape: &Shape) -> Result<usize> {
             || words.iter().any(|word| name.contains(word))
     };
     let is_converted = |name: &str| synonyms.contains(&format!("key: \"{name}\""));
+
     let unknown: Vec<&&str> = names
         .iter()
         .filter(|name| !is_known(name) && !is_converted(name) && !is_refused(name))
@@ -151,6 +158,7 @@ fn settings(context: &Context, shape: &Shape) -> Result<usize> {
         unknown.is_empty(),
         "settings that the operator doesn't know: {unknown:?}"
     );
+
     let settable = names.iter().filter(|name| is_known(name)).count();
     ensure!(settable > 150, "{settable} of {} settings are known", names.len());
     Ok(settable)
@@ -174,6 +182,7 @@ fn replicas_per_disk(context: &Context, shape: &Shape) -> Result<Vec<Vec<usize>>
         }
         all.push(of_node);
     }
+
     let used = all.iter().flatten().all(|count| *count > 0);
     ensure!(
         all.len() == shape.nodes && used,

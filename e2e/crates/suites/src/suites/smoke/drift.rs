@@ -32,6 +32,7 @@ pub fn run(context: &Context, report: &mut Report) {
 fn each(context: &Context) -> Result<()> {
     let all = objects::children(context)?;
     ensure!(all.len() >= 20, "only {} children were found", all.len());
+
     let since = Timestamp::now();
     let (mut times, mut errors) = (Vec::new(), Vec::new());
     for child in &all {
@@ -40,12 +41,14 @@ fn each(context: &Context) -> Result<()> {
             Err(error) => errors.push(format!("{} {}: {error:#}", child.kind, child.name)),
         }
     }
+
     let entries = entries(context, since)?;
     for (seconds, child) in &mut times {
         *seconds = exact(&entries, child).unwrap_or(*seconds);
     }
     times.sort_by(|left, right| left.0.total_cmp(&right.0));
     show(&times);
+
     ensure!(
         errors.is_empty(),
         "{} of {}: {}",
@@ -70,6 +73,7 @@ pub fn delete(context: &Context, child: &Child) -> Result<f64> {
     ];
     // Reads the uid again, because the operator recreates some objects together with others.
     let old = context.kubectl(&words)?;
+
     let started = Instant::now();
     // A StatefulSet is deleted without its pod, which the new one adopts. The other objects own nothing that matters
     // here.
@@ -80,6 +84,7 @@ pub fn delete(context: &Context, child: &Child) -> Result<f64> {
         "--cascade=background"
     };
     context.kubectl(&["-n", NAMESPACE, "delete", &object, "--wait=false", cascade])?;
+
     context.wait_until("it is back", BOUND, || {
         let uid = context.kubectl(&words)?;
         Ok((!uid.is_empty() && uid != old).then_some(()))

@@ -10,6 +10,7 @@ const LISTED: &str = "watchNamespaces: [kafka, default]\nreplicas: 2\n";
 
 pub fn run(context: &Context, report: &mut Report) {
     report.test("examples pass a dry run of the API server", || examples(context));
+
     report.test("the Kustomization of the examples passes", || {
         let folder = paths::repository().join("examples");
         let words = [
@@ -22,6 +23,7 @@ pub fn run(context: &Context, report: &mut Report) {
         ];
         context.kubectl(&words).map(drop)
     });
+
     for (what, values) in [("default values", ""), ("listed namespaces", LISTED)] {
         report.test(&format!("charts with {what} pass a dry run of the API server"), || {
             for chart in ["productionkafka-crds", "productionkafka"] {
@@ -44,6 +46,7 @@ fn examples(context: &Context) -> Result<()> {
         if name == "kustomization.yaml" || path.extension().is_none_or(|extension| extension != "yaml") {
             continue;
         }
+
         let words = [
             "apply",
             "--server-side",
@@ -55,6 +58,7 @@ fn examples(context: &Context) -> Result<()> {
         context.kubectl(&words).with_context(|| format!("examples/{name}"))?;
         count += 1;
     }
+
     ensure!(count >= 3, "only {count} examples were found");
     evidence(format!("{count} files of examples/"));
     Ok(())
@@ -74,6 +78,7 @@ fn rendered(context: &Context, chart: &str, values: &str) -> Result<()> {
         "-",
     ];
     let text = exec::output_with_input(&mut context.command(&words)?, values)?;
+
     let words = [
         "kubectl",
         "apply",
@@ -84,6 +89,7 @@ fn rendered(context: &Context, chart: &str, values: &str) -> Result<()> {
         "-",
     ];
     let said = exec::output_with_input(&mut context.command(&words)?, &text)?;
+
     ensure!(!said.trim().is_empty(), "the chart renders nothing");
     evidence(format!("{chart}: {} objects", said.lines().count()));
     Ok(())

@@ -36,6 +36,7 @@ fn enforced(context: &Context) -> Result<()> {
             "a pod in {namespace} was refused"
         );
     }
+
     // Checks that the profile is enforced: a pod without a security context must be rejected.
     let Err(error) = context.kubectl(&["-n", NAMESPACE, "run", "plain", "--image=x", "--dry-run=server"]) else {
         bail!("a pod without security context is admitted in {NAMESPACE}");
@@ -66,6 +67,7 @@ fn kafka_pods(context: &Context) -> Result<()> {
         ensure!(!token, "{name} has a service account token");
         read_only(pod)?;
     }
+
     let first = text(pods.first().context("a pod")?, "/metadata/name");
     let write = [
         "-n",
@@ -80,6 +82,7 @@ fn kafka_pods(context: &Context) -> Result<()> {
         "touch /opt/kafka/x 2>&1; ls /var/run/secrets 2>&1; true",
     ];
     let said = context.kubectl(&write)?;
+
     ensure!(
         said.contains("Read-only file system"),
         "a write to /opt/kafka in {first}: {said}"

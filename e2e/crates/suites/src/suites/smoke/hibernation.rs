@@ -18,23 +18,28 @@ pub fn run(context: &Context, report: &mut Report) {
             return;
         }
     };
+
     let mut before = None;
     let stopped = report.test(
         "a hibernated cluster is Ready without Kafka's pods, and keeps its volumes and CAs",
         || {
             clients.write("evening", RECORDS)?;
             before = Some(recreate::lasting(context)?);
+
             hibernate(context, true)?;
             without_pods(context)?;
+
             reason(context, "Hibernated")?;
             let now = recreate::lasting(context)?;
             ensure!(Some(&now) == before.as_ref(), "before {before:?}, now {now:?}");
             Ok(())
         },
     );
+
     report.test("after hibernation Kafka has the same cluster id and records", || {
         hibernate(context, false)?;
         let seconds = setup::apply_and_wait(context)?;
+
         reason(context, "AllNodesRunning")?;
         let now = recreate::lasting(context)?;
         ensure!(Some(&now) == before.as_ref(), "before {before:?}, now {now:?}");

@@ -19,6 +19,7 @@ pub fn run(context: &Context, report: &mut Report) {
         context.restricted_namespace(NAMESPACE)?;
         dry_run(context, &base("valid")).map(drop)
     });
+
     report.test(
         &format!(
             "{} bad inputs are refused by the API server, with the reason",
@@ -26,11 +27,13 @@ pub fn run(context: &Context, report: &mut Report) {
         ),
         || every(&api, |case| refused_by_api(context, case, base(case.name))),
     );
+
     let count = USERS.len() + TOPICS.len();
     report.test(
         &format!("{count} bad users and topics are refused by the API server, with the reason"),
         || applications(context),
     );
+
     report.test(
         &format!("{} bad inputs are Stalled, with field and advice", operator.len()),
         || {
@@ -38,6 +41,7 @@ pub fn run(context: &Context, report: &mut Report) {
             every(&operator, |case| stalled(context, case))
         },
     );
+
     report.test("nothing was created for any of them", || nothing_created(context));
 }
 

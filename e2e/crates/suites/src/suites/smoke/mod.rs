@@ -45,6 +45,7 @@ fn run(context: &Context) -> Result<Report> {
     let mut report = Report::of(context);
     let since = Timestamp::now();
     setup::clean(context)?;
+
     let up = report.setup("charts install, the example is Ready within 5 minutes", || {
         setup::ready(context)
     });
@@ -52,6 +53,7 @@ fn run(context: &Context) -> Result<Report> {
         diagnosis::print(context, NAMESPACE, install::NAMESPACE);
         return Ok(report);
     }
+
     hardening::run(context, &mut report);
     let clients = clients::Clients::start(context)?;
     quorum::run(context, &clients, &mut report);
@@ -67,12 +69,14 @@ fn run(context: &Context) -> Result<Report> {
         report.skip("hibernation", "the next tests also stop and start all nodes: --full");
     }
     recreate::run(context, &mut report);
+
     setup::clean(context)?;
     cluster_shapes::run(context, &mut report);
     rbac::run(context, since, &mut report);
     // Must run after `rbac`, which finds forbidden requests, because a policy and a quota reject requests here.
     strict_namespace::run(context, &mut report);
     tenant_install::run(context, &mut report);
+
     if report.failed.is_empty() {
         setup::clean(context)?;
     } else {

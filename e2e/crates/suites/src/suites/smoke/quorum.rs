@@ -18,6 +18,7 @@ pub fn run(context: &Context, clients: &Clients<'_>, report: &mut Report) {
             .context("kraft.version is listed")?;
         let words: Vec<&str> = line.split_whitespace().collect();
         evidence(words.join(" "));
+
         let level = words
             .iter()
             .skip_while(|word| **word != "FinalizedVersionLevel:")
@@ -25,6 +26,7 @@ pub fn run(context: &Context, clients: &Clients<'_>, report: &mut Report) {
         ensure!(level == Some(&"1"), "the finalised level is {level:?}");
         Ok(())
     });
+
     report.test(
         "kafka-metadata-quorum: three voters with the directory ids of the identity",
         || {
@@ -34,9 +36,11 @@ pub fn run(context: &Context, clients: &Clients<'_>, report: &mut Report) {
                 "the identity holds {} directory ids",
                 expected.len()
             );
+
             let status = clients.admin.tool(TOOL, "describe --status")?;
             let voters = status_voters(&status)?;
             ensure!(voters == expected, "--status has {voters:?}, the identity {expected:?}");
+
             let replication = clients.admin.tool(TOOL, "describe --replication")?;
             let voters = replication_voters(&replication);
             ensure!(

@@ -50,6 +50,7 @@ pub fn run(context: &Context, since: Timestamp, report: &mut Report) {
             Ok(())
         },
     );
+
     let Some(audit) = &context.audit else {
         report.skip(
             "no request of the operator was forbidden",
@@ -57,6 +58,7 @@ pub fn run(context: &Context, since: Timestamp, report: &mut Report) {
         );
         return;
     };
+
     report.test("no request of the operator was forbidden", || {
         let entries = audit.since(since, install::ACCOUNT)?;
         ensure!(
@@ -64,6 +66,7 @@ pub fn run(context: &Context, since: Timestamp, report: &mut Report) {
             "the audit log holds no request of {}",
             install::ACCOUNT
         );
+
         let code =
             |entry: &crate::harness::audit::Entry| entry.response_status.as_ref().map_or(0, |status| status.code);
         let denied: Vec<String> = entries

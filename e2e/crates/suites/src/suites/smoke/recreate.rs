@@ -35,7 +35,9 @@ fn delete_and_return(context: &Context, clients: &Clients<'_>, report: &mut Repo
         || {
             clients.write("before", RECORDS)?;
             before = Some(lasting(context)?);
+
             context.kubectl(&["-n", NAMESPACE, "delete", "pk", CLUSTER, "--wait", "--timeout=120s"])?;
+
             gone(context)?;
             let map = context.kubectl(&["-n", NAMESPACE, "get", "configmap", "orders-identity", "-o", "name"])?;
             evidence(format!("6 volumes, 2 CAs and {} are left", map.trim()));
@@ -45,9 +47,11 @@ fn delete_and_return(context: &Context, clients: &Clients<'_>, report: &mut Repo
     if !deleted {
         return;
     }
+
     report.test("applied again: same cluster id, same CA, records are read", || {
         let seconds = setup::apply_and_wait(context)?;
         setup::wait_topics_and_users(context)?;
+
         let after = lasting(context)?;
         let before = before.take().context("what was before")?;
         ensure!(after == before, "before {before:?}, after {after:?}");

@@ -53,8 +53,10 @@ fn control(context: &Context, clients: &Clients<'_>) -> Result<()> {
         Ok(counts.iter().map(|(_, count)| count).sum())
     };
     let before = altered()?;
+
     let change = "--alter --entity-type topics --entity-name by-hand --add-config retention.ms=3600000";
     clients.admin.tool("kafka-configs.sh", change)?;
+
     let after = altered()?;
     ensure!(
         after > before,
@@ -71,7 +73,9 @@ fn unchanged(context: &Context, window: Duration) -> Result<()> {
     sleep(SETTLE);
     let status = setup::resource(context)?;
     let (since, before) = (Timestamp::now(), metrics::kafka_requests(context, &WRITES)?);
+
     sleep(window);
+
     let counts = metrics::kafka_requests(context, &WRITES)?;
     for (request, before, after) in std::iter::zip(before, counts).map(|(a, b)| (a.0, a.1, b.1)) {
         ensure!(
@@ -80,6 +84,7 @@ fn unchanged(context: &Context, window: Duration) -> Result<()> {
             after - before
         );
     }
+
     let Some(audit) = &context.audit else {
         evidence("no audit log on this cluster: writes to Kubernetes are not counted");
         return Ok(());
@@ -90,6 +95,7 @@ fn unchanged(context: &Context, window: Duration) -> Result<()> {
         leases > 0,
         "the audit log shows no renewal of the Lease: it does not see the operator"
     );
+
     let writes: Vec<String> = entries
         .iter()
         .filter(|entry| entry.is_write_except_lease())

@@ -35,6 +35,7 @@ fn beside(context: &Context) -> Result<()> {
             "apiVersion: kafka.strimzi.io/v1\nkind: {kind}\nmetadata: {{name: theirs, namespace: {NAMESPACE}}}\n"
         ))?;
     }
+
     for (words, expected) in [
         (["get", "kafka", "theirs"].as_slice(), "kafka.kafka.strimzi.io/theirs"),
         (&["get", "kt"], "kafkatopic.kafka.strimzi.io/theirs"),

@@ -32,21 +32,26 @@ pub fn run(context: &Context, report: &mut Report) {
         );
         return;
     }
+
     report.test("a tenant without cluster-wide permissions installs the operator", || {
         context.restricted_namespace(NAMESPACE)?;
         context.apply(PERMISSIONS)?;
+
         install(context, "")
             .err()
             .ok_or_else(|| anyhow::anyhow!("the default values need no cluster-wide permissions"))?;
+
         let values = format!(
             "watchNamespaces: [{NAMESPACE}]\nrbac: {{clusterScoped: false}}\nadmissionPolicies: {{enabled: false}}\n"
         );
         install(context, &values)?;
         context.wait_ready_pods(NAMESPACE, "app.kubernetes.io/component=operator", 1, Duration::from_mins(1))?;
+
         let selector = "-l=app.kubernetes.io/instance=tenant";
         let others = context.kubectl(&["get", "clusterroles,clusterrolebindings", selector, "-o", "name"])?;
         ensure!(others.trim().is_empty(), "the release has cluster-wide objects: {others}");
         evidence("the operator is ready: it can watch everything that it needs in its namespace");
+
         context.delete_namespace(NAMESPACE)
     });
 }

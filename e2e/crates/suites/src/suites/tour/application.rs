@@ -37,6 +37,7 @@ spec:
         for object in ["pkt/payments", "pku/shop"] {
             resources::wait_ready(context, NAMESPACE, object, Duration::from_mins(2))?;
         }
+
         let application = Self {
             context,
             client: Client::start(context, NAMESPACE, "shop", &[SECRET])?,

@@ -38,6 +38,7 @@ pub fn take_effect(context: &Context, application: &Application<'_>) -> Result<(
     let before = pod_history::pods(context)?;
     let admin = Admin::start(context, NAMESPACE, CLUSTER, "orders-brokers-100-0")?;
     admin.tool("kafka-topics.sh", "--create --topic unquoted --partitions 3")?;
+
     let config = |config| change(context, &json!({"tuning": {"config": config}}));
     let rejected = config(json!({"min.insync.replicas": 1}))
         .err()
@@ -47,11 +48,13 @@ pub fn take_effect(context: &Context, application: &Application<'_>) -> Result<(
         rejected.contains("use highAvailability.minInSyncReplicas"),
         "a contradiction gives: {rejected}"
     );
+
     let generation = config(json!({
         "default.replication.factor": "3", "offsets.topic.replication.factor": 3, "min.insync.replicas": "2",
         "auto.create.topics.enable": false, "log.retention.hours": "72",
     }))?;
     context.apply(&RESOURCES.replace("NAMESPACE", NAMESPACE))?;
+
     let ready = |object| resources::wait_ready(context, NAMESPACE, object, Duration::from_mins(2));
     ready("pkt/unquoted")?;
     contains(
@@ -62,6 +65,7 @@ pub fn take_effect(context: &Context, application: &Application<'_>) -> Result<(
         ],
     )?;
     settled(context, generation)?;
+
     let topics = admin.tool("kafka-topics.sh", "--describe --topic 'unquoted|payments'")?;
     contains(
         &topics,
@@ -73,6 +77,7 @@ pub fn take_effect(context: &Context, application: &Application<'_>) -> Result<(
         ],
     )?;
     ensure!(before == pod_history::pods(context)?, "pods have restarted");
+
     context.wait_until("the brokers have their short names", Duration::from_mins(2), || {
         application.connect("orders-scram-bootstrap:9094").map(Some)
     })

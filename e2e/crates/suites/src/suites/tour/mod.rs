@@ -69,26 +69,33 @@ fn run(context: &Context) -> Result<Report> {
 /// The tests for a cluster that is Ready.
 pub(super) fn steps(context: &Context, report: &mut Report) -> Result<()> {
     let application = Application::start(context)?;
+
     report.test("manifests as people write them take effect without a restart", || {
         manifests::take_effect(context, &application)
     });
+
     report.test("a status quotes a value with control characters", || {
         manifests::control_characters(context)
     });
+
     report.test(
         "the kubectl plugin shows the status, topics and logs, and writes a report",
         || super::plugin::commands::inspect(&crate::harness::plugin::Plugin::install(context, NAMESPACE)?, NAMESPACE),
     );
+
     report.test("kubectl rollout restart restarts one broker", || {
         manifests::rollout_restart(context)
     });
+
     report.unless_quick(
         "a listener gets another port while clients connect to the former and the new address",
         || listeners::other_port(context, &application),
     );
+
     report.test("a broker joins, gets replicas, and is decommissioned", || {
         decommission(context)
     });
+
     report.unless_quick("the brokers get volumes of another class, one after the other", || {
         volumes::rolled(
             context,
@@ -96,14 +103,17 @@ pub(super) fn steps(context: &Context, report: &mut Report) -> Result<()> {
             &json!({"volumes": [{"size": "1Gi", "storageClassName": "encrypted"}]}),
         )
     });
+
     report.unless_quick(
         "a lost quorum is recovered while an edit of the controllers waits",
         || recovery::with_waiting_edit(context, &application),
     );
+
     report.unless_quick(
         "after hibernation and a restore, the brokers start on PVCs that weren't bound yet",
         || restore::unbound_claims(context, &application),
     );
+
     report.test("Debezium copies a table of PostgreSQL into a topic", || {
         connect::Pipeline {
             context,
@@ -112,6 +122,7 @@ pub(super) fn steps(context: &Context, report: &mut Report) -> Result<()> {
         }
         .capture_one_table()
     });
+
     report.test("that topic is saved to S3, and restored with a prefix", || {
         let records = disaster::restore_with_prefix(context, NAMESPACE, CLUSTER, "shop.public.orders")?;
         ensure!(records == Some(100), "{records:?} records are restored");
@@ -133,6 +144,7 @@ pub(super) fn end(context: &Context, report: Report) -> Result<Report> {
 fn start(context: &Context, report: &mut Report, release: &str) -> Result<bool> {
     let has_stacked_cas = release == SECOND_RELEASE;
     context.restricted_namespace(NAMESPACE)?;
+
     let mut is_released = false;
     let is_up = report.setup("three controllers and three brokers are Ready", || {
         context.apply(&external_ca::stacked(NAMESPACE, "upper", "lower")?.to_string())?;
@@ -150,6 +162,7 @@ fn start(context: &Context, report: &mut Report, release: &str) -> Result<bool> 
         );
         return Ok(is_up);
     }
+
     let is_upgraded = report.setup(
         "helm upgrade from a release keeps pods, identity, passwords, CAs and records",
         || {
@@ -159,6 +172,7 @@ fn start(context: &Context, report: &mut Report, release: &str) -> Result<bool> 
             Ok(())
         },
     );
+
     if has_stacked_cas {
         report.test(
             "stacked CAs are reported for a running cluster, and rejected for a new one",
@@ -189,11 +203,13 @@ fn stacked_cas(context: &Context) -> Result<()> {
         "{}",
         diagnosis::summary(&running)
     );
+
     context.apply(&manifest("second", true)?.to_string())?;
     context.wait_until("the new cluster is rejected", Duration::from_mins(1), || {
         let second = context.kubectl_json(&["-n", NAMESPACE, "get", "pk", "second"])?;
         Ok(second.to_string().contains("isn't independent").then_some(()))
     })?;
+
     let created = context.kubectl(&[
         "-n",
         NAMESPACE,
@@ -205,6 +221,7 @@ fn stacked_cas(context: &Context) -> Result<()> {
         "name",
     ])?;
     ensure!(created.is_empty(), "it has {created}");
+
     context.kubectl(&["-n", NAMESPACE, "delete", "pk", "second"]).map(drop)
 }
 
@@ -215,6 +232,7 @@ fn decommission(context: &Context) -> Result<()> {
             rolling_updates::fixture::brokers(context, &json!({"replicas": replicas}))?,
         )
     };
+
     scale(4)?;
     let topic = json!({
         "apiVersion": "productionkafka.dev/v1alpha1", "kind": "KafkaTopic", "metadata": {"name": "spread", "namespace": NAMESPACE},
@@ -222,8 +240,10 @@ fn decommission(context: &Context) -> Result<()> {
     });
     context.apply(&topic.to_string())?;
     resources::wait_ready(context, NAMESPACE, "pkt/spread", Duration::from_mins(1))?;
+
     scale(3)?;
     context.wait_ready_pods(NAMESPACE, "productionkafka.dev/broker=true", 3, Duration::from_mins(2))?;
+
     let resource = rolling_updates::fixture::resource(context)?;
     ensure!(
         diagnosis::holds(&resource, "FullyReplicated"),

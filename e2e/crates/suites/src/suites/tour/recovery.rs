@@ -20,6 +20,7 @@ pub fn with_waiting_edit(context: &Context, application: &Application<'_>) -> Re
     wait(context, "the restarts are paused", ROLLED, |resource| {
         resource.pointer("/status/rollout/phase") == Some(&json!("Paused"))
     })?;
+
     for id in 0..SURVIVOR {
         let pod = format!("{CLUSTER}-controllers-{id}-0");
         lose_claim(context, &pod)?;
@@ -28,6 +29,7 @@ pub fn with_waiting_edit(context: &Context, application: &Application<'_>) -> Re
     let resource = wait(context, "all controllers report their logs", ROLLED, |resource| {
         listed(resource, "survivors").len() == 3
     })?;
+
     let survivor = listed(&resource, "survivors")
         .iter()
         .find(|one| one.get("id") == Some(&json!(SURVIVOR)));
@@ -42,6 +44,7 @@ pub fn with_waiting_edit(context: &Context, application: &Application<'_>) -> Re
         field("logEndOffset")?
     );
     context.kubectl(&["-n", NAMESPACE, "annotate", "pk", CLUSTER, &decision])?;
+
     wait(context, "three controllers vote again", ROLLED, |resource| {
         listed(resource, "voters").len() == 3 && diagnosis::holds(resource, "QuorumHealthy")
     })?;

@@ -56,10 +56,12 @@ fn restore(context: &Context, name: &str) -> Result<()> {
         .pointer("/spec/volumeName")
         .and_then(Value::as_str)
         .context("the PVC is bound")?;
+
     let patch = |patch: Value| context.kubectl(&["patch", "pv", volume, "--type=merge", "-p", &patch.to_string()]);
     patch(json!({"metadata": {"labels": {"restores": name}}, "spec": {"persistentVolumeReclaimPolicy": "Retain"}}))?;
     context.kubectl(&["-n", NAMESPACE, "delete", "pvc", name])?;
     patch(json!({"spec": {"claimRef": null, "storageClassName": CLASS}}))?;
+
     let restored = json!({
         "apiVersion": "v1", "kind": "PersistentVolumeClaim",
         "metadata": {"name": name, "namespace": NAMESPACE, "labels": claim.pointer("/metadata/labels")},

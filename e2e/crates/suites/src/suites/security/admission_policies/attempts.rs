@@ -60,6 +60,7 @@ fn pods() -> Vec<Attempt> {
     let token = json!([{"name": "v", "projected": {"sources": [{"serviceAccountToken": {"path": "t"}}]}}]);
     let host = "may not use the Kubernetes node's network";
     let account = "may not run pods under a service account";
+
     vec![
         ("hostNetwork", job(&[("/hostNetwork", json!(true))]), host),
         ("hostPID", job(&[("/hostPID", json!(true))]), host),
@@ -92,6 +93,7 @@ fn containers() -> Vec<Attempt> {
             .collect();
         job(&edits)
     };
+
     let gains = "may not run privileged containers";
     let harmless = "drop all capabilities and don't run as root";
     vec![
@@ -134,6 +136,7 @@ fn reaching_others() -> Vec<Attempt> {
     let ports = json!([{"port": 443}]);
     let addresses = "may not give Services external addresses or names";
     let selector = "may only select pods by the label";
+
     vec![
         (
             "an address of others",
@@ -174,6 +177,7 @@ fn of_others() -> Vec<Attempt> {
     let foreign = "only touch objects with the label";
     let config_map = json!({"apiVersion": "v1", "kind": "ConfigMap",
         "metadata": {"name": "aws-auth", "namespace": "kube-system", "labels": BTreeMap::from(LABELS)}});
+
     vec![
         (
             "a Job of nobody",

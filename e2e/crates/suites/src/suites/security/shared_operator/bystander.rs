@@ -22,6 +22,7 @@ pub fn work(context: &Context, over: &dyn Fn() -> bool) -> Result<()> {
         &json!({"authentication": {"type": "ScramSha512"}}),
     ))?;
     resources::wait_ready(context, NAMESPACE, &format!("pku/{USER}"), PASSWORD)?;
+
     let mut slowest = [0.0_f64; 3];
     let mut rounds = 0;
     while !over() {
@@ -35,6 +36,7 @@ pub fn work(context: &Context, over: &dyn Fn() -> bool) -> Result<()> {
             *slowest = slowest.max(took);
         }
     }
+
     let [topic, password, restart] = slowest;
     say(&format!(
         "the other team: {rounds} topics in up to {topic:.0} s, {rounds} passwords in up to {password:.0} s, \

@@ -38,6 +38,7 @@ pub fn all(round: usize) -> Vec<Input> {
         is_refused: true,
         ..taken(name, objects)
     };
+
     let line_break = format!("innocent-{round}\n  user_admin=chosen\n  user_zz=");
     vec![
         // The node restarts because of this change, and is ready again before the round ends.

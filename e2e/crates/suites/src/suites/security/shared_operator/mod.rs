@@ -29,6 +29,7 @@ pub fn run(context: &Context, report: &mut Report) {
 fn shared(context: &Context) -> Result<()> {
     let harm = hostile::Team::start(context)?;
     let before = Operator::now(context)?;
+
     let begun = Instant::now();
     let is_over = AtomicBool::new(false);
     let (bystander, harm) = thread::scope(|scope| {
@@ -37,6 +38,7 @@ fn shared(context: &Context) -> Result<()> {
         is_over.store(true, Ordering::Relaxed);
         (bystander, harm.join().unwrap_or_else(|_| Err(anyhow!("it crashed"))))
     });
+
     let after = Operator::now(context)?;
     say(&format!(
         "the operator took up to {} MiB of {} MiB, and restarted {} times",
@@ -68,6 +70,7 @@ impl Operator {
         let [pod] = pods.as_slice() else {
             return Err(anyhow!("{} pods of the operator", pods.len()));
         };
+
         let uid = pod.pointer("/metadata/uid").and_then(Value::as_str).context("a uid")?;
         let restarts = pod.pointer("/status/containerStatuses/0/restartCount");
         let memory = |names: [&str; 2]| -> Result<u64> {
@@ -76,6 +79,7 @@ impl Operator {
             let bytes: u64 = context.sh(&line)?.trim().parse().context("read a number of bytes")?;
             Ok(bytes >> 20)
         };
+
         Ok(Self {
             uid: uid.to_owned(),
             restarts: restarts.and_then(Value::as_u64).context("a number of restarts")?,

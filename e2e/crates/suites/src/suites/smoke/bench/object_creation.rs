@@ -76,6 +76,7 @@ fn resource(name: &str) -> Value {
     };
     let listener =
         |name: &str, port: u16, kind: &str| json!({"name": name, "port": port, "authentication": {"type": kind}});
+
     json!({
         "apiVersion": "productionkafka.dev/v1alpha1",
         "kind": "ProductionKafka",

@@ -74,9 +74,11 @@ fn parts(context: &Context, figures: &mut Figures, ready: f64) -> Result<()> {
         started.push(time(&pod, "/status/containerStatuses/0/state/running/startedAt")?);
         served.push(ready_since(&pod)?);
     }
+
     let first_created = created.into_iter().min().context("a pod")?;
     let last_started = started.into_iter().max().context("a container")?;
     let last_served = served.into_iter().max().context("a pod that is ready")?;
+
     let seconds = |from: Timestamp, to: Timestamp| to.duration_since(from).as_secs_f64();
     figures.add("resource_created_to_all_pods_ready", seconds(asked, last_served), "s");
     figures.add(
