@@ -88,7 +88,8 @@ fn tests(context: &Context, report: &mut Report) -> Result<()> {
             context.kubectl(&["-n", "shop", "delete", "pkt", "shop.carts", "--timeout=90s"])?;
 
             resources::wait_message(context, "shop", "pku/shop-app", &["NotAllowed"])?;
-            let (left, attempt) = (state()?, write("shop.carts")?);
+            let left = state()?;
+            let attempt = write("shop.carts")?;
             ensure!(
                 left.contains("Topic: shop.carts") && !left.contains("shop-app"),
                 "{left}"

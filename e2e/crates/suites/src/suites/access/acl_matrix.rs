@@ -214,8 +214,10 @@ fn hosts() -> Vec<Row> {
 
 fn others() -> Vec<Row> {
     let row = |name: &str, rules: &[Rule], line, allowed| (name.to_owned(), rules.to_vec(), line, allowed);
-    let (read, group) = (allow(Kind::Topic, "Read"), allow(Kind::Group, "Read"));
-    let (write, transaction) = (allow(Kind::Topic, "Write"), allow(Kind::TransactionalId, "Write"));
+    let read = allow(Kind::Topic, "Read");
+    let group = allow(Kind::Group, "Read");
+    let write = allow(Kind::Topic, "Write");
+    let transaction = allow(Kind::TransactionalId, "Write");
     let brokers = "{bin}/kafka-configs.sh {b} --command-config {c} --describe --entity-type brokers --entity-name 100";
     let acls = "{bin}/kafka-acls.sh {b} --command-config {c} --list";
 
@@ -330,7 +332,8 @@ fn judge(cases: &[Case], outcomes: &Outcomes) -> Result<()> {
                 .cloned()
                 .unwrap_or_default()
         };
-        let (ours, theirs) = (of("ours"), of("theirs"));
+        let ours = of("ours");
+        let theirs = of("theirs");
         let expected = if case.allowed { "allowed" } else { "denied" };
         if ours.0 != expected || theirs.0 != expected {
             wrong.push(format!(
@@ -473,7 +476,8 @@ fn attempt(client: &Client<'_>, cases: &[Case]) -> Result<Outcomes> {
     let text = client.run(LIMIT, "sh /tmp/matrix.sh")?;
     let outcome = |line: &str| {
         let mut parts = line.splitn(3, ' ');
-        let (name, verdict) = (parts.next()?.to_owned(), parts.next()?.to_owned());
+        let name = parts.next()?.to_owned();
+        let verdict = parts.next()?.to_owned();
         Some((name, (verdict, parts.next().unwrap_or_default().to_owned())))
     };
     Ok(text.lines().filter_map(outcome).collect())

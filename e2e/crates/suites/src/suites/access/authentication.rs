@@ -46,7 +46,8 @@ fn token(context: &Context) -> Result<()> {
     let mut rows = made.lines().skip_while(|line| !line.starts_with("TOKENID")).skip(1);
     let row = rows.find(|line| !line.trim().is_empty());
     let mut words = row.with_context(|| made.clone())?.split_whitespace();
-    let (id, hmac) = (words.next().unwrap_or_default(), words.next().unwrap_or_default());
+    let id = words.next().unwrap_or_default();
+    let hmac = words.next().unwrap_or_default();
     ensure!(made.contains(&format!("User:{APP}")) && hmac.len() > 20, "{made}");
 
     let module = "org.apache.kafka.common.security.scram.ScramLoginModule required";

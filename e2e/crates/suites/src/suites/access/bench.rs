@@ -85,11 +85,10 @@ fn few(context: &Context, figures: &mut Figures) -> Result<()> {
         let file = tempfile::NamedTempFile::new()?;
         std::fs::write(&file, (0..count).map(user_of).collect::<String>())?;
         let path = file.path().display().to_string();
-        let (create, delete) = (
-            ["create", "--validate=false", "-f", &path],
-            ["delete", "--wait=false", "-f", &path],
-        );
-        let (mut created, mut deleted) = (Vec::new(), Vec::new());
+        let create = ["create", "--validate=false", "-f", &path];
+        let delete = ["delete", "--wait=false", "-f", &path];
+        let mut created = Vec::new();
+        let mut deleted = Vec::new();
         for _ in 0..REPEATS {
             created.push(times_of_users(context, &create, count + 1)?);
             deleted.push(times_of_users(context, &delete, 1)?);
@@ -139,7 +138,8 @@ fn times_of_users(context: &Context, words: &[&str], count: usize) -> Result<Tim
     })?;
 
     let is_of_user = |entry: &Entry| entry.is_write() && entry.resource().starts_with("kafkausers");
-    let (kubectl, operator) = (audit.since(since, "admin")?, audit.since(since, install::ACCOUNT)?);
+    let kubectl = audit.since(since, "admin")?;
+    let operator = audit.since(since, install::ACCOUNT)?;
     let first = kubectl.iter().find(|entry| is_of_user(entry));
     let begun = first.context("kubectl's request")?.request_received_timestamp;
     let last = |entries: &[Entry], is: &dyn Fn(&Entry) -> bool| {
@@ -305,7 +305,8 @@ fn calm(context: &Context, figures: &mut Figures) -> Result<()> {
     sleep(Duration::from_mins(1));
     let audit = context.audit.as_ref().context("the cluster has an audit log")?;
 
-    let (since, before) = (Timestamp::now(), process::operator(context)?);
+    let since = Timestamp::now();
+    let before = process::operator(context)?;
     sleep(CALM);
     let after = process::operator(context)?;
 

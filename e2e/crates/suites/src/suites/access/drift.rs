@@ -67,7 +67,8 @@ fn changed_by_hand(context: &Context) -> Result<()> {
 
     let started = std::time::Instant::now();
     context.wait_until("the rights and the credential are back", FOUND, || {
-        let (now, credential) = (rights(&admin, APP)?, scram(&admin)?);
+        let now = rights(&admin, APP)?;
+        let credential = scram(&admin)?;
         if now == before && credential.contains("SCRAM-SHA-512") {
             return Ok(Some(()));
         }

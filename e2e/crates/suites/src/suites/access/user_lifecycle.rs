@@ -145,10 +145,8 @@ fn compare(context: &Context) -> Result<()> {
             .lines()
             .filter(|line| line.contains(&format!("'{}'", name(number))))
             .collect();
-        let (has_quota, has_password) = (
-            own.iter().any(|line| line.contains("producer_byte_rate")),
-            own.iter().any(|line| line.contains("SCRAM-SHA-512")),
-        );
+        let has_quota = own.iter().any(|line| line.contains("producer_byte_rate"));
+        let has_password = own.iter().any(|line| line.contains("SCRAM-SHA-512"));
         let stays = number >= 10;
         ensure!(has_quota == stays, "quotas of {}: {own:?}", name(number));
         ensure!(

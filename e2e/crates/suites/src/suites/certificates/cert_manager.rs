@@ -165,7 +165,8 @@ fn settled_under(context: &Context, authority: &str) -> Result<()> {
         if let Some(beside) = beside {
             bail!("{beside} is there");
         }
-        let (wanted, signs) = (own(&texts(context, authority)?, "tls.crt")?, own(&kept, "ca.crt")?);
+        let wanted = own(&texts(context, authority)?, "tls.crt")?;
+        let signs = own(&kept, "ca.crt")?;
         ensure!(wanted == signs, "{signs} signs, wanted {wanted}");
         Ok(Some(()))
     })?;

@@ -27,7 +27,8 @@ pub const PORTS: [i32; 2] = [9094, 9095];
 
 /// Merges `spec` into the cluster's spec.
 pub fn merge(context: &Context, spec: &Value) -> Result<()> {
-    let (cluster, patch) = (format!("pk/{CLUSTER}"), json!({"spec": spec}).to_string());
+    let cluster = format!("pk/{CLUSTER}");
+    let patch = json!({"spec": spec}).to_string();
     let words = ["-n", NAMESPACE, "patch", &cluster, "--type=merge", "-p", &patch];
     context.kubectl(&words).map(drop)
 }

@@ -39,11 +39,9 @@ impl<'a> Rest<'a> {
 
     /// `secret` has the client's certificate. Options of curl may follow the path.
     fn request(&self, secret: Option<&str>, path: &str) -> Result<String> {
-        let (context, namespace, file) = (
-            self.it.context,
-            self.it.namespace,
-            self.folder.path().join("client.pem"),
-        );
+        let context = self.it.context;
+        let namespace = self.it.namespace;
+        let file = self.folder.path().join("client.pem");
 
         let mut login = String::new();
         if let Some(secret) = secret {
@@ -79,7 +77,8 @@ pub fn rest_api(it: &Pipeline<'_>) -> Result<()> {
         "nc -w 3 {} 9443 -e true 2>&1 && echo open; true",
         it.field(&format!("pod/{first}"), ".status.podIP")?
     );
-    let (own, other) = (it.exec(second, &line)?, it.exec("files", &line)?);
+    let own = it.exec(second, &line)?;
+    let other = it.exec("files", &line)?;
     ensure!(
         own == "open" && other.contains("timed out"),
         "a worker gets {own:?}, another pod {other:?}"

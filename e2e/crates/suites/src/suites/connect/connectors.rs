@@ -129,7 +129,8 @@ pub fn offsets(it: &Pipeline<'_>) -> Result<()> {
 
 /// They are stopped, because each running one would need clients and threads of its own.
 pub fn many(it: &Pipeline<'_>) -> Result<()> {
-    let (context, before) = (it.context, process::operator(it.context)?);
+    let context = it.context;
+    let before = process::operator(it.context)?;
 
     let items: Result<Vec<Value>> = (0..200)
         .map(|number| it.manifest("lake", &format!("many-{number}"), &json!({"state": "Stopped"})))

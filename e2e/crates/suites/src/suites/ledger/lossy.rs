@@ -33,7 +33,8 @@ fn unclean(context: &Context) -> Result<()> {
         state.isr.len() == 2
     })?;
     let (leader, followers) = roles(&healthy)?;
-    let (mut old, mut new) = (brokers(context, &[leader])?, brokers(context, &followers)?);
+    let mut old = brokers(context, &[leader])?;
+    let mut new = brokers(context, &followers)?;
 
     new.stop()?;
     wait_state(context, &ledger, "the leader is alone in sync", |state| {
@@ -77,9 +78,11 @@ fn acks_of_the_leader(context: &Context) -> Result<()> {
         state.isr.len() == 3
     })?;
     let (leader, followers) = roles(&healthy)?;
-    let (mut old, mut new) = (brokers(context, &[leader])?, brokers(context, &followers)?);
+    let mut old = brokers(context, &[leader])?;
+    let mut new = brokers(context, &followers)?;
 
-    let (freeze, thaw) = (new.line("STOP"), new.line("CONT"));
+    let freeze = new.line("STOP");
+    let thaw = new.line("CONT");
     context.sh(&format!("{freeze}; sleep 3; {}; {thaw}", old.line("STOP")))?;
     new.go_on()?;
     let taken = |state: &ledger::State| state.leader.is_some_and(|now| now != leader);

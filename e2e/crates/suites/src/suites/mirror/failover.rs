@@ -123,7 +123,8 @@ fn come_back(sites: &Sites<'_>) -> Result<()> {
                     .unwrap_or_default()
                     .to_owned()
             };
-            let (phase, writes) = (at("/status/phase"), at("/status/writes"));
+            let phase = at("/status/phase");
+            let writes = at("/status/writes");
             if (phase.as_str(), writes.as_str()) == ("Replaced", "Denied") {
                 return Ok(Some(()));
             }

@@ -18,7 +18,8 @@ fn source(tls: Option<&str>, authentication: &Value) -> Value {
 fn cases() -> Vec<(Value, Option<&'static str>)> {
     let anonymous = json!({"type": "None", "secretName": null});
     let oauth = |extensions: Value| json!({"type": "OAuth", "tokenEndpoint": "https://idp.invalid", "scope": "kafka", "extensions": extensions});
-    let (secret, extension) = (Some("secretName is required"), Some("name of an extension"));
+    let secret = Some("secretName is required");
+    let extension = Some("name of an extension");
 
     vec![
         (source(Some("Disabled"), &anonymous), None),

@@ -65,7 +65,8 @@ pub fn switch(sites: &Sites<'_>, (from, old): (&str, &Client<'_>), (to, new): (&
 
 /// A step is each new phase or state of writes that either side reports.
 fn switch_with_kills(sites: &Sites<'_>, from: &str) -> Result<()> {
-    let (context, to) = (sites.context, sites::other(from));
+    let context = sites.context;
+    let to = sites::other(from);
     let client = |side| if side == EAST { &sites.east } else { &sites.west };
     write(client(from), "payments", &format!("before-kills-on-{from}"), 100)?;
     let before = records(client(from), "payments")?.len();

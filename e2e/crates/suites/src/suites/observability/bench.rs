@@ -17,7 +17,9 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
     let prometheus = Prometheus::start(context)?;
     let mut figures = Figures::default();
 
-    let (mut status, mut metric, mut alert) = (Vec::new(), Vec::new(), Vec::new());
+    let mut status = Vec::new();
+    let mut metric = Vec::new();
+    let mut alert = Vec::new();
     for number in 1..=TIMES {
         let seen = failure_detection::detect(context, &prometheus)?;
         say(&format!(

@@ -131,7 +131,8 @@ fn happens(context: &Context, edit: fn(&mut Value)) -> Result<usize> {
     edit(wanted.get_mut("spec").context("a spec")?);
     let plan = dry_run::whole(context, wanted.clone())?;
     ensure!(plan.exit_code == 0 || plan.exit_code == 2, "{}", plan.text());
-    let (objects, pods) = (objects(context)?, pods(context)?);
+    let objects = objects(context)?;
+    let pods = pods(context)?;
     let spec = json!([{"op": "replace", "path": "/spec", "value": wanted.get("spec")}]).to_string();
     context.kubectl(&["-n", NAMESPACE, "patch", "pk", CLUSTER, "--type=json", "-p", &spec])?;
     settled(context)?;

@@ -28,7 +28,8 @@ pub fn run(context: &Context, prometheus: &Prometheus<'_>, report: &mut Report) 
 }
 
 fn lag(context: &Context, prometheus: &Prometheus<'_>) -> Result<()> {
-    let (client, secret) = (client(context)?, format!("/secrets/{USER}-kafka-credentials"));
+    let client = client(context)?;
+    let secret = format!("/secrets/{USER}-kafka-credentials");
     let connect =
         format!("--bootstrap-server \"$(cat {secret}/bootstrap.servers)\" --command-config {secret}/client.properties");
 

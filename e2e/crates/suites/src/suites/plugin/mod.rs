@@ -90,10 +90,8 @@ fn start(context: &Context) -> Result<()> {
         context,
         &format!("watchNamespaces: [{NAMESPACE}]\nstatusPage: {{enabled: true}}\n"),
     )?;
-    let (mut cluster, thresholds) = (
-        resource_to_apply(),
-        json!({"consumerLagWarning": 50, "diskWarningPercent": 98, "diskCriticalPercent": 99}),
-    );
+    let mut cluster = resource_to_apply();
+    let thresholds = json!({"consumerLagWarning": 50, "diskWarningPercent": 98, "diskCriticalPercent": 99});
     resources::merge(
         &mut cluster,
         &json!({"metadata": {"namespace": NAMESPACE}, "spec": {"version": DEFAULT_KAFKA, "monitoring": {"thresholds": thresholds}}}),

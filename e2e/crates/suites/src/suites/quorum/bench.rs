@@ -15,7 +15,10 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
     resources::clean(context, NAMESPACE)?;
     start(context)?;
 
-    let (mut lost, mut grown, mut shrunk, mut gaps) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+    let mut lost = Vec::new();
+    let mut grown = Vec::new();
+    let mut shrunk = Vec::new();
+    let mut gaps = Vec::new();
     for number in 0..ROUNDS {
         let before = voters(context)?;
         let load = Load::new(&format!("quorum-{number}"));

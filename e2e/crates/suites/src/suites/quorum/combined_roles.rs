@@ -32,7 +32,8 @@ fn start(context: &Context) -> Result<()> {
 }
 
 fn separated(context: &Context) -> Result<()> {
-    let (before, since) = (pod_history::pods(context)?, Timestamp::now());
+    let before = pod_history::pods(context)?;
+    let since = Timestamp::now();
     let first = before.keys().next().cloned().unwrap_or_default();
     let voted = voters_by(context, &first)?;
 

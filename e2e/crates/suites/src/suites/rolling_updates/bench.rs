@@ -37,7 +37,8 @@ impl Samples {
 pub fn run(context: &Context) -> Result<Vec<Measurement>> {
     resources::clean(context, NAMESPACE)?;
     start(context)?;
-    let (mut samples, mut pauses) = (Samples::default(), Vec::new());
+    let mut samples = Samples::default();
+    let mut pauses = Vec::new();
     samples.add_latency("calm", without_restarts(context)?);
     for number in 0..ROLLS {
         pauses.extend(roll(context, number, &mut samples)?.iter().filter_map(Step::pause));
@@ -54,7 +55,9 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
 /// Restarts all nodes once.
 fn roll(context: &Context, number: usize, samples: &mut Samples) -> Result<Vec<Step>> {
     let ledger = warm_load(context, &format!("roll-{number}"))?;
-    let (since, before, begun) = (Timestamp::now(), pod_history::pods(context)?, Instant::now());
+    let since = Timestamp::now();
+    let before = pod_history::pods(context)?;
+    let begun = Instant::now();
     let waited_before = waited_for_cpu();
 
     let generation = ask_for_restart(context)?;
@@ -178,7 +181,8 @@ fn steps(context: &Context, since: Timestamp) -> Result<Vec<Step>> {
 
     let mut steps = Vec::new();
     for (index, eviction) in evictions.iter().enumerate() {
-        let (pod, evicted) = (eviction.name(), eviction.request_received_timestamp);
+        let pod = eviction.name();
+        let evicted = eviction.request_received_timestamp;
         let next = evictions.get(index + 1).map(|next| next.request_received_timestamp);
         let writes = |resource: &'static str| {
             let of_pod = of_kubelets

@@ -69,7 +69,8 @@ fn nothing_goes(context: &Context, before: &pod_history::Pods) -> Result<()> {
 
 fn lagging(context: &Context) -> Result<()> {
     let admin = admin(context)?;
-    let (before, since) = (pod_history::pods(context)?, Timestamp::now());
+    let before = pod_history::pods(context)?;
+    let since = Timestamp::now();
 
     under_load(context, "lagging", |_| {
         throttled_follower(context, &admin)?;
@@ -174,7 +175,8 @@ fn recovering(context: &Context) -> Result<()> {
         fill(&admin, "recovery", 60_000)?;
     }
     settled(context, generation(&resource(context)?))?;
-    let (before, since) = (pod_history::pods(context)?, Timestamp::now());
+    let before = pod_history::pods(context)?;
+    let since = Timestamp::now();
 
     under_load(context, "recovering", |_| {
         let disk = SlowDisk::of(context, &format!("{CLUSTER}-brokers-101-0"))?;

@@ -21,7 +21,8 @@ fn drained(context: &Context) -> Result<()> {
 
     under_load(context, "drains", |_| {
         for number in 1..=3 {
-            let (node, begun) = (format!("node-{number}"), Instant::now());
+            let node = format!("node-{number}");
+            let begun = Instant::now();
             let result = drain(context, &node);
             context.kubectl(&["uncordon", &node])?;
             result?;

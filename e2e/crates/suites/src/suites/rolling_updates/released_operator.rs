@@ -117,7 +117,8 @@ pub fn upgrade(context: &Context) -> Result<()> {
 
 /// Runs `replace` under load, and has the new operator apply an edit. `soak` must differ from the present value.
 pub fn replace_operator(context: &Context, soak: &str, replace: impl Fn() -> Result<()>) -> Result<()> {
-    let (before, pods) = (kept(context)?, pod_history::pods(context)?);
+    let before = kept(context)?;
+    let pods = pod_history::pods(context)?;
     ensure!(before.len() > 12, "too little to keep: {:?}", before.keys());
 
     under_load(context, &format!("released-{soak}"), |_| {

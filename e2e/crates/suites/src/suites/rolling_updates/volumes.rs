@@ -135,10 +135,8 @@ fn directories(context: &Context, count: usize) -> Result<()> {
 /// Makes the second volume of one broker read-only for Kafka. The load's topics use both volumes.
 fn failed(context: &Context) -> Result<()> {
     let before = pod_history::pods(context)?;
-    let (pod, claim) = (
-        format!("{CLUSTER}-brokers-101-0"),
-        format!("data-1-{CLUSTER}-brokers-101-0"),
-    );
+    let pod = format!("{CLUSTER}-brokers-101-0");
+    let claim = format!("data-1-{CLUSTER}-brokers-101-0");
 
     under_load(context, "failed-disk", |_| {
         let folder = folder(context, &claim)?;

@@ -112,10 +112,8 @@ pub fn protected(context: &Context) -> Result<()> {
 /// Updates can't bypass the protection, but the changes that the documentation asks users to make are allowed.
 fn kept_from_updates(context: &Context) -> Result<()> {
     let claim = format!("pvc/data-0-{CLUSTER}-brokers-100-0");
-    let (authority, identity) = (
-        format!("secret/{CLUSTER}-cluster-ca"),
-        format!("configmap/{CLUSTER}-identity"),
-    );
+    let authority = format!("secret/{CLUSTER}-cluster-ca");
+    let identity = format!("configmap/{CLUSTER}-identity");
     let data = |key: &str, value: Value| json!({"data": {key: value}}).to_string();
     let labels = |key: &str, value: Value| json!({"metadata": {"labels": {key: value}}}).to_string();
     let managed = "app.kubernetes.io/managed-by";
@@ -256,7 +254,8 @@ fn foreign_objects(context: &Context, account: &str) -> Result<()> {
     dry(&["patch", "configmap", "kube-root-ca.crt", "-p", &labelled], foreign)?;
 
     // The CA of another Kafka operator may have the same name.
-    let (name, authority) = ("secret/shop-cluster-ca", "--from-literal=ca.key=x");
+    let name = "secret/shop-cluster-ca";
+    let authority = "--from-literal=ca.key=x";
     context.kubectl(&["-n", OPEN, "create", "secret", "generic", "shop-cluster-ca", authority])?;
     let words = ["-n", OPEN, "patch", name, "--dry-run=server", "-p", &labelled, account];
     refused(context, &words, foreign)?;

@@ -66,7 +66,8 @@ fn said(context: &Context, field: &str) -> Result<String> {
 type Pods = std::collections::BTreeMap<String, (String, String)>;
 
 fn waits(context: &Context) -> Result<Pods> {
-    let (before, pod) = (pods(context)?, format!("{CLUSTER}-brokers-102-0"));
+    let before = pods(context)?;
+    let pod = format!("{CLUSTER}-brokers-102-0");
 
     context.kubectl(&[
         "-n",

@@ -202,7 +202,8 @@ fn processes(context: &Context) -> Result<String> {
 }
 
 fn topic(shape: &Shape) -> String {
-    let (cluster, replication) = (shape.cluster, shape.nodes);
+    let cluster = shape.cluster;
+    let replication = shape.nodes;
     format!(
         "apiVersion: productionkafka.dev/v1alpha1\nkind: KafkaTopic\nmetadata: {{name: used, namespace: {NAMESPACE}}}\n\
          spec: {{cluster: {cluster}, partitions: 4, replicationFactor: {replication}}}\n"

@@ -34,7 +34,8 @@ fn each(context: &Context) -> Result<()> {
     ensure!(all.len() >= 20, "only {} children were found", all.len());
 
     let since = Timestamp::now();
-    let (mut times, mut errors) = (Vec::new(), Vec::new());
+    let mut times = Vec::new();
+    let mut errors = Vec::new();
     for child in &all {
         match delete(context, child) {
             Ok(seconds) => times.push((seconds, child)),

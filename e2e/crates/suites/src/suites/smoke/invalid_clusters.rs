@@ -14,7 +14,8 @@ pub const NAMESPACE: &str = crate::suites::smoke::fixture::INVALID_NAMESPACE;
 
 pub fn run(context: &Context, report: &mut Report) {
     let of = |by: By| CASES.iter().filter(|case| case.by == by).collect::<Vec<_>>();
-    let (api, operator) = (of(By::Api), of(By::Operator));
+    let api = of(By::Api);
+    let operator = of(By::Operator);
     report.setup("the resource that bad input starts from is accepted", || {
         context.restricted_namespace(NAMESPACE)?;
         dry_run(context, &base("valid")).map(drop)

@@ -72,7 +72,8 @@ fn unchanged(context: &Context, window: Duration) -> Result<()> {
     setup::wait_ready(context)?;
     sleep(SETTLE);
     let status = setup::resource(context)?;
-    let (since, before) = (Timestamp::now(), metrics::kafka_requests(context, &WRITES)?);
+    let since = Timestamp::now();
+    let before = metrics::kafka_requests(context, &WRITES)?;
 
     sleep(window);
 

@@ -26,9 +26,11 @@ pub fn other_port(context: &Context, application: &Application<'_>) -> Result<()
     application.connect(&former)?;
 
     let generation = change(context, &json!({"maintenance": {"paused": false}}))?;
-    let (begun, mut clients) = (Instant::now(), 0);
+    let begun = Instant::now();
+    let mut clients = 0;
     loop {
-        let (address, resource) = (application.address()?, resource(context)?);
+        let address = application.address()?;
+        let resource = resource(context)?;
         application.connect(&former)?;
         clients += 1;
         if address != former && is_settled(&resource, generation) {

@@ -45,7 +45,8 @@ impl<'a> Team<'a> {
 
     /// Sends all inputs repeatedly until `over` returns true. Then it deletes everything of the team.
     pub fn go_on(&self, over: &dyn Fn() -> bool) -> Result<()> {
-        let (mut rounds, mut nonsense) = (0, 0);
+        let mut rounds = 0;
+        let mut nonsense = 0;
         while !over() {
             rounds += 1;
             for input in inputs::all(rounds) {

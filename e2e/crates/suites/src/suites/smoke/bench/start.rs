@@ -68,7 +68,9 @@ pub fn cluster(context: &Context, figures: &mut Figures) -> Result<()> {
 fn parts(context: &Context, figures: &mut Figures, ready: f64) -> Result<()> {
     let resource = context.kubectl_json(&["-n", super::super::fixture::NAMESPACE, "get", "pk", CLUSTER])?;
     let asked = time(&resource, "/metadata/creationTimestamp")?;
-    let (mut created, mut started, mut served) = (Vec::new(), Vec::new(), Vec::new());
+    let mut created = Vec::new();
+    let mut started = Vec::new();
+    let mut served = Vec::new();
     for pod in objects::pods(context)? {
         created.push(time(&pod, "/metadata/creationTimestamp")?);
         started.push(time(&pod, "/status/containerStatuses/0/state/running/startedAt")?);

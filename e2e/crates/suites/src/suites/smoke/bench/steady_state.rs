@@ -18,7 +18,8 @@ pub fn window(context: &Context, window: Duration, figures: &mut Figures) -> Res
     setup::wait_ready(context)?;
     sleep(steady_state::SETTLE);
 
-    let (since, before) = (Timestamp::now(), process::operator(context)?);
+    let since = Timestamp::now();
+    let before = process::operator(context)?;
     sleep(window);
     let after = process::operator(context)?;
     let entries = audit.since(since, install::ACCOUNT)?;
