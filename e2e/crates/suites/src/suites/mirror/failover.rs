@@ -83,6 +83,7 @@ fn fail_over(sites: &Sites<'_>) -> Result<()> {
             }
             bail!("its phase is {phase}, it would lose {lost:?} records")
         })?;
+
     with_json(sites, "productionkafka mirror status east", "phase", "WaitingForSource")?;
     with_json(sites, "productionkafka mirror permissions east", "kind", "KafkaUser")?;
     let announced = format!("would lose at least {LOST} records, and everything written after");
@@ -90,6 +91,7 @@ fn fail_over(sites: &Sites<'_>) -> Result<()> {
         sites,
         &format!("productionkafka mirror status east | grep '{announced}'"),
     )?;
+
     for command in runbook::<4>("\n## Diagnose\n")? {
         // `status` exits with 3 if it has found a problem.
         let printed = output(sites, &format!("{command} || [ $? = 3 ]"))?;

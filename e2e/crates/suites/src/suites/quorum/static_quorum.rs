@@ -87,11 +87,13 @@ fn made_dynamic(context: &Context) -> Result<()> {
         ));
         Ok(())
     })?;
+
     let maps = context.kubectl(&["-n", NAMESPACE, "get", "cm", "-o", "yaml"])?;
     ensure!(
         !maps.contains("controller.quorum.voters"),
         "some node has the list still"
     );
+
     scaled(context, 5)?;
     scaled(context, 3)
 }
