@@ -108,11 +108,17 @@ final class Ceiling {
             names.add("ceiling-" + number);
         }
         for (int first = 0; first < names.size(); first += TOPICS) {
-            admin.deleteTopics(names.subList(first, Math.min(first + TOPICS, names.size()))).all().get();
+            admin.deleteTopics(names.subList(first, Math.min(first + TOPICS, names.size())))
+                    .all()
+                    .get();
         }
         for (int first = 0; first < credentials.size(); first += USERS) {
-            admin.alterUserScramCredentials(credentials.subList(first, Math.min(first + USERS, credentials.size()))).all().get();
-            admin.deleteAcls(rights.subList(first * 3, Math.min((first + USERS) * 3, rights.size()))).all().get();
+            admin.alterUserScramCredentials(credentials.subList(first, Math.min(first + USERS, credentials.size())))
+                    .all()
+                    .get();
+            admin.deleteAcls(rights.subList(first * 3, Math.min((first + USERS) * 3, rights.size())))
+                    .all()
+                    .get();
         }
     }
 }

@@ -4,6 +4,7 @@ package ledger;
 final class Clock {
     /** The beginning, in milliseconds of the epoch. */
     final long epoch = System.currentTimeMillis();
+
     private final long origin = System.nanoTime();
 
     long nanos() {

@@ -23,7 +23,8 @@ public final class FutureRecord {
 
         long timestamp = Instant.now().plus(Duration.ofMinutes(10)).toEpochMilli();
         try (var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
-            producer.send(new ProducerRecord<String, String>(arguments[1], 0, timestamp, null, "ahead")).get();
+            producer.send(new ProducerRecord<String, String>(arguments[1], 0, timestamp, null, "ahead"))
+                    .get();
         }
     }
 }

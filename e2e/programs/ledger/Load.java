@@ -18,6 +18,7 @@ final class Load implements Runnable {
     private static final long TICK_NANOS = 5_000_000L;
     /** Until every partition has answered: a queue from the start would be measured long after it. */
     private static final long WARMING_NANOS = 20_000_000L;
+
     private final Settings settings;
     private final Clock clock;
     private final Stop stop;
@@ -45,7 +46,8 @@ final class Load implements Runnable {
 
     @Override
     public void run() {
-        try (rows; Producer<byte[], byte[]> client = new KafkaProducer<>(settings.producer())) {
+        try (rows;
+                Producer<byte[], byte[]> client = new KafkaProducer<>(settings.producer())) {
             long nanosPerRecord = 1_000_000_000L * settings.producers / settings.rate;
             long due = clock.nanos();
             while (!stop.asked()) {
@@ -70,7 +72,8 @@ final class Load implements Runnable {
         sequence++;
         long sent = clock.nanos();
         // Failures of every kind come through the callback, also those before anything left this process.
-        client.send(new ProducerRecord<>(to.topic(), to.partition(), what.key(), what.value(settings.bytes)),
+        client.send(
+                new ProducerRecord<>(to.topic(), to.partition(), what.key(), what.value(settings.bytes)),
                 (metadata, error) -> ended(what, to, sent, metadata, error));
     }
 

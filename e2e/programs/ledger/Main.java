@@ -34,7 +34,8 @@ public final class Main {
         switch (arguments[0]) {
             case "run" -> run(settings, folder);
             case "verify" -> Verify.run(settings, folder);
-            default -> throw new IllegalArgumentException("run, verify, ceiling, deletions or seed, not " + arguments[0]);
+            default ->
+                throw new IllegalArgumentException("run, verify, ceiling, deletions or seed, not " + arguments[0]);
         }
     }
 
@@ -75,7 +76,8 @@ public final class Main {
         Map<String, Long> all = new TreeMap<>(tail.errors());
         loads.forEach(load -> load.errors().forEach((name, count) -> all.merge(name, count, Long::sum)));
         StringBuilder text = new StringBuilder();
-        all.forEach((name, count) -> text.append("error ").append(name).append(' ').append(count).append('\n'));
+        all.forEach((name, count) ->
+                text.append("error ").append(name).append(' ').append(count).append('\n'));
         return text.toString();
     }
 

@@ -20,7 +20,10 @@ record Payload(int producer, int topic, int partition, long sequence, long hash,
     }
 
     byte[] key() {
-        return ByteBuffer.allocate(4).putShort((short) producer).putShort((short) partition).array();
+        return ByteBuffer.allocate(4)
+                .putShort((short) producer)
+                .putShort((short) partition)
+                .array();
     }
 
     byte[] value(int bytes) {

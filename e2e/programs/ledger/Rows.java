@@ -43,7 +43,9 @@ final class Rows implements AutoCloseable {
         pending.putShort((short) settings.topicIndex(record.topic())).putShort((short) record.partition());
         pending.putShort((short) what.producer()).putShort((short) what.topic());
         pending.putLong(record.offset()).putLong(what.sequence()).putLong(what.hash());
-        pending.putShort((short) what.partition()).putShort((short) (what.sound() ? 0 : 1)).putInt((int) millis);
+        pending.putShort((short) what.partition())
+                .putShort((short) (what.sound() ? 0 : 1))
+                .putInt((int) millis);
         tick();
     }
 

@@ -37,7 +37,8 @@ final class Sampler implements Runnable {
 
     @Override
     public void run() {
-        try (PrintWriter out = new PrintWriter(Files.newBufferedWriter(file)); Admin admin = Admin.create(settings.admin())) {
+        try (PrintWriter out = new PrintWriter(Files.newBufferedWriter(file));
+                Admin admin = Admin.create(settings.admin())) {
             while (!ended) {
                 long started = clock.millis();
                 sample(admin, out);
@@ -53,7 +54,8 @@ final class Sampler implements Runnable {
 
     private void sample(Admin admin, PrintWriter out) throws InterruptedException {
         try {
-            Map<String, TopicDescription> found = admin.describeTopics(settings.topics).allTopicNames().get();
+            Map<String, TopicDescription> found =
+                    admin.describeTopics(settings.topics).allTopicNames().get();
             long now = clock.millis();
             found.values().forEach(topic -> topic.partitions().forEach(part -> note(now, topic.name(), part, out)));
             out.println(now + " ok");
@@ -66,7 +68,8 @@ final class Sampler implements Runnable {
         String place = topic + " " + part.partition();
         Node leader = part.leader();
         String isr = String.join(",", part.isr().stream().map(Node::idString).toList());
-        String state = (leader == null || leader.isEmpty() ? "-1" : leader.idString()) + " " + (isr.isEmpty() ? "-" : isr);
+        String state =
+                (leader == null || leader.isEmpty() ? "-1" : leader.idString()) + " " + (isr.isEmpty() ? "-" : isr);
         if (!state.equals(last.put(place, state))) {
             out.println(now + " " + place + " " + state);
         }

@@ -14,6 +14,7 @@ final class Settings {
     final List<String> topics = new ArrayList<>();
     /** Every partition of every topic, by topic, then by number. */
     final List<TopicPartition> partitions = new ArrayList<>();
+
     final int producers;
     final int rate;
     final int bytes;
@@ -37,7 +38,9 @@ final class Settings {
         acks = all.getProperty("acks");
         Path secret = Path.of(all.getProperty("secret"));
         credentials = load(secret.resolve("client.properties"));
-        credentials.setProperty("bootstrap.servers", Files.readString(secret.resolve("bootstrap.servers")).trim());
+        credentials.setProperty(
+                "bootstrap.servers",
+                Files.readString(secret.resolve("bootstrap.servers")).trim());
         all.stringPropertyNames().stream()
                 .filter(name -> name.startsWith("producer."))
                 .forEach(name -> extra.setProperty(name.substring("producer.".length()), all.getProperty(name)));

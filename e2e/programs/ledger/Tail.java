@@ -17,6 +17,7 @@ import org.apache.kafka.common.errors.ApiException;
 final class Tail implements Runnable {
     /** How long it may go on to reach the end once nothing is written any more. */
     private static final long PATIENCE_MILLIS = 60_000;
+
     private final Settings settings;
     private final Clock clock;
     private final Rows rows;
@@ -42,7 +43,8 @@ final class Tail implements Runnable {
     public void run() {
         var configuration = settings.consumer();
         configuration.setProperty("group.id", settings.group);
-        try (rows; Consumer<byte[], byte[]> client = new KafkaConsumer<>(configuration)) {
+        try (rows;
+                Consumer<byte[], byte[]> client = new KafkaConsumer<>(configuration)) {
             client.subscribe(settings.topics);
             boolean complete = false;
             while (!complete && clock.millis() < deadline) {
@@ -73,7 +75,8 @@ final class Tail implements Runnable {
             Duration patience = Duration.ofSeconds(5);
             Map<TopicPartition, Long> ends = client.endOffsets(client.assignment(), patience);
             return ends.size() == settings.partitions.size()
-                    && ends.entrySet().stream().allMatch(end -> client.position(end.getKey(), patience) >= end.getValue());
+                    && ends.entrySet().stream()
+                            .allMatch(end -> client.position(end.getKey(), patience) >= end.getValue());
         } catch (KafkaException unknown) {
             return false;
         }

@@ -28,18 +28,25 @@ public final class UsedTopics {
                 .toList();
 
         try (Admin admin = Admin.create(properties)) {
-            admin.createTopics(topics.stream().map(topic -> new NewTopic(topic, 1, (short) 3)).toList()).all().get();
+            admin.createTopics(topics.stream()
+                            .map(topic -> new NewTopic(topic, 1, (short) 3))
+                            .toList())
+                    .all()
+                    .get();
         }
 
         try (var producer = new KafkaProducer<>(properties, new StringSerializer(), new StringSerializer())) {
-            var writes = topics.stream().map(topic -> producer.send(new ProducerRecord<>(topic, "record"))).toList();
+            var writes = topics.stream()
+                    .map(topic -> producer.send(new ProducerRecord<>(topic, "record")))
+                    .toList();
             for (var write : writes) {
                 write.get();
             }
         }
 
         try (var consumer = new KafkaConsumer<>(properties, new StringDeserializer(), new StringDeserializer())) {
-            consumer.assign(topics.stream().map(topic -> new TopicPartition(topic, 0)).toList());
+            consumer.assign(
+                    topics.stream().map(topic -> new TopicPartition(topic, 0)).toList());
             consumer.seekToBeginning(consumer.assignment());
 
             int read = 0;

@@ -20,21 +20,29 @@ final class Verify {
         Path file = folder.resolve("read.bin");
         Files.deleteIfExists(file);
         StringBuilder ranges = new StringBuilder();
-        try (Rows rows = new Rows(file); Consumer<byte[], byte[]> client = new KafkaConsumer<>(settings.consumer())) {
+        try (Rows rows = new Rows(file);
+                Consumer<byte[], byte[]> client = new KafkaConsumer<>(settings.consumer())) {
             client.assign(settings.partitions);
             Map<TopicPartition, Long> starts = client.beginningOffsets(settings.partitions, ANSWER);
             Map<TopicPartition, Long> ends = client.endOffsets(settings.partitions, ANSWER);
             client.seekToBeginning(settings.partitions);
             read(settings, client, ends, rows);
             for (TopicPartition part : settings.partitions) {
-                ranges.append(settings.topicIndex(part.topic())).append(' ').append(part.partition()).append(' ');
-                ranges.append(starts.get(part)).append(' ').append(ends.get(part)).append('\n');
+                ranges.append(settings.topicIndex(part.topic()))
+                        .append(' ')
+                        .append(part.partition())
+                        .append(' ');
+                ranges.append(starts.get(part))
+                        .append(' ')
+                        .append(ends.get(part))
+                        .append('\n');
             }
         }
         Files.writeString(folder.resolve("ranges.txt"), ranges);
     }
 
-    private static void read(Settings settings, Consumer<byte[], byte[]> client, Map<TopicPartition, Long> ends, Rows rows) {
+    private static void read(
+            Settings settings, Consumer<byte[], byte[]> client, Map<TopicPartition, Long> ends, Rows rows) {
         long progress = System.nanoTime();
         while (!complete(client, ends)) {
             var batch = client.poll(Duration.ofMillis(500));

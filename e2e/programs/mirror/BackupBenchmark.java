@@ -51,7 +51,8 @@ final class BackupBenchmark {
     /** The smaller run also warms the broker up. */
     void run() throws Exception {
         cluster.awaitBrokers().createInternalTopics();
-        for (Case one : CASES.stream().filter(it -> world.options.selects(it.name)).toList()) {
+        for (Case one :
+                CASES.stream().filter(it -> world.options.selects(it.name)).toList()) {
             measure(one, RECORDS / 10);
             measure(one, RECORDS);
         }
@@ -72,7 +73,11 @@ final class BackupBenchmark {
                 "batch.size=0");
 
         Bucket bucket = Bucket.s3(scene);
-        BackupPods.backup(scene, cluster, bucket).set("interval", "1h").start().awaitSaved().kill();
+        BackupPods.backup(scene, cluster, bucket)
+                .set("interval", "1h")
+                .start()
+                .awaitSaved()
+                .kill();
         for (Path object : bucket.segments(topic)) {
             split(object);
         }
@@ -85,12 +90,14 @@ final class BackupBenchmark {
         Wait.patience = Duration.ofMinutes(10);
         double released = Double.NaN;
         if (world.options.released != null) {
-            BackupPods pods = BackupPods.restore(scene, cluster, bucket).storage(storage).prefix("released.");
+            BackupPods pods =
+                    BackupPods.restore(scene, cluster, bucket).storage(storage).prefix("released.");
             pods.binary(world.options.released);
             released = time("small_objects_released_restore", pods, BackupBenchmark::hasSucceeded, records, Double.NaN);
         }
 
-        BackupPods pods = BackupPods.restore(scene, cluster, bucket).storage(storage).prefix("restored.");
+        BackupPods pods =
+                BackupPods.restore(scene, cluster, bucket).storage(storage).prefix("restored.");
         time("small_objects_restore", pods, BackupBenchmark::hasSucceeded, records, released);
         expectEqual("the restored records", (long) records, cluster.topics.size("restored." + topic));
         scene.close();
@@ -130,7 +137,8 @@ final class BackupBenchmark {
         String produced = tool("ProducerPerformance --throughput -1 --payload-file " + file, one, topic, records);
         double producer = Double.parseDouble(produced.split(" ")[3]);
         // The last column leaves out the time for joining the group.
-        double consumer = Double.parseDouble(tool("ConsumerPerformance", one, topic, records).replaceAll(".* ", ""));
+        double consumer = Double.parseDouble(
+                tool("ConsumerPerformance", one, topic, records).replaceAll(".* ", ""));
         Benchmark.print(name + "producer", producer, "records/s");
         Benchmark.print(name + "consumer", consumer, "records/s");
 
@@ -154,7 +162,8 @@ final class BackupBenchmark {
         timeWithServers(name + "backup", backup, it -> it.json().hasNonNull("completeUntil"), load, load.consumer);
 
         String restored = cluster.topics.create(name + load.topic, load.partitions);
-        BackupPods restore = BackupPods.restore(load.scene, cluster, load.bucket).storage(storage);
+        BackupPods restore =
+                BackupPods.restore(load.scene, cluster, load.bucket).storage(storage);
         timeWithServers(name + "restore", restore.prefix(name), BackupBenchmark::hasSucceeded, load, load.producer);
         expectEqual("the restored records", (long) load.records, cluster.topics.size(restored));
         cluster.topics.delete(restored);

@@ -64,7 +64,9 @@ final class BackupDifferential {
         scene.notes.add(workload.committed + " committed records of the workload");
         // Deletes objects, too.
         Instant now = Instant.now();
-        backup.set("retention", "2s").start().await("expires", it -> it.time("restorableFrom").isAfter(now));
+        backup.set("retention", "2s")
+                .start()
+                .await("expires", it -> it.time("restorableFrom").isAfter(now));
     }
 
     private BackupPods save() throws Exception {

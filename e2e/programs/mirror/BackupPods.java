@@ -110,8 +110,8 @@ final class BackupPods {
     }
 
     private List<AclBinding> acls() {
-        List<AclBinding> all = new ArrayList<>(
-                Acls.allowing(name, TOPIC, reports() + "*", READ, WRITE, CREATE, DESCRIBE_CONFIGS));
+        List<AclBinding> all =
+                new ArrayList<>(Acls.allowing(name, TOPIC, reports() + "*", READ, WRITE, CREATE, DESCRIBE_CONFIGS));
         all.addAll(Acls.allowing(name, CLUSTER, "kafka-cluster", DESCRIBE));
         if (task.equals("backup")) {
             all.addAll(Acls.allowing(name, TOPIC, pattern, READ, DESCRIBE_CONFIGS));
@@ -184,7 +184,9 @@ final class BackupPods {
     /** Waits until the backup has all that was written up to now. */
     BackupPods awaitSaved() throws Exception {
         Instant now = Instant.now();
-        await("is complete", it -> it.time("completeUntil").isAfter(now) && it.problems().isEmpty());
+        await(
+                "is complete",
+                it -> it.time("completeUntil").isAfter(now) && it.problems().isEmpty());
         return this;
     }
 

@@ -54,10 +54,14 @@ final class BackupScenarios {
         String note = restore(scene, bucket).start().awaitRestored().awaitText("notes", "former topic");
         expectEqualTopic(scene, topic);
         BackupPods restore = BackupPods.restore(scene, scene.east, bucket).prefix("old.");
-        restore.set("until", note.split(" ")[1]).start().awaitPhase("Succeeded").expectText("gaps", "was last saved at");
+        restore.set("until", note.split(" ")[1])
+                .start()
+                .awaitPhase("Succeeded")
+                .expectText("gaps", "was last saved at");
         Row.expectSame("the former topic", before, scene.east.records.read("old." + topic));
         scene.east.topics.awaitSettings("old." + topic, "retention.ms=777000000");
-        expectEqual("the group", 40L, scene.east.groups.position("old." + scene.name("readers"), first("old." + topic)));
+        expectEqual(
+                "the group", 40L, scene.east.groups.position("old." + scene.name("readers"), first("old." + topic)));
     }
 
     private static void moment(Scene scene) throws Exception {
@@ -80,7 +84,8 @@ final class BackupScenarios {
         Row.expectSame(topic, scene.east.records.read(topic).subList(0, 40), scene.west.records.read(topic));
         expectEqual("the group", 7L, scene.west.groups.position(scene.name("readers"), first(topic)));
 
-        BackupPods exact = restore(scene, bucket).prefix("exact.").set("until", until).set("dryRun", true);
+        BackupPods exact =
+                restore(scene, bucket).prefix("exact.").set("until", until).set("dryRun", true);
         scene.notes.add(exact.start().awaitPhase("Planned").expectText("notes", "exactly-once", "endAtCheckpoint"));
         exact.set("endAtCheckpoint", true).set("dryRun", false).start().awaitRestored();
         expectEqual("the records at the checkpoint", 10L, scene.west.topics.size("exact." + topic));
@@ -189,7 +194,9 @@ final class BackupScenarios {
         backup.awaitSaved().awaitSaved();
         expect(Files.exists(oldest) && !bucket.segments(gone).isEmpty(), "objects were deleted too early");
         backup.set("retention", "4s").start();
-        Wait.until("they are deleted", () -> expect(!Files.exists(oldest) && bucket.segments(gone).isEmpty(), "no"));
+        Wait.until(
+                "they are deleted",
+                () -> expect(!Files.exists(oldest) && bucket.segments(gone).isEmpty(), "no"));
         backup.kill();
         bucket.command("verify");
         restore(scene, bucket).start().awaitRestored();
@@ -204,7 +211,8 @@ final class BackupScenarios {
             try (var producer = scene.east.records.producer("compression.type=" + type, "transactional.id=" + topic)) {
                 producer.initTransactions();
                 producer.beginTransaction();
-                producer.send(new ProducerRecord<>(topic, 0, null, Records.bytes("aborted"))).get();
+                producer.send(new ProducerRecord<>(topic, 0, null, Records.bytes("aborted")))
+                        .get();
                 producer.abortTransaction();
                 producer.beginTransaction();
                 var record = new ProducerRecord<>(topic, 0, time++, Records.bytes(type), Records.bytes("value"));
@@ -215,7 +223,9 @@ final class BackupScenarios {
                 producer.commitTransaction();
             }
         }
-        Wait.until("all are committed", () -> expectEqual("records", 15, scene.east.records.read(topic).size()));
+        Wait.until(
+                "all are committed",
+                () -> expectEqual("records", 15, scene.east.records.read(topic).size()));
         return topic;
     }
 
@@ -223,14 +233,26 @@ final class BackupScenarios {
     private static void tools(Scene scene) throws Exception {
         Bucket bucket = Bucket.s3(scene);
         String topic = writeSample(scene, "sample");
-        scene.east.groups.commit(topic, first(topic), scene.east.records.read(topic).get(7).offset());
-        BackupPods.backup(scene, scene.east, bucket).of(topic).start().awaitSaved().kill();
+        scene.east.groups.commit(
+                topic, first(topic), scene.east.records.read(topic).get(7).offset());
+        BackupPods.backup(scene, scene.east, bucket)
+                .of(topic)
+                .start()
+                .awaitSaved()
+                .kill();
         Path object = bucket.segments(topic).get(0);
         String dump = Child.tool(scene.world.options, "DumpLogSegments --print-data-log --files " + object);
-        expectEqual(dump, 15L, dump.lines().filter(line -> line.startsWith("| offset")).count());
+        expectEqual(
+                dump,
+                15L,
+                dump.lines().filter(line -> line.startsWith("| offset")).count());
         expect(!dump.contains("aborted") && !dump.contains("isvalid: false"), dump);
-        expectEqual("the records of dump", 15L, bucket.command("dump --topic sample").lines().count());
-        scene.notes.addAll((bucket.command("list") + bucket.command("verify")).lines().toList());
+        expectEqual(
+                "the records of dump",
+                15L,
+                bucket.command("dump --topic sample").lines().count());
+        scene.notes.addAll(
+                (bucket.command("list") + bucket.command("verify")).lines().toList());
     }
 
     private static void sample(Scene scene) throws Exception {
@@ -256,8 +278,14 @@ final class BackupScenarios {
         restore(scene, bucket).prefix("old.").set("until", until).start().awaitRestored();
         var after = scene.east.records.read(topic, READ_COMMITTED);
         for (int index = 0; index < 2; index++) {
-            Row.expectSame("before", before.get(index), scene.west.records.read("old." + topic, READ_COMMITTED).get(index));
-            Row.expectSame("after", after.get(index), scene.west.records.read(topic, READ_COMMITTED).get(index));
+            Row.expectSame(
+                    "before",
+                    before.get(index),
+                    scene.west.records.read("old." + topic, READ_COMMITTED).get(index));
+            Row.expectSame(
+                    "after",
+                    after.get(index),
+                    scene.west.records.read(topic, READ_COMMITTED).get(index));
         }
     }
 }

@@ -21,8 +21,7 @@ final class Bucket {
     }
 
     private static final String KEY = "bm90LWluLWFueS1zdGF0dXM=";
-    private static final String CREATE_CONTAINER =
-            """
+    private static final String CREATE_CONTAINER = """
             const [library, url, key] = process.argv.slice(1), azure = require(library);
             new azure.ContainerClient(url, new azure.StorageSharedKeyCredential('suite', key)).create();
             """;
@@ -110,23 +109,26 @@ final class Bucket {
     }
 
     Bucket start() throws Exception {
-        String line =
-                switch (server) {
-                    case S3 -> "%s --access suite --secret %s --port :%d%s --quiet posix --sidecar %s %s/buckets"
-                            .formatted(
-                                    options.s3,
-                                    KEY,
-                                    port,
-                                    tlsOptions(),
-                                    Files.createDirectories(folder.resolve("meta")),
-                                    folder);
-                    case AZURE -> "env AZURITE_ACCOUNTS=suite:%s %s/.bin/azurite-blob --blobPort %d"
-                                    .formatted(KEY, options.nodeModules, port)
-                            + " --disableTelemetry --inMemoryPersistence --skipApiVersionCheck --silent";
-                    case GCS -> options.gcs + " 127.0.0.1:" + port + " backups";
-                };
+        String line = switch (server) {
+            case S3 ->
+                "%s --access suite --secret %s --port :%d%s --quiet posix --sidecar %s %s/buckets"
+                        .formatted(
+                                options.s3,
+                                KEY,
+                                port,
+                                tlsOptions(),
+                                Files.createDirectories(folder.resolve("meta")),
+                                folder);
+            case AZURE ->
+                "env AZURITE_ACCOUNTS=suite:%s %s/.bin/azurite-blob --blobPort %d"
+                                .formatted(KEY, options.nodeModules, port)
+                        + " --disableTelemetry --inMemoryPersistence --skipApiVersionCheck --silent";
+            case GCS -> options.gcs + " 127.0.0.1:" + port + " backups";
+        };
         process = new Child(List.of(line.split(" ")), folder.resolve("server.log"));
-        Wait.until("the server listens", () -> expect(!Child.run("ss -Hltn sport = " + port).isBlank(), "not yet"));
+        Wait.until(
+                "the server listens",
+                () -> expect(!Child.run("ss -Hltn sport = " + port).isBlank(), "not yet"));
         if (server == Server.AZURE) {
             String library = options.nodeModules + "/@azure/storage-blob";
             Child.run(List.of("node", "-e", CREATE_CONTAINER, library, storage().get("endpoint") + "/backups", KEY));

@@ -12,7 +12,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 
 /** Buckets as companies have them. */
 final class BucketScenarios {
@@ -104,7 +103,9 @@ final class BucketScenarios {
         Ca ca = new Ca(folder);
         ca.issue("s3", folder.resolve("server"));
 
-        Bucket bucket = new Bucket(scene, Bucket.Server.S3).withCertificate(folder.resolve("ca")).start();
+        Bucket bucket = new Bucket(scene, Bucket.Server.S3)
+                .withCertificate(folder.resolve("ca"))
+                .start();
         Files.copy(ca.certificate, bucket.secret.resolve("ca.crt"));
         BackupPods backup = BackupPods.backup(scene, scene.east, bucket).start();
         scene.notes.add(backup.awaitText("problems", "CaUsedAsEndEntity", "CA:FALSE"));

@@ -98,8 +98,11 @@ final class Differential {
         mirror.status.awaitGreen();
         witness.scatterOneGroup();
         // The opposite mirror is stopped in time, or it could make the clusters equal.
-        pair.east().role("Standby").start().status.await("has closed", report -> report.state()
-                .equals("Closed"));
+        pair.east()
+                .role("Standby")
+                .start()
+                .status
+                .await("has closed", report -> report.state().equals("Closed"));
         pair.east().stop();
         mirror.role("Primary").start().status.awaitOpen();
     }

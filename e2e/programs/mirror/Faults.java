@@ -66,8 +66,8 @@ final class Faults {
     void changeTopics() throws Exception {
         String topic = random.nextBoolean() ? workload.orders : workload.events;
         switch (random.nextInt(3)) {
-            case 0 -> scene.east.topics.grow(
-                    topic, scene.east.topics.describe(topic).size() + 1);
+            case 0 ->
+                scene.east.topics.grow(topic, scene.east.topics.describe(topic).size() + 1);
             case 1 -> scene.east.topics.set(topic, "retention.ms=" + (1 + random.nextInt(100)) * 86_400_000L);
             default -> scene.east.topics.set(topic, "max.message.bytes=" + (1_048_588 + random.nextInt(2) * 1_000_000));
         }

@@ -122,7 +122,10 @@ final class HistoryScenarios {
 
         Path owner = bucket.objects.resolve("backup.json");
         Files.delete(owner);
-        expectEqual("the records of dump", 10L, bucket.command("dump --topic " + topic).lines().count());
+        expectEqual(
+                "the records of dump",
+                10L,
+                bucket.command("dump --topic " + topic).lines().count());
         expect(bucket.failingCommand("verify").contains("backup.json is missing"), "verify doesn't name it");
         restore(scene, bucket).start().awaitRestored();
         backup.start().awaitSaved().kill();
@@ -145,9 +148,14 @@ final class HistoryScenarios {
         BackupPods backup = BackupPods.backup(scene, scene.east, bucket);
         var user = new ClientQuotaEntity(Map.of(ClientQuotaEntity.USER, backup.name));
         var limit = new ClientQuotaAlteration.Op("consumer_byte_rate", 150_000.0);
-        scene.east.admin.alterClientQuotas(List.of(new ClientQuotaAlteration(user, List.of(limit)))).all().get();
+        scene.east
+                .admin
+                .alterClientQuotas(List.of(new ClientQuotaAlteration(user, List.of(limit))))
+                .all()
+                .get();
 
-        backup.start().await("is throttled", it -> it.json().path("throttledSeconds").asInt() > 0);
+        backup.start()
+                .await("is throttled", it -> it.json().path("throttledSeconds").asInt() > 0);
     }
 
     private static void upgrade(Scene scene) throws Exception {
@@ -155,7 +163,8 @@ final class HistoryScenarios {
         Bucket bucket = Bucket.s3(scene);
         String topic = scene.topic("orders", 100);
         scene.east.groups.commit(scene.name("readers"), first(topic), 40);
-        BackupPods backup = BackupPods.backup(scene, scene.east, bucket).binary(released).pods(2);
+        BackupPods backup =
+                BackupPods.backup(scene, scene.east, bucket).binary(released).pods(2);
         backup.start().awaitSaved().kill();
 
         restore(scene, bucket).start().awaitRestored();
@@ -163,10 +172,14 @@ final class HistoryScenarios {
         expectEqual("the group", 40L, scene.west.groups.position(scene.name("readers"), first(topic)));
 
         scene.east.records.write(topic, 100);
-        Report report = backup.binary(scene.world.options.binary).start().awaitSaved().await("reports", it -> true);
+        Report report =
+                backup.binary(scene.world.options.binary).start().awaitSaved().await("reports", it -> true);
         backup.kill();
         expectEqual("the losses", "[]", report.json().path("losses").toString());
-        expectEqual("the objects, of which none was saved again", 2, bucket.segments(topic).size());
+        expectEqual(
+                "the objects, of which none was saved again",
+                2,
+                bucket.segments(topic).size());
         bucket.command("verify");
 
         // The last release can also read what this one has added.

@@ -31,6 +31,7 @@ final class Mirror {
     final Path folder;
     /** Null unless MirrorMaker copies. */
     Workers workers;
+
     Cluster source;
     Path binary;
     /** Its user on the source. */

@@ -63,7 +63,8 @@ final class MirrorMakerScenarios {
         scene.west.records.write(topic, 10);
         Wait.throughout(
                 Duration.ofSeconds(10),
-                () -> Wait.expectEqual("the records here", 160, scene.west.records.read(topic).size()));
+                () -> Wait.expectEqual(
+                        "the records here", 160, scene.west.records.read(topic).size()));
 
         Mirror east = pair.east().withMirrorMaker().role("Standby").start();
         east.status.awaitProblem(topic + ": 3 records", "exist only here");

@@ -31,7 +31,8 @@ final class Proxy {
     final AtomicInteger requests = new AtomicInteger();
 
     private final int port = Network.freePort();
-    private final HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private final HttpClient client =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
     Proxy(Scene scene) throws IOException {
         HttpServer server = HttpServer.create(new InetSocketAddress("127.0.0.1", port), 0);

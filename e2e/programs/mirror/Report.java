@@ -46,7 +46,8 @@ record Report(JsonNode json) {
     /** Expects that a field has all these words, and returns it. */
     String expectText(String field, String... words) {
         String text = json.path(field).toString();
-        Wait.expect(Arrays.stream(words).allMatch(text::contains), field + " is " + text + ", without " + List.of(words));
+        Wait.expect(
+                Arrays.stream(words).allMatch(text::contains), field + " is " + text + ", without " + List.of(words));
         return text;
     }
 

@@ -85,15 +85,24 @@ final class RestoreScenarios {
         Bucket.damage(objects.get(0));
         scene.west.records.write(scene.west.topics.create(taken, 1), 1);
         String dump = bucket.failingCommand("dump --topic " + damaged);
-        expectEqual("the records of dump", 990L, dump.lines().filter(line -> line.startsWith("{")).count());
+        expectEqual(
+                "the records of dump",
+                990L,
+                dump.lines().filter(line -> line.startsWith("{")).count());
 
         BackupPods restore = restore(scene, bucket).set("dryRun", true).start();
         Report plan = restore.awaitPhase("Blocked");
         scene.notes.add(plan.expectText("obstacles", "is damaged", "acceptLoss", "has or had records"));
-        expectEqual("the phase of the intact topic", "Planned", plan.topic(intact).path("phase").asText());
+        expectEqual(
+                "the phase of the intact topic",
+                "Planned",
+                plan.topic(intact).path("phase").asText());
 
         Report partial = restore.set("dryRun", false).start().awaitPhase("Blocked");
-        expectEqual("the phase of the intact topic", "Succeeded", partial.topic(intact).path("phase").asText());
+        expectEqual(
+                "the phase of the intact topic",
+                "Succeeded",
+                partial.topic(intact).path("phase").asText());
         expectEqualTopic(scene, intact);
         expectEqual("its group", 90L, scene.west.groups.position(group, first(intact)));
         scene.west.topics.awaitSettings(intact, "cleanup.policy=compact");
@@ -103,7 +112,10 @@ final class RestoreScenarios {
         restore.set("acceptLoss", List.of(damaged)).setShared("excludeTopics", List.of("*-c"));
         Report result = restore.start().awaitPhase("Succeeded");
         scene.notes.add(result.expectText("gaps", objects.get(0).getFileName().toString()));
-        expectEqual("the restored records", 1090, result.json().path("restoredRecords").asInt());
+        expectEqual(
+                "the restored records",
+                1090,
+                result.json().path("restoredRecords").asInt());
 
         Row.expectSame(damaged, scene.east.records.read(damaged).subList(10, 1000), scene.west.records.read(damaged));
         expectEqual("its group", 490L, scene.west.groups.position(group, first(damaged)));
@@ -150,7 +162,10 @@ final class RestoreScenarios {
 
         Report result = restore.set("dryRun", false).start().awaitPhase("Succeeded");
         for (String topic : List.of(topics.get(0), topics.get(1), young)) {
-            expectEqual("the differences", plan.topic(topic).get("differences"), result.topic(topic).get("differences"));
+            expectEqual(
+                    "the differences",
+                    plan.topic(topic).get("differences"),
+                    result.topic(topic).get("differences"));
         }
 
         scene.west.topics.awaitSettings(topics.get(0), "min.insync.replicas=1", "segment.ms=" + 30 * DAY);
@@ -192,7 +207,8 @@ final class RestoreScenarios {
 
         BackupPods restore = restore(scene, bucket).set("dryRun", true).start();
         restore.awaitText("obstacles", huge, "enlarge their volumes");
-        scene.notes.add(restore.set("dryRun", false).start().awaitPhase("Blocked").expectText("obstacles", "MiB"));
+        scene.notes.add(
+                restore.set("dryRun", false).start().awaitPhase("Blocked").expectText("obstacles", "MiB"));
         expect(!scene.west.topics.exists(huge), "the topic was created");
         expectEqualTopic(scene, small);
     }

@@ -75,8 +75,9 @@ final class Status {
     }
 
     private String awaitText(String what, Function<Report, List<String>> list, String... fragments) throws Exception {
-        Report found = await(what + List.of(fragments), report -> !Report.matching(list.apply(report), fragments)
-                .isEmpty());
+        Report found = await(
+                what + List.of(fragments),
+                report -> !Report.matching(list.apply(report), fragments).isEmpty());
         return Report.matching(list.apply(found), fragments).get(0);
     }
 

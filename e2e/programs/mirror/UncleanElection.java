@@ -58,11 +58,14 @@ final class UncleanElection {
 
     /** Expects that a group that had read the lost records of partition 0 continues with the first new one. */
     void expectRewound(Mirror mirror, String group) throws Exception {
-        List<Row> all = source.records.read(topic, IsolationLevel.READ_COMMITTED).get(0);
+        List<Row> all =
+                source.records.read(topic, IsolationLevel.READ_COMMITTED).get(0);
         Wait.until(
                 group + " is before the new records",
                 () -> Row.expectSame(
-                        "what " + group + " reads next", Row.from(all, KEPT), Copies.unread(mirror.target, group, topic)));
+                        "what " + group + " reads next",
+                        Row.from(all, KEPT),
+                        Copies.unread(mirror.target, group, topic)));
     }
 
     /** Expects that the report names exactly the lost records, and that the copy has them and all others. */

@@ -105,7 +105,8 @@ final class Workers {
             String status = get(ports.get(0), "/connectors/source/status");
             var busy = new HashSet<String>();
             for (var task : new ObjectMapper().readTree(status).path("tasks")) {
-                Wait.expectEqual("the state of a task", "RUNNING", task.path("state").asText());
+                Wait.expectEqual(
+                        "the state of a task", "RUNNING", task.path("state").asText());
                 busy.add(task.path("worker_id").asText());
             }
             Wait.expect(busy.size() == ports.size(), status);

@@ -9,7 +9,6 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Properties;
-
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.SslConfigs;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -52,15 +51,16 @@ public final class Main {
 
     private static void serve(ServerSocket server, Conversation conversation) {
         new Thread(() -> {
-            while (true) {
-                try {
-                    Socket socket = server.accept();
-                    new Thread(() -> hold(socket, conversation)).start();
-                } catch (IOException error) {
-                    System.out.println("accept: " + error);
-                }
-            }
-        }).start();
+                    while (true) {
+                        try {
+                            Socket socket = server.accept();
+                            new Thread(() -> hold(socket, conversation)).start();
+                        } catch (IOException error) {
+                            System.out.println("accept: " + error);
+                        }
+                    }
+                })
+                .start();
     }
 
     private static void hold(Socket socket, Conversation conversation) {

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.List;
-
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
@@ -42,21 +41,34 @@ record Node(int id) {
     }
 
     static ApiVersion version(ApiKeys api) {
-        return new ApiVersion().setApiKey(api.id).setMinVersion(api.oldestVersion()).setMaxVersion(api.latestVersion());
+        return new ApiVersion()
+                .setApiKey(api.id)
+                .setMinVersion(api.oldestVersion())
+                .setMaxVersion(api.latestVersion());
     }
 
     private DescribeClusterResponseData cluster() {
         DescribeClusterResponseData cluster = new DescribeClusterResponseData().setControllerId(id);
-        cluster.brokers().add(new DescribeClusterBroker().setBrokerId(id).setHost("localhost").setPort(9091));
+        cluster.brokers()
+                .add(new DescribeClusterBroker()
+                        .setBrokerId(id)
+                        .setHost("localhost")
+                        .setPort(9091));
         return cluster;
     }
 
     private DescribeQuorumResponseData quorum() {
         long now = System.currentTimeMillis();
-        ReplicaState own = new ReplicaState().setReplicaId(id).setLogEndOffset(9).setLastFetchTimestamp(now)
-            .setLastCaughtUpTimestamp(now);
-        PartitionData partition = new PartitionData().setLeaderId(id).setLeaderEpoch(1).setHighWatermark(9)
-            .setCurrentVoters(List.of(own));
+        ReplicaState own = new ReplicaState()
+                .setReplicaId(id)
+                .setLogEndOffset(9)
+                .setLastFetchTimestamp(now)
+                .setLastCaughtUpTimestamp(now);
+        PartitionData partition = new PartitionData()
+                .setLeaderId(id)
+                .setLeaderEpoch(1)
+                .setHighWatermark(9)
+                .setCurrentVoters(List.of(own));
         TopicData topic = new TopicData().setTopicName("__cluster_metadata").setPartitions(List.of(partition));
         return new DescribeQuorumResponseData().setTopics(List.of(topic));
     }

@@ -10,7 +10,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
-
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
@@ -26,9 +25,18 @@ final class Nonsense {
     private static final int LARGEST = 8 * MIB;
     /** One in so many answers to what must be right for more to be asked. */
     private static final int SELDOM = 4;
+
     private static final long LONG = 60_000;
 
-    private enum Kind { ENDLESS, NEGATIVE, LARGE, UNFINISHED, ONES, MASSES, EMPTY }
+    private enum Kind {
+        ENDLESS,
+        NEGATIVE,
+        LARGE,
+        UNFINISHED,
+        ONES,
+        MASSES,
+        EMPTY
+    }
 
     /** Another kind comes first after each start: who was told nonsense doesn't ask the same again for a while. */
     private static final AtomicInteger TURN = new AtomicInteger(new Random().nextInt(Kind.values().length));
@@ -63,7 +71,10 @@ final class Nonsense {
 
     /** A frame of which only a part comes; its correlation id is right. */
     private static void begin(RequestHeader request, int length, int sent, OutputStream out) throws IOException {
-        out.write(ByteBuffer.allocate(2 * Integer.BYTES).putInt(length).putInt(request.correlationId()).array());
+        out.write(ByteBuffer.allocate(2 * Integer.BYTES)
+                .putInt(length)
+                .putInt(request.correlationId())
+                .array());
         byte[] ones = new byte[MIB];
         Arrays.fill(ones, (byte) 1);
         for (int left = sent - Integer.BYTES; left > 0; left -= ones.length) {
@@ -102,7 +113,10 @@ final class Nonsense {
             partitions.add(new MetadataResponsePartition().setPartitionIndex(index));
         }
         MetadataResponseData answer = new MetadataResponseData();
-        answer.topics().add(new MetadataResponseTopic().setName("x".repeat(Short.MAX_VALUE)).setPartitions(partitions));
+        answer.topics()
+                .add(new MetadataResponseTopic()
+                        .setName("x".repeat(Short.MAX_VALUE))
+                        .setPartitions(partitions));
         return answer;
     }
 

@@ -63,39 +63,90 @@ public final class Viewer {
         ConfigResource broker = new ConfigResource(ConfigResource.Type.BROKER, Integer.toString(id));
 
         print("broker setting", () -> setting(admin, broker, "min.insync.replicas"));
-        print("log dirs", () -> admin.describeLogDirs(List.of(id)).allDescriptions().get().get(id).values().stream()
-                .anyMatch(folder -> folder.replicaInfos().containsKey(PARTITION)));
-        print("voters", () -> admin.describeMetadataQuorum().quorumInfo().get().voters().size());
-        print("quotas", () -> admin.describeClientQuotas(ClientQuotaFilter.all()).entities().get() != null);
-        print("ACLs of others", () -> admin.describeAcls(AclBindingFilter.ANY).values().get().stream()
-                .anyMatch(acl -> acl.entry().principal().equals("User:registry")));
+        print(
+                "log dirs",
+                () -> admin.describeLogDirs(List.of(id)).allDescriptions().get().get(id).values().stream()
+                        .anyMatch(folder -> folder.replicaInfos().containsKey(PARTITION)));
+        print(
+                "voters",
+                () -> admin.describeMetadataQuorum().quorumInfo().get().voters().size());
+        print(
+                "quotas",
+                () -> admin.describeClientQuotas(ClientQuotaFilter.all())
+                                .entities()
+                                .get()
+                        != null);
+        print(
+                "ACLs of others",
+                () -> admin.describeAcls(AclBindingFilter.ANY).values().get().stream()
+                        .anyMatch(acl -> acl.entry().principal().equals("User:registry")));
     }
 
     private static void describeTopicsAndGroups(Admin admin) {
         print("topics", () -> admin.listTopics().names().get().containsAll(List.of(TOPIC, "_schemas")));
         print("topic setting", () -> setting(admin, TOPIC_SETTINGS, "retention.ms"));
-        print("end offset", () -> admin.listOffsets(Map.of(PARTITION, OffsetSpec.latest()))
-                .partitionResult(PARTITION).get().offset());
+        print(
+                "end offset",
+                () -> admin.listOffsets(Map.of(PARTITION, OffsetSpec.latest()))
+                        .partitionResult(PARTITION)
+                        .get()
+                        .offset());
 
-        print("groups", () -> admin.listGroups().all().get().stream().anyMatch(group -> group.groupId().equals(GROUP)));
-        print("members", () -> admin.describeConsumerGroups(List.of(GROUP)).all().get().get(GROUP).members().size());
-        print("group offset", () -> admin.listConsumerGroupOffsets(GROUP)
-                .partitionsToOffsetAndMetadata().get().get(PARTITION).offset());
+        print(
+                "groups",
+                () -> admin.listGroups().all().get().stream()
+                        .anyMatch(group -> group.groupId().equals(GROUP)));
+        print(
+                "members",
+                () -> admin.describeConsumerGroups(List.of(GROUP))
+                        .all()
+                        .get()
+                        .get(GROUP)
+                        .members()
+                        .size());
+        print(
+                "group offset",
+                () -> admin.listConsumerGroupOffsets(GROUP)
+                        .partitionsToOffsetAndMetadata()
+                        .get()
+                        .get(PARTITION)
+                        .offset());
     }
 
     private static void change(Admin admin) {
-        AlterConfigOp retention = new AlterConfigOp(new ConfigEntry("retention.ms", "172800000"), AlterConfigOp.OpType.SET);
+        AlterConfigOp retention =
+                new AlterConfigOp(new ConfigEntry("retention.ms", "172800000"), AlterConfigOp.OpType.SET);
 
-        print("create topic", () -> admin.createTopics(List.of(new NewTopic("mine", 1, (short) 1))).all().get());
-        print("alter topic", () -> admin.incrementalAlterConfigs(Map.of(TOPIC_SETTINGS, List.of(retention))).all().get());
-        print("add partitions", () -> admin.createPartitions(Map.of(TOPIC, NewPartitions.increaseTo(2))).all().get());
+        print(
+                "create topic",
+                () -> admin.createTopics(List.of(new NewTopic("mine", 1, (short) 1)))
+                        .all()
+                        .get());
+        print(
+                "alter topic",
+                () -> admin.incrementalAlterConfigs(Map.of(TOPIC_SETTINGS, List.of(retention)))
+                        .all()
+                        .get());
+        print(
+                "add partitions",
+                () -> admin.createPartitions(Map.of(TOPIC, NewPartitions.increaseTo(2)))
+                        .all()
+                        .get());
         print("delete topic", () -> admin.deleteTopics(List.of(TOPIC)).all().get());
-        print("move offsets", () -> admin.alterConsumerGroupOffsets(GROUP, Map.of(PARTITION, new OffsetAndMetadata(0)))
-                .all().get());
+        print(
+                "move offsets",
+                () -> admin.alterConsumerGroupOffsets(GROUP, Map.of(PARTITION, new OffsetAndMetadata(0)))
+                        .all()
+                        .get());
     }
 
     private static String setting(Admin admin, ConfigResource resource, String key) throws Exception {
-        return admin.describeConfigs(List.of(resource)).all().get().get(resource).get(key).value();
+        return admin.describeConfigs(List.of(resource))
+                .all()
+                .get()
+                .get(resource)
+                .get(key)
+                .value();
     }
 
     private static long write(Properties connection) throws Exception {
@@ -104,8 +155,11 @@ public final class Viewer {
         // Otherwise Kafka would deny the producer's id, and never see the record.
         settings.put("enable.idempotence", "false");
 
-        try (var producer = new KafkaProducer<String, String>(settings, new StringSerializer(), new StringSerializer())) {
-            return producer.send(new ProducerRecord<String, String>(TOPIC, "mine")).get().offset();
+        try (var producer =
+                new KafkaProducer<String, String>(settings, new StringSerializer(), new StringSerializer())) {
+            return producer.send(new ProducerRecord<String, String>(TOPIC, "mine"))
+                    .get()
+                    .offset();
         }
     }
 
@@ -113,7 +167,8 @@ public final class Viewer {
     private static String firstRecord(Properties connection, String topic) {
         List<TopicPartition> partitions = List.of(new TopicPartition(topic, 0));
 
-        try (var consumer = new KafkaConsumer<String, String>(connection, new StringDeserializer(), new StringDeserializer())) {
+        try (var consumer =
+                new KafkaConsumer<String, String>(connection, new StringDeserializer(), new StringDeserializer())) {
             consumer.assign(partitions);
             consumer.seekToBeginning(partitions);
             for (ConsumerRecord<String, String> first : consumer.poll(Duration.ofSeconds(30))) {

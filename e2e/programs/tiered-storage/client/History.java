@@ -47,15 +47,16 @@ public final class History {
             history.settings.load(file);
         }
 
-        System.out.println(switch (words[0]) {
-            case "transactions" -> history.writeTransactions(Integer.parseInt(words[3]));
-            case "segments" -> history.writeSegments(Integer.parseInt(words[3]));
-            case "steady" -> history.writeSteadily(Path.of(words[3]));
-            case "read" -> history.read(Integer.parseInt(words[3]));
-            case "oldest" -> history.longestWaitForOldest(Path.of(words[3]));
-            case "elect" -> history.longestElection(Path.of(words[3]));
-            default -> throw new IllegalArgumentException(words[0]);
-        });
+        System.out.println(
+                switch (words[0]) {
+                    case "transactions" -> history.writeTransactions(Integer.parseInt(words[3]));
+                    case "segments" -> history.writeSegments(Integer.parseInt(words[3]));
+                    case "steady" -> history.writeSteadily(Path.of(words[3]));
+                    case "read" -> history.read(Integer.parseInt(words[3]));
+                    case "oldest" -> history.longestWaitForOldest(Path.of(words[3]));
+                    case "elect" -> history.longestElection(Path.of(words[3]));
+                    default -> throw new IllegalArgumentException(words[0]);
+                });
     }
 
     private KafkaProducer<byte[], byte[]> producer() {
@@ -124,7 +125,8 @@ public final class History {
         try (var producer = producer()) {
             int next = 0;
             while (!Files.exists(stop)) {
-                producer.send(new ProducerRecord<>(topic, value(next++, RECORD_BYTES))).get();
+                producer.send(new ProducerRecord<>(topic, value(next++, RECORD_BYTES)))
+                        .get();
                 Thread.sleep(100);
             }
             return next;
@@ -132,7 +134,9 @@ public final class History {
     }
 
     private List<TopicPartition> partitions(KafkaConsumer<?, ?> consumer) {
-        return consumer.partitionsFor(topic).stream().map(info -> new TopicPartition(topic, info.partition())).toList();
+        return consumer.partitionsFor(topic).stream()
+                .map(info -> new TopicPartition(topic, info.partition()))
+                .toList();
     }
 
     /** Reads from offset 0. It ends with an exception unless each number below `count` is there exactly once. */
@@ -152,10 +156,14 @@ public final class History {
                     seen.set(number);
                     lastRecord = System.currentTimeMillis();
                 }
-                require(System.currentTimeMillis() - lastRecord < PATIENCE_MS, "no more records after " + seen.cardinality());
+                require(
+                        System.currentTimeMillis() - lastRecord < PATIENCE_MS,
+                        "no more records after " + seen.cardinality());
             }
 
-            require(seen.cardinality() == count && seen.length() == count, seen.cardinality() + " of " + count + " records");
+            require(
+                    seen.cardinality() == count && seen.length() == count,
+                    seen.cardinality() + " of " + count + " records");
             return count;
         }
     }
@@ -196,10 +204,14 @@ public final class History {
             for (int turn = 0; !Files.exists(stop); turn++) {
                 List<Integer> order = turn % 2 == 0 ? List.of(101, 100) : List.of(100, 101);
                 var reassignment = Optional.of(new NewPartitionReassignment(order));
-                admin.alterPartitionReassignments(Map.of(partition, reassignment)).all().get();
+                admin.alterPartitionReassignments(Map.of(partition, reassignment))
+                        .all()
+                        .get();
 
                 long begin = System.currentTimeMillis();
-                admin.electLeaders(ElectionType.PREFERRED, Set.of(partition)).partitions().get();
+                admin.electLeaders(ElectionType.PREFERRED, Set.of(partition))
+                        .partitions()
+                        .get();
                 while (leader(admin) != order.get(0)) {
                     require(System.currentTimeMillis() - begin < PATIENCE_MS, "the leader doesn't change");
                     Thread.sleep(50);
@@ -214,7 +226,14 @@ public final class History {
     }
 
     private int leader(Admin admin) throws Exception {
-        return admin.describeTopics(List.of(topic)).allTopicNames().get().get(topic).partitions().get(0).leader().id();
+        return admin.describeTopics(List.of(topic))
+                .allTopicNames()
+                .get()
+                .get(topic)
+                .partitions()
+                .get(0)
+                .leader()
+                .id();
     }
 
     private static void require(boolean holds, String otherwise) {

@@ -24,8 +24,10 @@ final class Bucket {
     private static final String PAYLOAD = "UNSIGNED-PAYLOAD";
     private static final String SIGNED_HEADERS = "host;x-amz-content-sha256;x-amz-date";
 
-    private final HttpClient client =
-            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(TIMEOUT).build();
+    private final HttpClient client = HttpClient.newBuilder()
+            .version(HttpClient.Version.HTTP_1_1)
+            .connectTimeout(TIMEOUT)
+            .build();
     private final String url;
     private final String region;
     private final String accessKey;
@@ -43,7 +45,8 @@ final class Bucket {
     }
 
     void put(String key, byte[] content) throws RemoteStorageException, IOException {
-        send("PUT", key, HttpRequest.newBuilder().PUT(HttpRequest.BodyPublishers.ofByteArray(content))).close();
+        send("PUT", key, HttpRequest.newBuilder().PUT(HttpRequest.BodyPublishers.ofByteArray(content)))
+                .close();
     }
 
     InputStream get(String key, String range) throws RemoteStorageException, IOException {
@@ -65,7 +68,8 @@ final class Bucket {
                     .header("x-amz-content-sha256", PAYLOAD)
                     .header("x-amz-date", time)
                     .header("Authorization", authorization(method, uri, time));
-            HttpResponse<InputStream> response = client.send(request.build(), HttpResponse.BodyHandlers.ofInputStream());
+            HttpResponse<InputStream> response =
+                    client.send(request.build(), HttpResponse.BodyHandlers.ofInputStream());
 
             if (response.statusCode() >= 300) {
                 response.body().close();
@@ -79,9 +83,11 @@ final class Bucket {
 
     /** AWS Signature Version 4. */
     private String authorization(String method, URI uri, String time) throws GeneralSecurityException {
-        String headers = "host:" + uri.getAuthority() + "\nx-amz-content-sha256:" + PAYLOAD + "\nx-amz-date:" + time + "\n";
+        String headers =
+                "host:" + uri.getAuthority() + "\nx-amz-content-sha256:" + PAYLOAD + "\nx-amz-date:" + time + "\n";
         String request = String.join("\n", method, uri.getRawPath(), "", headers, SIGNED_HEADERS, PAYLOAD);
-        String digest = HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes(request)));
+        String digest =
+                HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes(request)));
         String scope = time.substring(0, 8) + "/" + region + "/s3/aws4_request";
 
         byte[] key = bytes("AWS4" + secretKey);
@@ -89,7 +95,8 @@ final class Bucket {
             key = hmac(key, part);
         }
 
-        String signature = HexFormat.of().formatHex(hmac(key, String.join("\n", "AWS4-HMAC-SHA256", time, scope, digest)));
+        String signature =
+                HexFormat.of().formatHex(hmac(key, String.join("\n", "AWS4-HMAC-SHA256", time, scope, digest)));
         return "AWS4-HMAC-SHA256 Credential=" + accessKey + "/" + scope + ", SignedHeaders=" + SIGNED_HEADERS
                 + ", Signature=" + signature;
     }

@@ -8,7 +8,8 @@ final class Faults {
     private Faults() {}
 
     static void inject(String operation, RemoteLogSegmentMetadata segment) throws RemoteStorageException {
-        String name = "/tmp/fault." + operation + "." + segment.topicIdPartition().topicPartition();
+        String name =
+                "/tmp/fault." + operation + "." + segment.topicIdPartition().topicPartition();
         if (Files.exists(Path.of(name + ".fail"))) {
             throw new RemoteStorageException("the test lets " + operation + " fail");
         }

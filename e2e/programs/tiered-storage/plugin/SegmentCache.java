@@ -14,6 +14,7 @@ public final class SegmentCache implements SegmentCacheMBean {
     private final Path directory;
     /** The last one was read most recently. */
     private final LinkedList<String> names = new LinkedList<>();
+
     private long hits;
 
     SegmentCache(Path directory) {

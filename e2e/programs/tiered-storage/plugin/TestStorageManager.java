@@ -51,9 +51,10 @@ public final class TestStorageManager implements RemoteStorageManager {
             case OFFSET -> Files.readAllBytes(data.offsetIndex());
             case TIMESTAMP -> Files.readAllBytes(data.timeIndex());
             case PRODUCER_SNAPSHOT -> Files.readAllBytes(data.producerSnapshotIndex());
-            case TRANSACTION -> data.transactionIndex().isPresent()
-                    ? Files.readAllBytes(data.transactionIndex().get())
-                    : new byte[0];
+            case TRANSACTION ->
+                data.transactionIndex().isPresent()
+                        ? Files.readAllBytes(data.transactionIndex().get())
+                        : new byte[0];
             case LEADER_EPOCH -> {
                 byte[] epochs = new byte[data.leaderEpochIndex().remaining()];
                 data.leaderEpochIndex().duplicate().get(epochs);
@@ -126,7 +127,8 @@ public final class TestStorageManager implements RemoteStorageManager {
     }
 
     private static String key(RemoteLogSegmentMetadata segment, String suffix) {
-        return segment.topicIdPartition().topic() + "/" + segment.remoteLogSegmentId().id() + "." + suffix;
+        return segment.topicIdPartition().topic() + "/"
+                + segment.remoteLogSegmentId().id() + "." + suffix;
     }
 
     @Override
