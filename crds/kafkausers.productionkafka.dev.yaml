@@ -119,9 +119,9 @@ spec:
                 description: How the user authenticates.
                 properties:
                   bothMechanisms:
-                    description: >-
-                      The first password also works with SCRAM-SHA-256, for applications that have
-                      that mechanism in their own settings.
+                    description: |-
+                      The password also works with SCRAM-SHA-256, for applications that have that mechanism in their own settings. During a
+                      rotation, each mechanism has only one of the two passwords.
                     type: boolean
                   passwordFrom:
                     description: |-
