@@ -154,9 +154,6 @@ fn slow(steps: &mut Steps, arguments: CheckArgs) {
     steps.step("alert rules: promtool", || {
         alerts::judged(&promtool(arguments.compile_promtool)?)
     });
-    steps.step("Java: format", languages::java);
-    steps.step("Go: format", languages::go);
-    steps.step("shell: lints", languages::shell);
     if !arguments.manifests {
         steps.step("JavaScript: types and lints", javascript);
         steps.step(
@@ -188,6 +185,9 @@ fn slow(steps: &mut Steps, arguments: CheckArgs) {
         steps.passed += beside.passed;
         steps.failed += beside.failed;
 
+        steps.step("Java: format", languages::java);
+        steps.step("Go: format", languages::go);
+        steps.step("shell: lints", languages::shell);
         if arguments.install_from_git {
             steps.step("the command line installs from a Git address", install::from_git);
         }
