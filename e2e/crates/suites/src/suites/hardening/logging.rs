@@ -5,6 +5,7 @@ use crate::harness::client_pod::{BIN, Client};
 use crate::harness::plugin::Plugin;
 use anyhow::ensure;
 use anyhow::{Context as _, Result};
+use std::process::Command;
 use std::time::{Duration, Instant};
 
 fn wait_for_logging(plugin: &Plugin<'_>, expected: bool) -> Result<()> {
@@ -61,6 +62,9 @@ pub fn suggests_what_tools_need(plugin: &Plugin<'_>, tools: &Client<'_>) -> Resu
         &format!("{consume} anonymous.0b68fa30-05ff-4e07-a80c-72371a8b0177"),
     )?;
     plugin.sh("kill -INT $(cat pid); kill -CONT $(cat pid)")?;
+
+    // nsenter stops together with the command that it has started.
+    local_cluster::exec::quietly(Command::new("sh").args(["-c", &format!("kill -CONT {}", command.id())]))?;
     let status = command.wait()?;
 
     let suggested = plugin.sh("cat suggested")?;
