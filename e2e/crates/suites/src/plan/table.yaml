@@ -307,10 +307,21 @@ suites:
     code: [teams.rs, networks/mod.rs]
     sources: [src/api/team.rs, src/controller/not_allowed.rs, src/planner/teams.rs, examples/dev.yaml, e2e/inputs/teams]
 
-  tiered-storage:
-    minutes: 14
+  tiered-faults:
+    minutes: 25
+    estimated: true
     code: [tiered_storage, incidents/fixture.rs]
-    sources: [src/agent/plugin, src/api/tiered_storage.rs, src/api/tiered_storage_status.rs,
+    sources: [src/controller/cluster/snapshot/tiered_broker.rs, src/controller/cluster/snapshot/tiered_metrics.rs,
+      src/kafka/remote_reads.rs, src/planner/cluster/snapshot/remote_read_turns.rs,
+      src/planner/cluster/snapshot/tiered_operations.rs, src/planner/cluster/snapshot/tiered_storage.rs,
+      images/operator/metrics-agent/SegmentCollector.java, e2e/programs/tiered-storage]
+
+  tiered-storage:
+    minutes: 38
+    estimated: true
+    code: [tiered_storage, incidents/fixture.rs]
+    sources: [src/agent/node_init/trust_store.rs, src/kafka/remote_reads.rs, src/model/validate/tiered_storage,
+      src/agent/plugin, src/api/tiered_storage.rs, src/api/tiered_storage_status.rs,
       src/planner/cluster/tiered_storage.rs, src/planner/cluster/tiered_storage_guards.rs,
       src/planner/topic_tiering.rs, src/render/storage_plugin.rs, src/render/tiered_storage.rs,
       examples/tiered-storage.yaml, e2e/programs/tiered-storage, e2e/crates/local-cluster/src/build/tiered_storage.rs,

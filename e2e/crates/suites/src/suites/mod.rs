@@ -118,6 +118,7 @@ pub const ALL: &[Suite] = &[
     capacity::SUITE,
     capacity::protection::SUITE,
     tiered_storage::SUITE,
+    tiered_storage::FAULTS,
     balance::SUITE,
     chaos::SUITE,
     plugin::SUITE,

@@ -9,6 +9,7 @@ use anyhow::{Context as _, Result, anyhow, ensure};
 use local_cluster::build::tiered_storage;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 /// The cluster is upgraded from it.
@@ -64,12 +65,12 @@ pub fn client(admin: &Admin<'_>, command: &str, topic: &str, argument: &str) -> 
 
 impl<'a> TieredCluster<'a> {
     /// The cluster doesn't have tiered storage yet.
-    pub fn start(context: &'a Context) -> Result<Self> {
+    pub fn start(context: &'a Context, aiven_archives: Option<PathBuf>) -> Result<Self> {
         let spec = json!({"version": FIRST_KAFKA, "tuning": tuning(), "maintenance": {"canarySoak": "5s"}});
         let kafka = TestCluster::start_with(context, 3, &["1Gi"], &spec)?;
         install_client(&kafka.admin)?;
 
-        let storage = StoragePlugin::start(context)?;
+        let storage = StoragePlugin::start(context, aiven_archives)?;
         storage.create_secrets(context, NAMESPACE)?;
         Ok(Self {
             context,

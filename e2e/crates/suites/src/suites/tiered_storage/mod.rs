@@ -28,6 +28,14 @@ pub const SUITE: Suite = Suite {
     bench: None,
 };
 
+/// It always uses the test plugin, which can inject the faults.
+pub const FAULTS: Suite = Suite {
+    name: "tiered-faults",
+    about: "each operation of a storage plugin fails, and hangs, for one partition",
+    run: run_faults,
+    ..SUITE
+};
+
 type Test = fn(&TieredCluster<'_>) -> Result<()>;
 
 /// Each leaves the cluster as it has found it, apart from the upgrade and the last.
@@ -69,7 +77,6 @@ const TESTS: [(&str, Test); 16] = [
 ];
 
 const ONLY_WITH_AIVEN: &str = "Aiven's plugin runs with the example's settings, and reports its requests";
-const ONLY_WITH_TEST_PLUGIN: &str = "each operation that fails or hangs for one partition is named";
 
 fn run(context: &Context) -> Result<Report> {
     let mut report = Report::of(context);
@@ -78,7 +85,7 @@ fn run(context: &Context) -> Result<Report> {
         return Ok(report);
     }
 
-    let cluster = TieredCluster::start(context)?;
+    let cluster = TieredCluster::start(context, std::env::var_os(AIVEN_ARCHIVES).map(Into::into))?;
     let is_set_up = report.setup("it is switched on under load, with one restart of each pod", || {
         setup::switch_on(&cluster)
     }) && report.setup("a history with aborted transactions is 90 % remote", || {
@@ -86,20 +93,31 @@ fn run(context: &Context) -> Result<Report> {
     });
 
     if is_set_up {
-        match cluster.storage.kind {
-            Kind::Aiven => {
-                report.test(ONLY_WITH_AIVEN, || setup::has_metrics_of_bucket(&cluster));
-                report.skip(ONLY_WITH_TEST_PLUGIN, "only the test plugin can inject these faults");
-            }
-            Kind::Test => {
-                report.skip(ONLY_WITH_AIVEN, &format!("{AIVEN_ARCHIVES} isn't set"));
-                report.test(ONLY_WITH_TEST_PLUGIN, || single_faults::are_named(&cluster));
-            }
+        if cluster.storage.kind == Kind::Aiven {
+            report.test(ONLY_WITH_AIVEN, || setup::has_metrics_of_bucket(&cluster));
+        } else {
+            report.skip(ONLY_WITH_AIVEN, &format!("{AIVEN_ARCHIVES} isn't set"));
         }
 
         for (name, test) in TESTS {
             report.test(name, || test(&cluster));
         }
+    }
+    resources::end(context, NAMESPACE, report)
+}
+
+fn run_faults(context: &Context) -> Result<Report> {
+    let mut report = Report::of(context);
+    if !context.is_local() {
+        report.skip("faults of tiered storage", "it needs the images of the local cluster");
+        return Ok(report);
+    }
+
+    let cluster = TieredCluster::start(context, None)?;
+    if report.setup("tiered storage is switched on", || setup::switch_on(&cluster)) {
+        report.test("each operation that fails or hangs for one partition is named", || {
+            single_faults::are_named(&cluster)
+        });
     }
     resources::end(context, NAMESPACE, report)
 }

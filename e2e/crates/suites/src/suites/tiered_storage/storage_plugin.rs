@@ -31,10 +31,13 @@ pub struct StoragePlugin {
 
 impl StoragePlugin {
     /// Starts the servers, and offers the plugin both as archives and as an image.
-    pub fn start(context: &Context) -> Result<Self> {
-        let folder = std::env::var_os(AIVEN_ARCHIVES).map(PathBuf::from);
-        let kind = if folder.is_some() { Kind::Aiven } else { Kind::Test };
-        let files = match folder {
+    pub fn start(context: &Context, aiven_archives: Option<PathBuf>) -> Result<Self> {
+        let kind = if aiven_archives.is_some() {
+            Kind::Aiven
+        } else {
+            Kind::Test
+        };
+        let files = match aiven_archives {
             Some(folder) => vec![folder.join("core-1.1.1.tgz"), folder.join("s3-1.1.1.tgz")],
             None => vec![tiered_storage::plugin()?],
         };
