@@ -1,11 +1,13 @@
 //! Rejects edits that would delete uploaded records, or make them unreadable.
 
-use super::{Findings, PATH, ValidationFacts, setting_path};
+use super::paths::{PATH, setting_path};
 use crate::api::{ProductionKafkaSpec, TieredStorage};
 use crate::model::aiven_plugin::KEY_PAIRS;
 use crate::model::observed_state::{TieredStorageState, UploadedSegments};
 use crate::model::tiered_storage::RETENTION_SETTINGS;
 use crate::model::validate::broker_config;
+use crate::model::validate::facts::ValidationFacts;
+use crate::model::validate::findings::Findings;
 use std::collections::BTreeSet;
 
 /// Ends of the keys that say where and how a plugin stores its objects.

@@ -1,6 +1,7 @@
 //! Checks `spec.tieredStorage`, as far as that is possible without the plugin.
 
 mod edits;
+mod paths;
 mod settings;
 #[cfg(test)]
 mod tests;
@@ -12,11 +13,9 @@ use super::{image, objects, workers};
 use crate::api::ProductionKafkaSpec;
 use crate::model::connect::SecretReference;
 use crate::model::tiered_storage::{CA_KEY, VOLUME_PREFIX};
+use paths::{PATH, setting_path};
 use std::collections::BTreeMap;
 pub(crate) use warnings::tiered_storage_warnings;
-
-const PATH: &str = "spec.tieredStorage";
-const LONGEST_KEY: usize = 200;
 
 pub fn check(spec: &ProductionKafkaSpec, facts: &ValidationFacts, findings: &mut Findings) {
     let Some(storage) = &spec.tiered_storage else {
@@ -111,8 +110,4 @@ pub(super) fn check_later_rules(spec: &ProductionKafkaSpec, findings: &mut Findi
             findings.add(setting_path(key), problem);
         }
     }
-}
-
-fn setting_path(key: &str) -> String {
-    format!("{PATH}.config[{key:.LONGEST_KEY$}]")
 }

@@ -1,9 +1,11 @@
 //! Checks the plugin's settings in `spec.tieredStorage.config`.
 
-use super::{Findings, LONGEST_KEY, PATH, ValidationFacts, setting_path};
+use super::paths::{LONGEST_KEY, PATH, setting_path};
 use crate::api::TieredStorage;
 use crate::model::connect::SecretReference;
 use crate::model::tiered_storage::{CACHE_DIRECTORY, PLUGIN_PREFIX};
+use crate::model::validate::facts::ValidationFacts;
+use crate::model::validate::findings::Findings;
 use crate::model::{aiven_plugin, quantities};
 use std::ops::RangeInclusive;
 

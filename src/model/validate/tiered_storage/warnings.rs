@@ -1,8 +1,10 @@
 //! What is probably wrong with `spec.tieredStorage`. It isn't rejected, because the operator can't be sure.
 
-use super::{PATH, ValidationFacts, edits, setting_path};
+use super::edits;
+use super::paths::{PATH, setting_path};
 use crate::api::{ProductionKafkaSpec, TieredStorage};
 use crate::model::observed_state::UploadedSegments;
+use crate::model::validate::facts::ValidationFacts;
 use crate::model::{KafkaVersion, aiven_plugin};
 
 pub(crate) struct Warning {
