@@ -50,6 +50,7 @@ const MAY_IMPORT: [(&str, &[&str]); 17] = [
             "kafka",
             "mirror",
             "model",
+            "pki",
             "planner",
             "render",
             "runtime",
