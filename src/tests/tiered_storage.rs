@@ -207,7 +207,7 @@ fn another_prefix_needs_consent_once_segments_are_uploaded() {
         simulation.kafka.state().bucket.is_all_local = true;
 
         edit(&simulation, |cluster| {
-            cluster["tieredStorage"]["config"]["key.prefix"] = json!("new/")
+            cluster["tieredStorage"]["config"]["key.prefix"] = json!("new/");
         });
         minutes(&mut simulation, 3).await;
         assert_eq!(simulation.taken().len(), before);
@@ -215,7 +215,7 @@ fn another_prefix_needs_consent_once_segments_are_uploaded() {
         assert!(status(&simulation).contains("edits of tieredStorage are untested"));
 
         edit(&simulation, |cluster| {
-            cluster["tieredStorage"]["allowedChanges"] = json!(["key.prefix"])
+            cluster["tieredStorage"]["allowedChanges"] = json!(["key.prefix"]);
         });
         assert!(simulation.until(|now| now.taken().len() > before).await);
 
