@@ -251,6 +251,24 @@ fn a_bucket_that_is_down_is_reported_and_no_volume_is_replaced() {
 }
 
 #[test]
+fn a_problem_ends_with_the_last_tiered_topic() {
+    on_one_thread(async {
+        let mut simulation = tiered_cluster().await;
+        let before = simulation.taken().len();
+        simulation.kafka.state().bucket.unreadable.insert(2);
+        minutes(&mut simulation, 6).await;
+        assert_eq!(health(&simulation)["status"], "False");
+
+        let untiered = json!({"remote.storage.enable": false, "remote.log.delete.on.disable": true});
+        put_topic(&simulation, &untiered);
+        change_storage_class(&simulation);
+        minutes(&mut simulation, 6).await;
+
+        assert!(simulation.taken().len() > before, "{}", status(&simulation));
+    });
+}
+
+#[test]
 fn a_topic_is_deleted_only_after_its_remote_records() {
     on_one_thread(async {
         let mut simulation = tiered_cluster().await;

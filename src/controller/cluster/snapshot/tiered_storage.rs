@@ -93,6 +93,10 @@ impl TieredStorageCache {
             return;
         };
         if topics.is_empty() {
+            // Nothing would end the last problems, and they block the replacement of volumes.
+            for checks in self.snapshot.brokers.values_mut() {
+                *checks = BrokerTiering::new(checks.process.take());
+            }
             return;
         }
 
