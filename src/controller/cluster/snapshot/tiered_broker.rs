@@ -1,14 +1,14 @@
 //! One check of a broker with tiered storage: what its plugin has to do, and whether it reads from the bucket.
 
-use super::tiered_metrics::{self, Counts, TieredMetrics};
+use super::tiered_metrics;
 use crate::controller::context::Context;
-use crate::kafka::tiered_topics::{RemoteRead, TieredLog, TieredTopics, Uploads};
+use crate::kafka::tiered_topics::{RemoteRead, TieredLog, TieredTopics};
 use crate::kafka::{KafkaAdmin, KafkaError, PartitionState, PartitionsView, Reassignment, TopicPartition};
 use crate::model::observed_state::UploadedSegments;
 use crate::model::ports;
 use crate::planner::cluster::input::ClusterInput;
-use crate::planner::cluster::snapshot::tiered_operations::{Operation, Work, WorkSample};
 use crate::planner::cluster::snapshot::tiered_storage::BrokerTiering;
+use crate::planner::cluster::snapshot::tiered_work::{Replicas, TieredMetrics, due_work};
 use crate::runtime::scrape::ReadingQueue;
 use futures::future::join_all;
 use std::collections::BTreeMap;
@@ -19,16 +19,6 @@ pub struct BrokerCheck<'a> {
     pub input: &'a ClusterInput,
     pub topics: &'a TieredTopics,
     pub broker: i32,
-}
-
-/// The broker's replicas of tiered partitions.
-#[derive(Default)]
-struct Replicas {
-    leaders: Vec<TieredLog>,
-    followers: Vec<TieredLog>,
-    out_of_sync: Vec<TieredLog>,
-    /// The broker hasn't reported a partition that it leads.
-    lacks_leader: bool,
 }
 
 impl BrokerCheck<'_> {
@@ -72,7 +62,7 @@ impl BrokerCheck<'_> {
         if let Some(metrics) = metrics {
             let now = self.context.now();
             checks.has_old_exporter = metrics.active_segments.is_none();
-            checks.pending.record(self.due_work(&replicas, &metrics), now);
+            checks.pending.record(due_work(self.topics, &replicas, &metrics), now);
             checks.record_uploads(metrics.uploads, self.topics, now);
             checks.record_fetch_errors(metrics.fetch_errors);
         }
@@ -123,58 +113,6 @@ impl BrokerCheck<'_> {
             .values()
             .any(|partition| partition.leader == Some(self.broker));
         Ok(replicas)
-    }
-
-    fn due_work(&self, replicas: &Replicas, metrics: &TieredMetrics) -> BTreeMap<Work, WorkSample> {
-        let count = |counts: &Counts, name: &str| counts.get(name).copied().unwrap_or(0);
-        let mut due = BTreeMap::new();
-        let mut add = |operation, name, position, errors| {
-            due.insert(Work { operation, name }, WorkSample { position, errors });
-        };
-
-        for log in &replicas.leaders {
-            let name = log.partition.to_string();
-            let topic = &log.partition.topic;
-            let closed_end = metrics
-                .active_segments
-                .as_ref()
-                .map_or(0, |offsets| count(offsets, &name));
-
-            if log.uploaded_end.max(log.start) < closed_end && self.topics.get(topic) == Some(&Uploads::AtOnce) {
-                add(
-                    Operation::Upload,
-                    name,
-                    log.uploaded_end,
-                    count(&metrics.upload_errors, topic),
-                );
-            }
-        }
-
-        // Each attempt empties the log and moves it to the leader's local start, so only a first record counts as progress.
-        for log in &replicas.out_of_sync {
-            let topic = &log.partition.topic;
-            if log.end <= log.local_start && metrics.state_loads.contains_key(topic) {
-                add(
-                    Operation::LoadState,
-                    log.partition.to_string(),
-                    0,
-                    count(&metrics.state_errors, topic),
-                );
-            }
-        }
-
-        // While one partition is stuck, the topic's backlog reaches no new low, whatever the others delete.
-        for (topic, segments) in &metrics.segments_to_delete {
-            if self.topics.contains_key(topic) {
-                add(
-                    Operation::Delete,
-                    topic.clone(),
-                    -segments,
-                    count(&metrics.delete_errors, topic),
-                );
-            }
-        }
-        due
     }
 
     /// Each partition is read from its leader. A broker that leads none with remote records reads those that it follows.

@@ -2,6 +2,7 @@
 
 use crate::controller::context::Context;
 use crate::planner::cluster::snapshot::tiered_storage::UploadSample;
+use crate::planner::cluster::snapshot::tiered_work::{Counts, TieredMetrics};
 use crate::runtime::scrape::{by_label, by_topic, sum};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -20,22 +21,6 @@ const STATE_ERRORS: &str = "kafka_server_brokertopicmetrics_buildremotelogauxsta
 /// These two come from `SegmentCollector.java` of the metrics agent.
 const ACTIVE_SEGMENTS: &str = "kafka_log_active_segment_offset";
 const PARTITIONS: &str = "kafka_log_partitions_with_closed_segments";
-
-/// Values above 0, by topic or partition. Kafka creates each counter when it first has something to count.
-pub type Counts = BTreeMap<String, i64>;
-
-pub struct TieredMetrics {
-    pub uploads: BTreeMap<String, UploadSample>,
-    pub upload_errors: Counts,
-    pub fetch_errors: Counts,
-    pub delete_errors: Counts,
-    pub segments_to_delete: Counts,
-    pub state_loads: Counts,
-    pub state_errors: Counts,
-    /// The first offset of the active segment of each partition that also has closed ones. `None` with the exporter of
-    /// version 0.3.0.
-    pub active_segments: Option<Counts>,
-}
 
 /// It takes three requests, because the size of each answer is limited.
 pub async fn read(context: &Context, address: &str) -> Option<TieredMetrics> {

@@ -9,6 +9,7 @@ pub mod pod_phase;
 pub(crate) mod remote_read_turns;
 pub(crate) mod tiered_operations;
 pub mod tiered_storage;
+pub(crate) mod tiered_work;
 pub mod users;
 
 use super::node_certificates::NodeCertificates;

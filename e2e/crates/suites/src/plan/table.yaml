@@ -314,7 +314,8 @@ suites:
     sources: [src/controller/cluster/snapshot/tiered_broker.rs, src/controller/cluster/snapshot/tiered_metrics.rs,
       src/kafka/remote_reads.rs, src/planner/cluster/snapshot/remote_read_turns.rs,
       src/planner/cluster/snapshot/tiered_operations.rs, src/planner/cluster/snapshot/tiered_storage.rs,
-      images/operator/metrics-agent/SegmentCollector.java, e2e/programs/tiered-storage]
+      src/planner/cluster/snapshot/tiered_work.rs, images/operator/metrics-agent/SegmentCollector.java,
+      e2e/programs/tiered-storage]
 
   tiered-storage:
     minutes: 38
