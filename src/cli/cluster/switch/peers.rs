@@ -73,14 +73,15 @@ pub async fn check(clusters: &Clusters, findings: &mut Findings) -> Result<(), C
         }));
     }
 
+    let summary = if warnings.is_empty() {
+        format!("allowedPeers admit each known client ({} found)", sources.len())
+    } else {
+        "each known pod can reach at least one listener: check the warnings above".to_owned()
+    };
     for warning in warnings {
         findings.warn(Check::Peers, warning);
     }
-    findings.report(
-        Check::Peers,
-        Vec::from_iter(problems),
-        format!("allowedPeers admit each known client ({} found)", sources.len()),
-    );
+    findings.report(Check::Peers, Vec::from_iter(problems), summary);
     Ok(())
 }
 
