@@ -110,6 +110,7 @@ pub use tiered_storage::{StoragePlugin, TieredStorage};
 pub use tiered_storage_status::TieredStorageStatus;
 pub use topic::{DeletionPolicy, KafkaTopic, KafkaTopicSpec, KafkaTopicStatus};
 pub use tuning::{Flush, Jvm, OperatingSystem, PoolJvm, Profile, Tuning};
+pub(crate) use user::has_password_of;
 pub use user::{
     AclOperation, AclPermission, AclResource, AclResourceType, AclRule, IMPORTED_PASSWORD, KafkaUser, KafkaUserSpec,
     KafkaUserStatus, PASSWORD_OF, PasswordFrom, Pattern, PatternType, Quotas, RoleType, Rotation, RotationPhase,

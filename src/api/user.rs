@@ -408,5 +408,11 @@ pub enum RotationPhase {
 /// Annotation of a Secret: the `KafkaUser`s that may have its password, separated by commas.
 pub const PASSWORD_OF: &str = "productionkafka.dev/password-of";
 
+/// Whether the annotation [`PASSWORD_OF`] of a Secret names this user.
+pub(crate) fn has_password_of(secret: &impl kube::ResourceExt, user: &str) -> bool {
+    let names = secret.annotations().get(PASSWORD_OF);
+    names.is_some_and(|names| names.split(',').any(|name| name.trim() == user))
+}
+
 /// Annotation of such a Secret: with `"true"`, its password is in use on another cluster, and may be shorter than a new one.
 pub const IMPORTED_PASSWORD: &str = "productionkafka.dev/imported-password";

@@ -2,7 +2,7 @@
 //! the resources, and the backup has the records. A file with a gap would only show on that day, so none is written then.
 
 use super::selected::ClusterArgs;
-use crate::api::{ConditionType, PASSWORD_OF, PasswordFrom, conditions};
+use crate::api::{ConditionType, PasswordFrom, conditions, has_password_of};
 use crate::api::{KafkaBackup, KafkaConnect, KafkaMirror, KafkaUser, ProductionKafka, UserAuthenticationType};
 use crate::cli::error::{CommandError, CommandResult};
 use crate::k8s::request::bounded;
@@ -230,8 +230,7 @@ async fn password_source<'a>(client: &Client, user: &'a KafkaUser) -> Result<Opt
     }
 
     let secret = read::<Secret>(client, &user.namespace().unwrap_or_default(), &source.secret_name).await?;
-    let users = secret.as_ref().and_then(|secret| secret.annotations().get(PASSWORD_OF));
-    let names_user = users.is_some_and(|users| users.split(',').any(|name| name.trim() == user.name_any()));
+    let names_user = secret.is_some_and(|secret| has_password_of(&secret, &user.name_any()));
     Ok(names_user.then_some(source))
 }
 

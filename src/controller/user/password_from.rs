@@ -5,7 +5,7 @@
 
 use super::cache::UserCache;
 use crate::api::conditions::is_true;
-use crate::api::{ConditionType, IMPORTED_PASSWORD, KafkaUser, PASSWORD_OF, PasswordFrom};
+use crate::api::{ConditionType, IMPORTED_PASSWORD, KafkaUser, PASSWORD_OF, PasswordFrom, has_password_of};
 use crate::controller::context::Context;
 use crate::error::ReconcileError;
 use crate::k8s::request;
@@ -85,18 +85,13 @@ pub async fn read(context: &Context, user: &KafkaUser, cached: &mut UserCache) -
 /// Whether the Secret names the user, and isn't one that the operator or Kubernetes created.
 fn is_for(secret: &DynamicObject, user: &str) -> bool {
     let kind = secret.data.get("type").and_then(Value::as_str);
-    let names = secret
-        .annotations()
-        .get(PASSWORD_OF)
-        .map(String::as_str)
-        .unwrap_or_default();
 
     kind.is_none_or(|kind| PASSWORD_SECRET_TYPES.contains(&kind))
         && secret
             .labels()
             .get(MANAGED_BY)
             .is_none_or(|manager| manager != OPERATOR)
-        && names.split(',').any(|name| name.trim() == user)
+        && has_password_of(secret, user)
 }
 
 /// A reference that stays valid although its Secret doesn't name the user: version 0.1.0 accepted it, and nobody has
