@@ -151,6 +151,13 @@ pub async fn run(args: Args) -> CommandResult {
     }
 
     import.report(&parts).iter().map(plain).for_each(output::note);
+    if let Some(day) = args.exceptions_until
+        && day < jiff::tz::Offset::UTC.to_datetime(jiff::Timestamp::now()).date()
+    {
+        output::note(format_args!(
+            "warning: --exceptions-until {day} is in the past, so the exceptions have expired: choose a later day"
+        ));
+    }
     Ok(exit_code(is_incomplete))
 }
 

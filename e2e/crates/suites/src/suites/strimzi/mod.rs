@@ -47,6 +47,11 @@ fn run(context: &Context) -> Result<Report> {
             paths::repository().display()
         ))?;
         plugin.expect("import strimzi -f folder", 0, &["kind: ProductionKafka"])?;
+        plugin.expect(
+            "import strimzi -f folder --exceptions-until 2020-03-31",
+            0,
+            &["is in the past"],
+        )?;
         plugin.expect("mirror status none", 1, &["\"none\" not found"])?;
         plugin
             .expect("mirror status none --as nobody", 1, &["User \"nobody\" cannot get"])
