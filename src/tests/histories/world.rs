@@ -308,6 +308,7 @@ impl World {
             let exposure = json!({"type": "NodePort", "nodePort": {"addressType": "ExternalIP"}});
             listeners.push(json!({
                 "name": "outside", "port": 9099, "authentication": {"type": "ScramSha512"}, "exposure": exposure,
+                "alternativeNames": ["old.example.com"],
             }));
         }
         self.write_spec();
@@ -402,7 +403,12 @@ impl World {
                 let rotation = json!({
                     "request": request.to_string(), "overlap": "10s", "keepMechanism": request.is_multiple_of(2),
                 });
-                self.edit_user(name, |spec| spec["authentication"]["rotation"] = rotation);
+                self.edit_user(name, |spec| {
+                    spec["authentication"]["rotation"] = rotation;
+                    if name == SCRAM_USER {
+                        spec["authentication"]["bothMechanisms"] = request.is_multiple_of(3).into();
+                    }
+                });
             }
             ResourceEvent::InvalidUser(name) => {
                 self.edit_user(name, |spec| spec["acls"][0]["hosts"] = json!(["10.0.0.0/8"]));

@@ -72,6 +72,27 @@ async fn turn(simulation: &mut Simulation, rights: &[String]) -> (Application, A
 }
 
 #[test]
+fn a_password_opens_the_second_mechanism_only_while_the_spec_asks_for_both() {
+    on_one_thread(async {
+        let (mut simulation, _) = ready("ScramSha512").await;
+        let secret = simulation.get("secrets", "app-kafka-credentials").unwrap();
+        let password = secrets::texts(&secret)["password"].clone();
+
+        for has_both in [true, false] {
+            simulation.edit("kafkausers", "app", |user| {
+                user["spec"]["authentication"]["bothMechanisms"] = has_both.into();
+            });
+            simulation.tick().await;
+            until_ready(&mut simulation, "app").await;
+
+            let opens = |mechanism| secrets::opens_by(&simulation.kafka.state(), mechanism, "app", &password);
+            assert!(opens(ScramMechanism::Sha512));
+            assert_eq!(opens(ScramMechanism::Sha256), has_both);
+        }
+    });
+}
+
+#[test]
 fn a_password_is_rotated_while_applications_run() {
     on_one_thread(async {
         let (mut simulation, rights) = ready("ScramSha512").await;
