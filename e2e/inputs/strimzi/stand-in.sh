@@ -62,6 +62,11 @@ END
 }
 
 reconcile() {
+  # A test creates this file for a reconciliation that takes long.
+  if [ -e busy ]; then
+    return
+  fi
+
   if [ "$(kube get $kafka -o jsonpath='{.metadata.annotations.strimzi\.io/pause-reconciliation}')" = true ]; then
     condition=ReconciliationPaused
   elif service orders-kafka-bootstrap ClusterIP '[{"name": "tcp-scram", "port": 9092}, {"name": "tcp-mtls", "port": 9095}]'; then

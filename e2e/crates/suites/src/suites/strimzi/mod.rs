@@ -96,6 +96,11 @@ fn migrate(plugin: &Plugin<'_>, report: &mut Report) -> Result<()> {
         "a closed cluster rejects writes, and accepts them after a rollback",
         || switch::rolls_back(plugin, &applications, stand_in.is_some()),
     );
+    if stand_in.is_some() {
+        report.test("a switch waits until Strimzi has ended an earlier pause", || {
+            switch::distrusts_an_earlier_pause(plugin)
+        });
+    }
     if !report.prerequisite("a switch that is killed after each step finishes", || {
         switch::survives_kills(plugin)
     }) {

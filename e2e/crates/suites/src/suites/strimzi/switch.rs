@@ -58,6 +58,25 @@ pub fn rolls_back(plugin: &Plugin<'_>, applications: &Applications<'_>, has_one_
     guide::wait_for_checks(plugin)
 }
 
+/// After a rollback, Strimzi reports the last pause until it has finished a reconciliation, which repairs the Services.
+pub fn distrusts_an_earlier_pause(plugin: &Plugin<'_>) -> Result<()> {
+    // The stand-in finishes its current round.
+    plugin.sh("touch busy; mkfifo notes; sleep 6")?;
+    let paused = json!({"status": {"conditions": [{"type": "ReconciliationPaused", "status": "True"}]}});
+    kubectl(plugin, &format!("patch {KAFKA} --type=merge -p '{paused}'"))?;
+
+    let printed = plugin.sh(&format!(
+        "productionkafka {SWITCH} -n {NAMESPACE} --yes > notes 2>&1 & \
+         sed -uE '/waiting:| s  done /q' notes; kill -9 $!; wait; rm busy"
+    ))?;
+
+    ensure!(
+        printed.contains("still has the condition ReconciliationPaused"),
+        "{printed}"
+    );
+    Ok(())
+}
+
 pub fn survives_kills(plugin: &Plugin<'_>) -> Result<()> {
     plugin.sh("mkfifo progress")?;
     for step in STEPS {
