@@ -47,6 +47,8 @@ pub(crate) mod tail;
 mod tests;
 pub mod tiered_topics;
 pub mod tls;
+pub(crate) mod topic_config;
+pub(crate) mod topic_descriptions;
 pub mod topic_id;
 pub(crate) mod unclean_election;
 pub mod views;

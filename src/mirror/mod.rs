@@ -33,4 +33,7 @@ mod work;
 
 pub use report_topic::{ReportError, create as create_report_topic};
 pub use run::{RunError, run};
-pub use session::{describe_topics, name_to_check};
+pub use session::name_to_check;
+
+// A public path of version 0.3.0.
+pub use crate::kafka::topic_descriptions::describe_topics;

@@ -6,8 +6,9 @@
 
 use super::clients::Clients;
 use super::settings::{Settings, own_prefix};
-use super::topic_config::{Originals, change};
+use super::topic_config::Originals;
 use crate::kafka::coordinators::Coordinator;
+use crate::kafka::topic_config::change;
 use crate::kafka::{
     CommittedOffset, ConfigChange, ConfigResource, ErrorCode, KafkaAdmin, KafkaError, LogPosition, TopicPartition,
 };

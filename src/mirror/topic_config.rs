@@ -1,42 +1,19 @@
 //! The settings that a copy needs. Pure.
 //!
-//! Values are compared as they are in effect, whether the topic or its broker has them.
+//! Values are compared as they are in effect, whether the topic or its broker has them. The essential settings always
+//! follow. Others do if one of the two topics has a value of its own.
 
-use crate::kafka::tiered_topics::{COPY_DISABLE, ENABLE, LOCAL_RETENTION, is_true};
-use crate::kafka::{ConfigEntry, ConfigOp, ConfigSource};
+use crate::kafka::ConfigOp;
+use crate::kafka::topic_config::{
+    CLEANUP_POLICY, ESSENTIAL, MAX_MESSAGE_BYTES, SEGMENT_BYTES, TIMESTAMP_TYPE, TopicConfig, belongs_to_cluster,
+};
 use std::collections::{BTreeMap, BTreeSet};
 
-const CLEANUP_POLICY: &str = "cleanup.policy";
-const MAX_MESSAGE_BYTES: &str = "max.message.bytes";
-/// The size of the batch that ends a transaction. A `max.message.bytes` of at most this is meant to reject writes.
-pub(crate) const MARKER_BYTES: usize = 78;
-const SEGMENT_BYTES: &str = "segment.bytes";
-const TIMESTAMP_TYPE: &str = "message.timestamp.type";
+// Public paths of version 0.3.0.
+pub use crate::kafka::topic_config::{TopicConfig as Config, change, offloads, tiering};
+
 const RETENTION: [&str; 2] = ["retention.ms", "retention.bytes"];
 const TIMESTAMP_LIMITS: [&str; 2] = ["message.timestamp.before.max.ms", "message.timestamp.after.max.ms"];
-
-/// Settings that decide which records a topic accepts and keeps. They always follow. Others do if one of the two topics
-/// has a value of its own.
-const ESSENTIAL: [&str; 9] = [
-    CLEANUP_POLICY,
-    "retention.ms",
-    "retention.bytes",
-    "delete.retention.ms",
-    "min.compaction.lag.ms",
-    "max.compaction.lag.ms",
-    MAX_MESSAGE_BYTES,
-    "compression.type",
-    TIMESTAMP_TYPE,
-];
-/// Beginnings of the names of settings that belong to a cluster, not to the topic's records.
-const NOT_COPIED: [&str; 6] = [
-    "min.insync.replicas",
-    "unclean.leader.election.enable",
-    "leader.replication.",
-    "follower.replication.",
-    "remote.",
-    "local.retention.",
-];
 
 /// A limit that is lifted for a while, because the source has accepted a record before it had that limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -45,14 +22,6 @@ pub enum Lift {
     Size,
     /// A compacted topic rejects records without a key. It keeps all records while it isn't compacted.
     Keys,
-}
-
-/// The settings of a topic.
-#[derive(Clone, Debug, Default)]
-pub struct Config {
-    values: BTreeMap<String, String>,
-    /// Those that the topic has itself.
-    own: BTreeSet<String>,
 }
 
 /// The source's values of the settings that the copy has differently on purpose. `None` if the source has no such
@@ -69,94 +38,8 @@ pub struct Plan {
     pub unknown: Vec<String>,
 }
 
-impl Config {
-    pub fn of(entries: Vec<ConfigEntry>) -> Self {
-        let mut config = Self::default();
-        for entry in entries {
-            let Some(mut value) = entry.value else { continue };
-
-            // `compact,delete` and `delete,compact` mean the same.
-            if entry.name == CLEANUP_POLICY {
-                let policies: BTreeSet<&str> = value.split(',').map(str::trim).collect();
-                value = Vec::from_iter(policies).join(",");
-            }
-
-            if entry.source == ConfigSource::DynamicTopic {
-                config.own.insert(entry.name.clone());
-            }
-            config.values.insert(entry.name, value);
-        }
-        config
-    }
-
-    pub fn get(&self, name: &str) -> Option<&str> {
-        self.values.get(name).map(String::as_str)
-    }
-
-    /// The settings that belong to the topic's records, in whichever cluster it is.
-    pub fn portable(mut self) -> BTreeMap<String, String> {
-        self.values.retain(|name, _| {
-            ESSENTIAL.contains(&name.as_str()) || (self.own.contains(name) && !belongs_to_cluster(name))
-        });
-        self.values
-    }
-
-    /// The value that the topic has itself.
-    pub fn own_value(&self, name: &str) -> Option<&str> {
-        if self.own.contains(name) { self.get(name) } else { None }
-    }
-
-    /// The topic's own settings that [`Self::portable`] leaves out, without the throttles of a move.
-    pub fn cluster_specific(&self) -> BTreeMap<String, String> {
-        let mut values = self.values.clone();
-        values.retain(|name, _| self.own.contains(name) && belongs_to_cluster(name) && !name.contains("throttled"));
-        values.extend(self.tiering());
-        values
-    }
-
-    /// The switch, the local retention and the segment size of a tiered topic, also if they are its broker's defaults.
-    /// Empty for others.
-    pub fn tiering(&self) -> BTreeMap<String, String> {
-        tiering(&self.values)
-    }
-
-    pub fn offloads(&self) -> bool {
-        offloads(&self.values)
-    }
-
-    pub fn largest_batch(&self) -> Option<usize> {
-        self.get(MAX_MESSAGE_BYTES)?.parse().ok()
-    }
-
-    /// Forgets a size limit that closes the source for a move, so that the copy keeps its own.
-    pub(crate) fn ignore_write_block(&mut self) {
-        if self.largest_batch().is_some_and(|limit| limit <= MARKER_BYTES) {
-            self.values.remove(MAX_MESSAGE_BYTES);
-            self.own.remove(MAX_MESSAGE_BYTES);
-        }
-    }
-
-    pub fn min_in_sync(&self) -> Option<usize> {
-        self.get("min.insync.replicas")?.parse().ok()
-    }
-
-    /// Whether the cleanup policy deletes old records. Kafka rejects `DeleteRecords` for other topics.
-    pub fn deletes(&self) -> bool {
-        self.get(CLEANUP_POLICY).is_some_and(|policy| policy != "compact")
-    }
-
-    /// Notes changes that Kafka has accepted.
-    pub fn apply(&mut self, ops: &[ConfigOp]) {
-        for op in ops {
-            if let ConfigOp::Set { name, value } = op {
-                self.values.insert(name.clone(), value.clone());
-            }
-        }
-    }
-}
-
 /// The settings with which the copy of this topic is created.
-pub fn initial(source: &Config) -> BTreeMap<String, String> {
+pub fn initial(source: &TopicConfig) -> BTreeMap<String, String> {
     let mut values = BTreeMap::new();
     for name in ESSENTIAL {
         if let Some(value) = source.get(name) {
@@ -170,29 +53,9 @@ pub fn initial(source: &Config) -> BTreeMap<String, String> {
     values
 }
 
-/// See [`Config::tiering`].
-pub fn tiering(values: &BTreeMap<String, String>) -> BTreeMap<String, String> {
-    if !is_true(values.get(ENABLE).map(String::as_str)) {
-        return BTreeMap::new();
-    }
-
-    // Kafka uploads only full segments, and those of another cluster's default size may not fit the volumes.
-    let names = LOCAL_RETENTION.into_iter().chain([ENABLE, SEGMENT_BYTES]);
-    names
-        .filter_map(|name| Some((name.to_owned(), values.get(name)?.clone())))
-        .collect()
-}
-
-/// Whether a topic with these settings keeps only a part of its records on the volumes.
-pub fn offloads(values: &BTreeMap<String, String>) -> bool {
-    let value = |name: &str| values.get(name).map(String::as_str);
-    let is_limited = |name: &&str| value(name).is_some_and(|limit| !limit.starts_with('-'));
-    is_true(value(ENABLE)) && !is_true(value(COPY_DISABLE)) && LOCAL_RETENTION.iter().any(is_limited)
-}
-
 impl Plan {
     /// For a cluster with tiered storage. Tiering is never switched off, because that would delete records.
-    pub fn add_tiering(&mut self, source: &Config, target: &Config) {
+    pub fn add_tiering(&mut self, source: &TopicConfig, target: &TopicConfig) {
         let mut differing = source.tiering();
         differing.retain(|name, value| target.get(name) != Some(value.as_str()));
 
@@ -215,12 +78,8 @@ impl Plan {
     }
 }
 
-fn belongs_to_cluster(name: &str) -> bool {
-    NOT_COPIED.iter().any(|prefix| name.starts_with(prefix))
-}
-
 /// The values that the copy has differently on purpose.
-fn overrides(source: &Config, lifts: &BTreeSet<Lift>, largest: usize) -> BTreeMap<&'static str, String> {
+fn overrides(source: &TopicConfig, lifts: &BTreeSet<Lift>, largest: usize) -> BTreeMap<&'static str, String> {
     // With `LogAppendTime`, the copy would replace the times of the records.
     let mut values = BTreeMap::from([(TIMESTAMP_TYPE, "CreateTime".to_owned())]);
 
@@ -242,9 +101,9 @@ fn overrides(source: &Config, lifts: &BTreeSet<Lift>, largest: usize) -> BTreeMa
 }
 
 /// What has to change in the copy. `largest`: the largest batch that the mirror copies, in bytes.
-pub fn plan(source: &Config, target: &Config, lifts: &BTreeSet<Lift>, largest: usize) -> Plan {
+pub fn plan(source: &TopicConfig, target: &TopicConfig, lifts: &BTreeSet<Lift>, largest: usize) -> Plan {
     let overrides = overrides(source, lifts, largest);
-    let own = source.own.iter().chain(&target.own).map(String::as_str);
+    let own = source.own_names().chain(target.own_names());
     let names: BTreeSet<&str> = own.chain(ESSENTIAL).chain(overrides.keys().copied()).collect();
 
     let mut plan = Plan::default();
@@ -282,14 +141,6 @@ pub fn plan(source: &Config, target: &Config, lifts: &BTreeSet<Lift>, largest: u
     plan
 }
 
-/// Sets a value, or removes the topic's own.
-pub fn change(name: String, value: Option<String>) -> ConfigOp {
-    match value {
-        Some(value) => ConfigOp::Set { name, value },
-        None => ConfigOp::Delete { name },
-    }
-}
-
 /// The name of the setting that is changed, and its new value.
 pub fn setting(op: &ConfigOp) -> (String, Option<String>) {
     match op {
@@ -299,7 +150,7 @@ pub fn setting(op: &ConfigOp) -> (String, Option<String>) {
 }
 
 /// What these changes would have corrected, for a message.
-pub fn differences(target: &Config, ops: &[ConfigOp]) -> String {
+pub fn differences(target: &TopicConfig, ops: &[ConfigOp]) -> String {
     let mut differences = Vec::new();
     for (name, wanted) in ops.iter().map(setting) {
         let current = target.get(&name).unwrap_or_default();
@@ -310,7 +161,7 @@ pub fn differences(target: &Config, ops: &[ConfigOp]) -> String {
 }
 
 /// Whether the copy deletes records without these changes that it would keep with them.
-pub fn keeps_less(target: &Config, ops: &[ConfigOp]) -> bool {
+pub fn keeps_less(target: &TopicConfig, ops: &[ConfigOp]) -> bool {
     // A negative value means that there is no limit.
     let limit = |value: &str| value.parse().unwrap_or(u64::MAX);
 
@@ -331,9 +182,10 @@ pub fn keeps_less(target: &Config, ops: &[ConfigOp]) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::kafka::{ConfigEntry, ConfigSource};
 
     /// Settings as `name=value`. A `!` before one says that the topic has it itself.
-    fn config(text: &str) -> Config {
+    fn config(text: &str) -> TopicConfig {
         let entry = |word: &str| {
             let (name, value) = word.split_once('=').unwrap();
             let source = if name.starts_with('!') {
@@ -351,7 +203,7 @@ mod tests {
             }
         };
 
-        Config::of(text.split_whitespace().map(entry).collect())
+        TopicConfig::of(text.split_whitespace().map(entry).collect())
     }
 
     #[test]
@@ -421,7 +273,7 @@ mod tests {
     fn a_copy_becomes_tiered_like_its_original_and_stays_so() {
         let tiered = config("!remote.storage.enable=true local.retention.ms=1000 local.retention.bytes=-2");
         let local = config("remote.storage.enable=false local.retention.ms=5 local.retention.bytes=-2");
-        let changes = |source: &Config, target: &Config| {
+        let changes = |source: &TopicConfig, target: &TopicConfig| {
             let mut plan = plan(source, target, &BTreeSet::new(), 0);
             plan.add_tiering(source, target);
             differences(target, &[plan.essential, plan.other].concat())

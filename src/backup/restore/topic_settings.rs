@@ -2,7 +2,7 @@
 
 use crate::backup::checkpoint::Topic;
 use crate::backup::settings::UNFINISHED_MARKER;
-use crate::mirror::topic_config::{self, Config};
+use crate::kafka::topic_config::{self, TopicConfig};
 use std::collections::BTreeMap;
 
 const RETENTION: &str = "retention.ms";
@@ -35,7 +35,7 @@ const MAX_GRACE_MS: i64 = 24 * 60 * MINUTE_MS;
 
 /// The settings and the replication factor of a new topic in the target cluster.
 pub struct ClusterDefaults {
-    pub config: Config,
+    pub config: TopicConfig,
     pub replication_factor: usize,
     pub has_tiered_storage: bool,
 }
@@ -69,7 +69,7 @@ fn saved_value<'a>(saved: &'a Topic, setting: &str) -> Option<&'a str> {
     saved.config.get(setting).map(String::as_str)
 }
 
-pub fn is_unfinished(config: &Config) -> bool {
+pub fn is_unfinished(config: &TopicConfig) -> bool {
     config.get(MAX_MESSAGE_BYTES) == Some(UNFINISHED_MARKER)
 }
 
@@ -123,7 +123,7 @@ pub fn of_created(saved: &Topic, cluster: &ClusterDefaults, oldest_age_ms: Optio
 }
 
 /// Describes how an existing topic, which keeps its settings, differs from the saved topic.
-pub fn differences_of_existing(saved: &Topic, current: &Config, oldest_age_ms: Option<i64>) -> Vec<String> {
+pub fn differences_of_existing(saved: &Topic, current: &TopicConfig, oldest_age_ms: Option<i64>) -> Vec<String> {
     let is_temporary = |setting: &str| is_unfinished(current) && ACCEPT_ALL.iter().any(|(name, _)| *name == setting);
 
     let mut differences = Vec::new();
@@ -145,7 +145,7 @@ pub fn differences_of_existing(saved: &Topic, current: &Config, oldest_age_ms: O
 }
 
 /// Whether an existing topic would reject restored records, or replace their timestamps.
-pub fn needs_to_accept_all(saved: &Topic, current: &Config) -> bool {
+pub fn needs_to_accept_all(saved: &Topic, current: &TopicConfig) -> bool {
     let accepted_bytes = limit(current.get(MAX_MESSAGE_BYTES));
     let was_larger = saved_value(saved, MAX_MESSAGE_BYTES).is_some_and(|bytes| limit(Some(bytes)) > accepted_bytes);
     let changes_timestamps = current.get(TIMESTAMP_TYPE) == Some("LogAppendTime");
@@ -155,7 +155,7 @@ pub fn needs_to_accept_all(saved: &Topic, current: &Config) -> bool {
 }
 
 /// The first setting of an existing topic that would delete restored records.
-pub fn harmful_setting(saved: &Topic, current: &Config, checkpoint_age_ms: i64) -> Option<&'static str> {
+pub fn harmful_setting(saved: &Topic, current: &TopicConfig, checkpoint_age_ms: i64) -> Option<&'static str> {
     // A `cleanup.policy` that the saved topic didn't have would remove records that the saved topic kept.
     if let Some(saved_policies) = saved_value(saved, CLEANUP_POLICY)
         && let Some(policies) = current.get(CLEANUP_POLICY)

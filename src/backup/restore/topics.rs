@@ -6,17 +6,17 @@ use crate::backup::clients::Clients;
 use crate::backup::error::BackupError;
 use crate::backup::settings::Settings;
 use crate::kafka::log_client::{Edge, by_leader};
+use crate::kafka::topic_config::{TopicConfig, change};
+use crate::kafka::topic_descriptions::describe_topics;
 use crate::kafka::views::NewTopic;
 use crate::kafka::{ClusterMetadata, ConfigChange, ConfigResource, KafkaAdmin, KafkaError, TopicPartition};
-use crate::mirror::describe_topics;
-use crate::mirror::topic_config::{Config, change};
 use std::collections::BTreeMap;
 
 /// A topic that exists.
 pub struct ExistingTopic {
     /// In the order of the partitions.
     pub end_offsets: Vec<i64>,
-    pub config: Config,
+    pub config: TopicConfig,
 }
 
 impl ExistingTopic {
@@ -29,7 +29,7 @@ impl ExistingTopic {
     }
 }
 
-pub async fn config(clients: &Clients, topic: &str) -> Result<Config, KafkaError> {
+pub async fn config(clients: &Clients, topic: &str) -> Result<TopicConfig, KafkaError> {
     let mut described = describe_topics(&clients.admin, vec![topic.to_owned()]).await;
     described
         .remove(topic)
@@ -106,7 +106,7 @@ pub async fn create(
 }
 
 /// The topic's own values that [`accept_all`] replaces.
-pub fn originals(current: &Config) -> BTreeMap<String, String> {
+pub fn originals(current: &TopicConfig) -> BTreeMap<String, String> {
     let own_value = |name: &str| Some((name.to_owned(), current.own_value(name)?.to_owned()));
     ACCEPT_ALL.into_iter().filter_map(|(name, _)| own_value(name)).collect()
 }

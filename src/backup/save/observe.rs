@@ -7,9 +7,10 @@ use crate::backup::report::LISTED;
 use crate::backup::settings::Settings;
 use crate::kafka::internal_topics::belongs_to_cluster;
 use crate::kafka::log_client::{Log, by_leader};
+use crate::kafka::topic_descriptions::describe_topics;
 use crate::kafka::{ClusterMetadata, ErrorCode, KafkaError, TopicPartition};
+use crate::mirror::name_to_check;
 use crate::mirror::settings::BELONGS_TO_CLUSTER;
-use crate::mirror::{describe_topics, name_to_check};
 use jiff::Timestamp;
 use std::collections::BTreeSet;
 

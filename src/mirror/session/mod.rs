@@ -48,7 +48,6 @@ use std::time::Duration;
 pub use summary::QUIET;
 pub use summary::Summary;
 use tokio::time::timeout;
-pub use topics::describe as describe_topics;
 
 /// Time for the last transaction. Kubernetes gives a pod 30 seconds to end.
 const STOP_TIMEOUT: Duration = Duration::from_secs(20);

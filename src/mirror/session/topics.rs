@@ -2,14 +2,15 @@
 
 use super::state::Drain;
 use super::state::{Copies, CopyLimits, Part, SessionContext, SourceTopic, SourceTopics, State, pause};
+use crate::kafka::topic_config::TopicConfig;
+use crate::kafka::topic_descriptions::describe_topics;
 use crate::kafka::views::{NewPartitions, NewTopic};
 use crate::kafka::{
-    BrokerError, ConfigChange, ConfigOp, ConfigQuery, ConfigResource, ErrorCode, KafkaAdmin, KafkaClient, KafkaError,
-    Outcomes, TopicLayout,
+    BrokerError, ConfigChange, ConfigOp, ConfigResource, ErrorCode, KafkaAdmin, KafkaError, Outcomes, TopicLayout,
 };
 use crate::mirror::overrides::{self, Overrides};
 use crate::mirror::problems::{Problem, Severity};
-use crate::mirror::topic_config::{self, Config, Lift, Originals, Plan};
+use crate::mirror::topic_config::{self, Lift, Originals, Plan};
 use jiff::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -29,9 +30,6 @@ const LIFT_DURATION: Duration = Duration::from_secs(30);
 /// Topics whose settings are in memory at the same time.
 const TOPICS_PER_CHUNK: usize = 200;
 
-/// The settings of each topic, or why they can't be read.
-type Configs = BTreeMap<String, Result<Config, KafkaError>>;
-
 struct Topics {
     shared: Arc<SessionContext>,
     /// What Kafka has stored, once it was read.
@@ -49,7 +47,7 @@ struct Topics {
 struct Pair<'a> {
     name: &'a str,
     copy: &'a TopicLayout,
-    target_config: Config,
+    target_config: TopicConfig,
     /// `None` if the settings of the original can't be read.
     plan: Option<Plan>,
 }
@@ -131,7 +129,7 @@ impl Topics {
     }
 
     /// Notes whether the original rejects writes, and returns the settings that its copy follows.
-    fn source_config(&mut self, name: &str, described: Option<Result<Config, KafkaError>>) -> Option<Config> {
+    fn source_config(&mut self, name: &str, described: Option<Result<TopicConfig, KafkaError>>) -> Option<TopicConfig> {
         self.closed.remove(name);
         let mut config = self.readable(name, described, "on the other cluster")?;
         if config.largest_batch() == Some(0) {
@@ -200,8 +198,8 @@ impl Topics {
             .filter(|name| copies.0.contains_key(*name))
             .cloned()
             .collect();
-        let mut source_configs = describe(&clients.source, source_names).await;
-        let mut target_configs = describe(&clients.target, target_names).await;
+        let mut source_configs = describe_topics(&clients.source, source_names).await;
+        let mut target_configs = describe_topics(&clients.target, target_names).await;
 
         let mut new = Vec::new();
         let mut grown = Vec::new();
@@ -259,7 +257,12 @@ impl Topics {
         self.problems.entry(topic.to_owned()).or_default().push(problem);
     }
 
-    fn readable(&mut self, name: &str, config: Option<Result<Config, KafkaError>>, place: &str) -> Option<Config> {
+    fn readable(
+        &mut self,
+        name: &str,
+        config: Option<Result<TopicConfig, KafkaError>>,
+        place: &str,
+    ) -> Option<TopicConfig> {
         let error = match config? {
             Ok(config) => return Some(config),
             Err(error) => error,
@@ -301,7 +304,7 @@ impl Topics {
         lifts
     }
 
-    fn plan(&mut self, name: &str, source_config: &Config, target_config: &Config) -> Plan {
+    fn plan(&mut self, name: &str, source_config: &TopicConfig, target_config: &TopicConfig) -> Plan {
         let lifts = self.current_lifts(name);
         let largest_batch = self.shared.clients.settings.largest_batch();
         let mut plan = topic_config::plan(source_config, target_config, &lifts, largest_batch);
@@ -470,25 +473,4 @@ fn severity(error: &BrokerError, lasting: Severity) -> Severity {
     } else {
         lasting
     }
-}
-
-pub async fn describe(client: &KafkaClient, names: Vec<String>) -> Configs {
-    let resources = names.iter().cloned().map(ConfigResource::Topic).collect();
-    let mut described = client.query_configs(resources, ConfigQuery::default()).await;
-
-    let mut configs = Configs::new();
-    for name in names {
-        let resource = ConfigResource::Topic(name.clone());
-        let config = match described.as_mut().map(|by_resource| by_resource.remove(&resource)) {
-            Ok(Some(entries)) => entries.map(Config::of).map_err(|error| KafkaError::Broker {
-                api: "DescribeConfigs",
-                address: "the cluster".to_owned(),
-                error,
-            }),
-            Ok(None) => Err(KafkaError::missing("DescribeConfigs", &name)),
-            Err(error) => Err(error.clone()),
-        };
-        configs.insert(name, config);
-    }
-    configs
 }

@@ -6,11 +6,11 @@ use super::old_cluster::{Brokers, OldCluster};
 use super::record::{FormerLimits, Record};
 use crate::cli::error::CommandError;
 use crate::kafka::log_client::{Edge, by_leader};
+use crate::kafka::topic_config::{MARKER_BYTES, change};
 use crate::kafka::{
     ConfigChange, ConfigEntry, ConfigQuery, ConfigResource, ConfigSource, ErrorCode, KafkaAdmin, TopicPartition,
     internal_topics,
 };
-use crate::mirror::topic_config::{MARKER_BYTES, change};
 use std::collections::BTreeMap;
 
 const BROKER_LIMIT: &str = "message.max.bytes";

@@ -1,0 +1,166 @@
+//! The settings of a topic, and what they mean for its records. This module does no I/O.
+
+use super::configs::{ConfigEntry, ConfigOp, ConfigSource};
+use super::tiered_topics::{COPY_DISABLE, ENABLE, LOCAL_RETENTION, is_true};
+use std::collections::{BTreeMap, BTreeSet};
+
+pub(crate) const CLEANUP_POLICY: &str = "cleanup.policy";
+pub(crate) const MAX_MESSAGE_BYTES: &str = "max.message.bytes";
+/// The size of the batch that ends a transaction. A `max.message.bytes` of at most this is meant to reject writes.
+pub(crate) const MARKER_BYTES: usize = 78;
+pub(crate) const SEGMENT_BYTES: &str = "segment.bytes";
+pub(crate) const TIMESTAMP_TYPE: &str = "message.timestamp.type";
+
+/// Settings that decide which records a topic accepts and keeps. A copy gets them even if they are the broker's
+/// defaults.
+pub(crate) const ESSENTIAL: [&str; 9] = [
+    CLEANUP_POLICY,
+    "retention.ms",
+    "retention.bytes",
+    "delete.retention.ms",
+    "min.compaction.lag.ms",
+    "max.compaction.lag.ms",
+    MAX_MESSAGE_BYTES,
+    "compression.type",
+    TIMESTAMP_TYPE,
+];
+/// Beginnings of the names of settings that belong to a cluster, not to the topic's records.
+const NOT_COPIED: [&str; 6] = [
+    "min.insync.replicas",
+    "unclean.leader.election.enable",
+    "leader.replication.",
+    "follower.replication.",
+    "remote.",
+    "local.retention.",
+];
+
+/// The settings of a topic.
+#[derive(Clone, Debug, Default)]
+pub struct TopicConfig {
+    values: BTreeMap<String, String>,
+    /// Those that the topic has itself.
+    own: BTreeSet<String>,
+}
+
+impl TopicConfig {
+    pub fn of(entries: Vec<ConfigEntry>) -> Self {
+        let mut config = Self::default();
+        for entry in entries {
+            let Some(mut value) = entry.value else { continue };
+
+            // `compact,delete` and `delete,compact` mean the same.
+            if entry.name == CLEANUP_POLICY {
+                let policies: BTreeSet<&str> = value.split(',').map(str::trim).collect();
+                value = Vec::from_iter(policies).join(",");
+            }
+
+            if entry.source == ConfigSource::DynamicTopic {
+                config.own.insert(entry.name.clone());
+            }
+            config.values.insert(entry.name, value);
+        }
+        config
+    }
+
+    pub fn get(&self, name: &str) -> Option<&str> {
+        self.values.get(name).map(String::as_str)
+    }
+
+    /// The settings that belong to the topic's records, in whichever cluster it is.
+    pub fn portable(mut self) -> BTreeMap<String, String> {
+        self.values.retain(|name, _| {
+            ESSENTIAL.contains(&name.as_str()) || (self.own.contains(name) && !belongs_to_cluster(name))
+        });
+        self.values
+    }
+
+    /// The value that the topic has itself.
+    pub fn own_value(&self, name: &str) -> Option<&str> {
+        if self.own.contains(name) { self.get(name) } else { None }
+    }
+
+    /// The names of the settings that the topic has itself.
+    pub(crate) fn own_names(&self) -> impl Iterator<Item = &str> {
+        self.own.iter().map(String::as_str)
+    }
+
+    /// The topic's own settings that [`Self::portable`] leaves out, without the throttles of a move.
+    pub fn cluster_specific(&self) -> BTreeMap<String, String> {
+        let mut values = self.values.clone();
+        values.retain(|name, _| self.own.contains(name) && belongs_to_cluster(name) && !name.contains("throttled"));
+        values.extend(self.tiering());
+        values
+    }
+
+    /// The switch, the local retention and the segment size of a tiered topic, also if they are its broker's defaults.
+    /// Empty for others.
+    pub fn tiering(&self) -> BTreeMap<String, String> {
+        tiering(&self.values)
+    }
+
+    pub fn offloads(&self) -> bool {
+        offloads(&self.values)
+    }
+
+    pub fn largest_batch(&self) -> Option<usize> {
+        self.get(MAX_MESSAGE_BYTES)?.parse().ok()
+    }
+
+    /// Forgets a size limit that closes the source for a move, so that the copy keeps its own.
+    pub(crate) fn ignore_write_block(&mut self) {
+        if self.largest_batch().is_some_and(|limit| limit <= MARKER_BYTES) {
+            self.values.remove(MAX_MESSAGE_BYTES);
+            self.own.remove(MAX_MESSAGE_BYTES);
+        }
+    }
+
+    pub fn min_in_sync(&self) -> Option<usize> {
+        self.get("min.insync.replicas")?.parse().ok()
+    }
+
+    /// Whether the cleanup policy deletes old records. Kafka rejects `DeleteRecords` for other topics.
+    pub fn deletes(&self) -> bool {
+        self.get(CLEANUP_POLICY).is_some_and(|policy| policy != "compact")
+    }
+
+    /// Notes changes that Kafka has accepted.
+    pub fn apply(&mut self, ops: &[ConfigOp]) {
+        for op in ops {
+            if let ConfigOp::Set { name, value } = op {
+                self.values.insert(name.clone(), value.clone());
+            }
+        }
+    }
+}
+
+/// See [`TopicConfig::tiering`].
+pub fn tiering(values: &BTreeMap<String, String>) -> BTreeMap<String, String> {
+    if !is_true(values.get(ENABLE).map(String::as_str)) {
+        return BTreeMap::new();
+    }
+
+    // Kafka uploads only full segments, and those of another cluster's default size may not fit the volumes.
+    let names = LOCAL_RETENTION.into_iter().chain([ENABLE, SEGMENT_BYTES]);
+    names
+        .filter_map(|name| Some((name.to_owned(), values.get(name)?.clone())))
+        .collect()
+}
+
+/// Whether a topic with these settings keeps only a part of its records on the volumes.
+pub fn offloads(values: &BTreeMap<String, String>) -> bool {
+    let value = |name: &str| values.get(name).map(String::as_str);
+    let is_limited = |name: &&str| value(name).is_some_and(|limit| !limit.starts_with('-'));
+    is_true(value(ENABLE)) && !is_true(value(COPY_DISABLE)) && LOCAL_RETENTION.iter().any(is_limited)
+}
+
+pub(crate) fn belongs_to_cluster(name: &str) -> bool {
+    NOT_COPIED.iter().any(|prefix| name.starts_with(prefix))
+}
+
+/// Sets a value, or removes the topic's own.
+pub fn change(name: String, value: Option<String>) -> ConfigOp {
+    match value {
+        Some(value) => ConfigOp::Set { name, value },
+        None => ConfigOp::Delete { name },
+    }
+}
