@@ -8,6 +8,9 @@ pub(crate) const CLEANUP_POLICY: &str = "cleanup.policy";
 pub(crate) const MAX_MESSAGE_BYTES: &str = "max.message.bytes";
 /// The size of the batch that ends a transaction. A `max.message.bytes` of at most this is meant to reject writes.
 pub(crate) const MARKER_BYTES: usize = 78;
+pub(crate) const MIN_IN_SYNC: &str = "min.insync.replicas";
+pub(crate) const RETENTION_BYTES: &str = "retention.bytes";
+pub(crate) const RETENTION_MS: &str = "retention.ms";
 pub(crate) const SEGMENT_BYTES: &str = "segment.bytes";
 pub(crate) const TIMESTAMP_TYPE: &str = "message.timestamp.type";
 
@@ -15,8 +18,8 @@ pub(crate) const TIMESTAMP_TYPE: &str = "message.timestamp.type";
 /// defaults.
 pub(crate) const ESSENTIAL: [&str; 9] = [
     CLEANUP_POLICY,
-    "retention.ms",
-    "retention.bytes",
+    RETENTION_MS,
+    RETENTION_BYTES,
     "delete.retention.ms",
     "min.compaction.lag.ms",
     "max.compaction.lag.ms",
@@ -26,13 +29,51 @@ pub(crate) const ESSENTIAL: [&str; 9] = [
 ];
 /// Beginnings of the names of settings that belong to a cluster, not to the topic's records.
 const NOT_COPIED: [&str; 6] = [
-    "min.insync.replicas",
+    MIN_IN_SYNC,
     "unclean.leader.election.enable",
     "leader.replication.",
     "follower.replication.",
     "remote.",
     "local.retention.",
 ];
+
+/// A value of `cleanup.policy`: a list with `compact`, `delete`, both or neither.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct CleanupPolicy<'a>(&'a str);
+
+impl<'a> CleanupPolicy<'a> {
+    pub(crate) const fn new(value: &'a str) -> Self {
+        Self(value)
+    }
+
+    /// The policy among these settings of a topic.
+    pub(crate) fn of(values: &'a BTreeMap<String, String>) -> Option<Self> {
+        values.get(CLEANUP_POLICY).map(String::as_str).map(Self)
+    }
+
+    /// Whether records beyond the retention are deleted.
+    pub(crate) fn applies_retention(self) -> bool {
+        self.0.contains("delete")
+    }
+
+    pub(crate) fn compacts(self) -> bool {
+        self.0.contains("compact")
+    }
+
+    pub(crate) fn only_compacts(self) -> bool {
+        self.0 == "compact"
+    }
+
+    /// An empty policy keeps all records, whatever their retention is.
+    pub(crate) fn keeps_all(self) -> bool {
+        self.0.trim().is_empty()
+    }
+
+    /// Compaction and retention each remove records that the other one keeps.
+    pub(crate) fn removes_records_kept_by(self, other: Self) -> bool {
+        self.0.split(',').any(|policy| !other.0.contains(policy))
+    }
+}
 
 /// The settings of a topic.
 #[derive(Clone, Debug, Default)]
@@ -115,12 +156,16 @@ impl TopicConfig {
     }
 
     pub fn min_in_sync(&self) -> Option<usize> {
-        self.get("min.insync.replicas")?.parse().ok()
+        self.get(MIN_IN_SYNC)?.parse().ok()
+    }
+
+    pub(crate) fn cleanup_policy(&self) -> Option<CleanupPolicy<'_>> {
+        CleanupPolicy::of(&self.values)
     }
 
     /// Whether the cleanup policy deletes old records. Kafka rejects `DeleteRecords` for other topics.
     pub fn deletes(&self) -> bool {
-        self.get(CLEANUP_POLICY).is_some_and(|policy| policy != "compact")
+        self.cleanup_policy().is_some_and(|policy| !policy.only_compacts())
     }
 
     /// Notes changes that Kafka has accepted.
@@ -162,5 +207,27 @@ pub fn change(name: String, value: Option<String>) -> ConfigOp {
     match value {
         Some(value) => ConfigOp::Set { name, value },
         None => ConfigOp::Delete { name },
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_policy_has_retention_compaction_both_or_neither() {
+        let policies = ["delete", "compact", "compact,delete", ""].map(CleanupPolicy::new);
+
+        assert_eq!(
+            policies.map(CleanupPolicy::applies_retention),
+            [true, false, true, false]
+        );
+        assert_eq!(policies.map(CleanupPolicy::compacts), [false, true, true, false]);
+        assert_eq!(policies.map(CleanupPolicy::only_compacts), [false, true, false, false]);
+        assert_eq!(policies.map(CleanupPolicy::keeps_all), [false, false, false, true]);
+        assert_eq!(
+            policies.map(|policy| policy.removes_records_kept_by(CleanupPolicy::new("compact"))),
+            [true, false, true, false]
+        );
     }
 }

@@ -5,14 +5,15 @@
 
 use crate::kafka::ConfigOp;
 use crate::kafka::topic_config::{
-    CLEANUP_POLICY, ESSENTIAL, MAX_MESSAGE_BYTES, SEGMENT_BYTES, TIMESTAMP_TYPE, TopicConfig, belongs_to_cluster,
+    CLEANUP_POLICY, CleanupPolicy, ESSENTIAL, MAX_MESSAGE_BYTES, RETENTION_BYTES, RETENTION_MS, SEGMENT_BYTES,
+    TIMESTAMP_TYPE, TopicConfig, belongs_to_cluster,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
 // Public paths of version 0.3.0.
 pub use crate::kafka::topic_config::{TopicConfig as Config, change, offloads, tiering};
 
-const RETENTION: [&str; 2] = ["retention.ms", "retention.bytes"];
+const RETENTION: [&str; 2] = [RETENTION_MS, RETENTION_BYTES];
 const TIMESTAMP_LIMITS: [&str; 2] = ["message.timestamp.before.max.ms", "message.timestamp.after.max.ms"];
 
 /// A limit that is lifted for a while, because the source has accepted a record before it had that limit.
@@ -171,8 +172,7 @@ pub fn keeps_less(target: &TopicConfig, ops: &[ConfigOp]) -> bool {
         };
 
         if name == CLEANUP_POLICY {
-            // Each policy removes records that the other one keeps.
-            current.split(',').any(|policy| !wanted.contains(policy))
+            CleanupPolicy::new(current).removes_records_kept_by(CleanupPolicy::new(&wanted))
         } else {
             RETENTION.contains(&name.as_str()) && target.deletes() && limit(current) < limit(&wanted)
         }

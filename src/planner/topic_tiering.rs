@@ -3,10 +3,9 @@
 use super::ready_state::ReadyState;
 use super::reasons::TopicReason;
 use crate::kafka::tiered_topics::{COPY_DISABLE, DELETE_ON_DISABLE, ENABLE, LOCAL_RETENTION, is_true};
+use crate::kafka::topic_config::{CLEANUP_POLICY, CleanupPolicy, RETENTION_BYTES, RETENTION_MS};
 use crate::model::{Cluster, ClusterState};
 use std::collections::{BTreeMap, BTreeSet};
-
-const CLEANUP_POLICY: &str = "cleanup.policy";
 
 type Config = BTreeMap<String, String>;
 
@@ -59,11 +58,8 @@ pub fn silent_deletion(wanted: &Config, current: &Config, applied: &BTreeSet<Str
              and {COPY_DISABLE} to true; to delete them, set it to false, and {DELETE_ON_DISABLE} to true"
         )
     } else {
-        // An empty policy keeps all records, whatever their retention is.
-        let keeps_all = current
-            .get(CLEANUP_POLICY)
-            .is_some_and(|policy| policy.trim().is_empty());
-        let key = ["retention.ms", "retention.bytes"]
+        let keeps_all = CleanupPolicy::of(current).is_some_and(CleanupPolicy::keeps_all);
+        let key = [RETENTION_MS, RETENTION_BYTES]
             .into_iter()
             .chain(keeps_all.then_some(CLEANUP_POLICY))
             .find(|key| is_removed(key))?;

@@ -2,16 +2,13 @@
 
 use crate::backup::checkpoint::Topic;
 use crate::backup::settings::UNFINISHED_MARKER;
-use crate::kafka::topic_config::{self, TopicConfig};
+use crate::kafka::topic_config::{
+    self, CLEANUP_POLICY, CleanupPolicy, MAX_MESSAGE_BYTES, MIN_IN_SYNC, RETENTION_BYTES, RETENTION_MS, TIMESTAMP_TYPE,
+    TopicConfig,
+};
 use std::collections::BTreeMap;
 
-const RETENTION: &str = "retention.ms";
-const RETENTION_BYTES: &str = "retention.bytes";
-const CLEANUP_POLICY: &str = "cleanup.policy";
-const MAX_MESSAGE_BYTES: &str = "max.message.bytes";
-const TIMESTAMP_TYPE: &str = "message.timestamp.type";
 const OLDEST_TIMESTAMP: &str = "message.timestamp.before.max.ms";
-const MIN_IN_SYNC: &str = "min.insync.replicas";
 const NO_LIMIT: &str = "9223372036854775807";
 
 /// The settings with which a topic accepts every record unchanged.
@@ -23,7 +20,7 @@ pub const ACCEPT_ALL: [(&str, &str); 4] = [
 ];
 /// The settings that turn off retention and compaction. A topic that the restore creates has them until it is finished.
 pub const KEEP_ALL: [(&str, &str); 4] = [
-    (RETENTION, "-1"),
+    (RETENTION_MS, "-1"),
     (RETENTION_BYTES, "-1"),
     (CLEANUP_POLICY, "delete"),
     ("compression.type", "producer"),
@@ -100,21 +97,21 @@ pub fn of_created(saved: &Topic, cluster: &ClusterDefaults, oldest_age_ms: Optio
 
     // The cluster's default retention could delete records that the saved topic kept.
     if saved.config.is_empty() {
-        values.extend([RETENTION, RETENTION_BYTES].map(|setting| (setting.to_owned(), "-1".to_owned())));
+        values.extend([RETENTION_MS, RETENTION_BYTES].map(|setting| (setting.to_owned(), "-1".to_owned())));
         differences.push("it has no saved settings, so it keeps all records until you set them".to_owned());
     }
 
     // Restored records keep their timestamps, so Kafka would delete the old ones before anybody has read them.
-    let retention = limit(saved_value(saved, RETENTION));
+    let retention = limit(saved_value(saved, RETENTION_MS));
     let grace = (retention / 2).min(MAX_GRACE_MS);
     let needed = oldest_age_ms.map_or(0, |age| age.saturating_add(grace));
-    if needed > retention && saved_value(saved, CLEANUP_POLICY) != Some("compact") {
+    if needed > retention && !CleanupPolicy::of(&saved.config).is_some_and(CleanupPolicy::only_compacts) {
         let whole_minutes = (needed / MINUTE_MS + 1).saturating_mul(MINUTE_MS);
-        values.insert(RETENTION.to_owned(), whole_minutes.to_string());
+        values.insert(RETENTION_MS.to_owned(), whole_minutes.to_string());
 
         let grace = jiff::SignedDuration::from_millis(grace);
         differences.push(format!(
-            "{RETENTION} is raised from {retention}, so that all restored records stay for {grace:#}; lower it \
+            "{RETENTION_MS} is raised from {retention}, so that all restored records stay for {grace:#}; lower it \
              afterwards"
         ));
     }
@@ -127,9 +124,9 @@ pub fn differences_of_existing(saved: &Topic, current: &TopicConfig, oldest_age_
     let is_temporary = |setting: &str| is_unfinished(current) && ACCEPT_ALL.iter().any(|(name, _)| *name == setting);
 
     let mut differences = Vec::new();
-    if current.deletes() && oldest_age_ms > Some(limit(current.get(RETENTION))) {
+    if current.deletes() && oldest_age_ms > Some(limit(current.get(RETENTION_MS))) {
         differences.push(format!(
-            "Kafka deletes the records that are older than its {RETENTION}: raise that to keep them"
+            "Kafka deletes the records that are older than its {RETENTION_MS}: raise that to keep them"
         ));
     }
 
@@ -157,9 +154,9 @@ pub fn needs_to_accept_all(saved: &Topic, current: &TopicConfig) -> bool {
 /// The first setting of an existing topic that would delete restored records.
 pub fn harmful_setting(saved: &Topic, current: &TopicConfig, checkpoint_age_ms: i64) -> Option<&'static str> {
     // A `cleanup.policy` that the saved topic didn't have would remove records that the saved topic kept.
-    if let Some(saved_policies) = saved_value(saved, CLEANUP_POLICY)
-        && let Some(policies) = current.get(CLEANUP_POLICY)
-        && policies.split(',').any(|policy| !saved_policies.contains(policy))
+    if let Some(saved_policy) = CleanupPolicy::of(&saved.config)
+        && let Some(policy) = current.cleanup_policy()
+        && policy.removes_records_kept_by(saved_policy)
     {
         return Some(CLEANUP_POLICY);
     }
@@ -171,8 +168,8 @@ pub fn harmful_setting(saved: &Topic, current: &TopicConfig, checkpoint_age_ms: 
 
     // Records that the saved topic would have deleted by now may expire, unless that is all of them.
     let is_lower = |setting: &str| limit(current.get(setting)) < limit(saved_value(saved, setting));
-    if is_lower(RETENTION) || limit(current.get(RETENTION)) < checkpoint_age_ms {
-        return Some(RETENTION);
+    if is_lower(RETENTION_MS) || limit(current.get(RETENTION_MS)) < checkpoint_age_ms {
+        return Some(RETENTION_MS);
     }
     if is_lower(RETENTION_BYTES) {
         return Some(RETENTION_BYTES);

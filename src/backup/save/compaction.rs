@@ -3,6 +3,7 @@
 
 use crate::backup::checkpoint::{Checkpoint, Partition, Topic};
 use crate::backup::clients::Clients;
+use crate::kafka::topic_config::CleanupPolicy;
 use crate::kafka::{ClusterMetadata, TopicPartition};
 use jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeMap;
@@ -11,8 +12,7 @@ use std::collections::BTreeMap;
 const MIN_SURPLUS_BYTES: i64 = 1 << 20;
 
 fn is_compacted(topic: &Topic) -> bool {
-    let policy = topic.config.get("cleanup.policy");
-    policy.is_some_and(|policy| policy.contains("compact"))
+    CleanupPolicy::of(&topic.config).is_some_and(CleanupPolicy::compacts)
 }
 
 /// `size`: the bytes of the leader's log, if known.

@@ -1,6 +1,7 @@
 //! How large a topic's settings let a replica become.
 
 use crate::kafka::ConfigEntry;
+use crate::kafka::topic_config::{CleanupPolicy, TopicConfig};
 use crate::planner::reassignment::load::float;
 
 /// The settings that [`Retention::of`] reads.
@@ -36,18 +37,18 @@ impl Retention {
     };
 
     pub fn of(entries: &[ConfigEntry]) -> Self {
-        let text = |key: &str| entries.iter().find(|entry| entry.name == key)?.value.as_deref();
-        if !text("cleanup.policy").is_some_and(|policy| policy.contains("delete")) {
+        let config = TopicConfig::of(entries.to_vec());
+        if !config.cleanup_policy().is_some_and(CleanupPolicy::applies_retention) {
             return Self::UNLIMITED;
         }
 
-        let number = |key: &str| text(key)?.parse::<i64>().ok();
+        let number = |key: &str| config.get(key)?.parse::<i64>().ok();
         let limit = |value: Option<i64>| {
             value
                 .and_then(|value| u64::try_from(value).ok())
                 .map_or(f64::INFINITY, float)
         };
-        let is_tiered = text("remote.storage.enable") == Some("true");
+        let is_tiered = config.get("remote.storage.enable") == Some("true");
         let on_disk = |key: &str| {
             let local = number(&format!("local.{key}")).filter(|local| is_tiered && *local != INHERITED);
             limit(local.or(number(key)))
