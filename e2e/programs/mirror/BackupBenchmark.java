@@ -81,7 +81,7 @@ final class BackupBenchmark {
         for (Path object : bucket.segments(topic)) {
             split(object);
         }
-        Benchmark.print("small_objects", bucket.segments(topic).size(), "objects");
+        Figures.print("small_objects", bucket.segments(topic).size(), "objects");
 
         Network.addDistance(world.options.delay, ROUND_TRIP_MILLIS, world.options.work.resolve("delay.log"));
         String endpoint = bucket.storage().get("endpoint").replace("127.0.0.1", Network.DISTANT);
@@ -139,8 +139,8 @@ final class BackupBenchmark {
         // The last column leaves out the time for joining the group.
         double consumer = Double.parseDouble(
                 tool("ConsumerPerformance", one, topic, records).replaceAll(".* ", ""));
-        Benchmark.print(name + "producer", producer, "records/s");
-        Benchmark.print(name + "consumer", consumer, "records/s");
+        Figures.print(name + "producer", producer, "records/s");
+        Figures.print(name + "consumer", consumer, "records/s");
 
         Bucket bucket = Bucket.s3WithTls(scene);
         var load = new Load(scene, bucket, topic, one.partitions, records, producer, consumer);
@@ -179,9 +179,9 @@ final class BackupBenchmark {
         double server = load.bucket.cpuSeconds() - serverBefore;
         double broker = cluster.broker(1).cpuSeconds() - brokerBefore;
         double shortestSeconds = (server + broker) / Runtime.getRuntime().availableProcessors();
-        Benchmark.print(name + "_cpu_of_s3", server, "s");
-        Benchmark.print(name + "_cpu_of_broker", broker, "s");
-        Benchmark.print(name + "_ratio_limit", load.records / shortestSeconds / other, "times");
+        Figures.print(name + "_cpu_of_s3", server, "s");
+        Figures.print(name + "_cpu_of_broker", broker, "s");
+        Figures.print(name + "_ratio_limit", load.records / shortestSeconds / other, "times");
     }
 
     /** Returns the last line of the output. */
@@ -202,12 +202,12 @@ final class BackupBenchmark {
         long begun = System.nanoTime();
         pods.await("ends", isDone);
         double rate = records * 1e9 / (System.nanoTime() - begun);
-        Benchmark.print(name, rate, "records/s");
+        Figures.print(name, rate, "records/s");
         if (!Double.isNaN(other)) {
-            Benchmark.print(name + "_ratio", rate / other, "times");
+            Figures.print(name + "_ratio", rate / other, "times");
         }
-        Benchmark.print(name + "_cpu", pods.process().cpuSeconds(), "s");
-        Benchmark.print(name + "_memory_peak", pods.process().peakMebibytes(), "MiB");
+        Figures.print(name + "_cpu", pods.process().cpuSeconds(), "s");
+        Figures.print(name + "_memory_peak", pods.process().peakMebibytes(), "MiB");
         pods.kill();
         return rate;
     }

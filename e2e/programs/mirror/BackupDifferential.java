@@ -14,7 +14,7 @@ import java.util.Random;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 
-/** The workload of {@link Differential} is saved and restored while the pods are killed. Then both clusters must be equal. */
+/** A random {@link Workload} is saved and restored while the pods are killed. Then both clusters must be equal. */
 final class BackupDifferential {
     static final List<Scenario> ALL = Stream.of(Bucket.Server.values())
             .map(server -> new Scenario(

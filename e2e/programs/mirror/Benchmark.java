@@ -1,7 +1,6 @@
 package mirror;
 
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -94,7 +93,7 @@ final class Benchmark {
         Child process = MirrorMaker.start(source, one.listener, target, topic, one.compression);
         Copying mirrorMaker = Copying.measure(process, target, partitions, RECORDS);
         print("mirror_maker_" + one.prefix, mirrorMaker);
-        print("mirror_" + one.prefix + "ratio", mirrorMaker.seconds() / builtIn.seconds(), "times");
+        Figures.print("mirror_" + one.prefix + "ratio", mirrorMaker.seconds() / builtIn.seconds(), "times");
         target.topics.delete(topic);
 
         WarmUp.run(source, target, partitions, one.compression);
@@ -104,7 +103,7 @@ final class Benchmark {
         Copying supervised = Copying.measure(mirror.workers.process(0), target, partitions, RECORDS);
         mirror.kill();
         print("mirror_on_worker_" + one.prefix, supervised);
-        print("mirror_on_worker_" + one.prefix + "ratio", mirrorMaker.seconds() / supervised.seconds(), "times");
+        Figures.print("mirror_on_worker_" + one.prefix + "ratio", mirrorMaker.seconds() / supervised.seconds(), "times");
         target.topics.delete(topic);
     }
 
@@ -128,14 +127,10 @@ final class Benchmark {
 
     private static void print(String prefix, Copying copying) {
         double rate = RECORDS / copying.seconds();
-        print(prefix + "copied", rate, "records/s");
-        print(prefix + "copied_bytes", rate * SIZE / 1024 / 1024, "MiB/s");
-        print(prefix + "cpu", copying.cpuSeconds(), "s");
-        print(prefix + "cpu_per_million_records", copying.cpuSeconds() * 1e6 / RECORDS, "s");
-        print(prefix + "memory_peak", copying.peakMebibytes(), "MiB");
-    }
-
-    static void print(String name, double value, String unit) {
-        System.out.printf(Locale.ROOT, "%s %.2f %s%n", name, value, unit);
+        Figures.print(prefix + "copied", rate, "records/s");
+        Figures.print(prefix + "copied_bytes", rate * SIZE / 1024 / 1024, "MiB/s");
+        Figures.print(prefix + "cpu", copying.cpuSeconds(), "s");
+        Figures.print(prefix + "cpu_per_million_records", copying.cpuSeconds() * 1e6 / RECORDS, "s");
+        Figures.print(prefix + "memory_peak", copying.peakMebibytes(), "MiB");
     }
 }

@@ -33,7 +33,7 @@ final class BlockedScenarios {
     }
 
     private static void noDuplicates(Scene scene) throws Exception {
-        Mirror mirror = scene.mirror();
+        Mirror mirror = Mirror.of(scene);
         String healthy = scene.east.topics.create(scene.name("healthy"), 3);
         Wait.Step endLoad = scene.load(healthy);
         mirror.start().status.awaitGreen();
@@ -52,7 +52,7 @@ final class BlockedScenarios {
         String topic = scene.topic("orders", 0);
         scene.east.records.write(first(topic), 600, 1000);
         scene.east.records.write(first(topic), 1, 900_000);
-        Mirror mirror = scene.mirror();
+        Mirror mirror = Mirror.of(scene);
         Wait.Step release = mirror.manageCopy(topic, "max.message.bytes=600000");
         mirror.start().status.awaitProblem(topic, "isn't copied", "MessageTooLarge");
         scene.west.topics.set(topic, "max.message.bytes=2000000");
@@ -61,7 +61,7 @@ final class BlockedScenarios {
     }
 
     private static void skip(Scene scene) throws Exception {
-        Mirror mirror = scene.mirror();
+        Mirror mirror = Mirror.of(scene);
         String topic = blockedTopic(scene, mirror);
         String problem = mirror.start().status.awaitProblem(topic, "isn't copied", "MessageTooLarge");
         String advice = "{topic: " + topic + ", partition: 0, from: 5, to: 5}";
@@ -80,7 +80,7 @@ final class BlockedScenarios {
         String large = scene.east.topics.createOn(scene.name("a"), List.of(List.of(3)), "max.message.bytes=20000000");
         String other = scene.east.topics.createOn(scene.name("z"), List.of(List.of(3)));
         scene.east.records.write(first(large), 1, 10_000_000);
-        Mirror mirror = scene.mirror().set("memory", 64 << 20).start();
+        Mirror mirror = Mirror.of(scene).set("memory", 64 << 20).start();
         mirror.status.awaitProblem(large, "isn't copied");
         scene.east.records.write(other, 10);
         mirror.copies.awaitEqual(other);

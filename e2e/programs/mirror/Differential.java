@@ -37,7 +37,7 @@ final class Differential {
     private final Size size;
     private final Random random;
     private final Workload workload;
-    private final UncleanElection election;
+    private final MirroredElection election;
     private final Pair pair;
     private final Mirror mirror;
     private final Witness witness;
@@ -48,8 +48,8 @@ final class Differential {
         size = scene.world.options.full ? FULL : SHORT;
         random = new Random(scene.world.options.seed);
         workload = new Workload(scene, size.burst);
-        election = new UncleanElection(scene.east, scene.name("fragile"));
-        pair = scene.pair();
+        election = new MirroredElection(scene.east, scene.name("fragile"));
+        pair = Pair.of(scene);
         mirror = pair.west();
         witness = new Witness(scene, mirror, workload.topics(), new Random(random.nextLong()));
     }

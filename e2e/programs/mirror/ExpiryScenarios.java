@@ -18,7 +18,7 @@ final class ExpiryScenarios {
     private static void lateReturn(Scene scene) throws Exception {
         Cluster west = scene.world.forgetful();
         String topic = scene.topic("orders", 100);
-        Pair pair = new Pair(scene.mirror("east", west, scene.east), scene.mirror("west", scene.east, west)).start();
+        Pair pair = new Pair(Mirror.of(scene, "east", west, scene.east), Mirror.of(scene, "west", scene.east, west)).start();
         pair.west().copies.awaitExact(topic);
         pair.east().stop();
         pair.failOver();
@@ -32,7 +32,7 @@ final class ExpiryScenarios {
         String topic = scene.topic("orders", 100);
         String group = scene.name("billing");
         scene.east.groups.commit(group, first(topic), 50);
-        Mirror mirror = scene.mirror("west", scene.east, west).start();
+        Mirror mirror = Mirror.of(scene, "west", scene.east, west).start();
         mirror.copies.awaitExact(topic);
         mirror.copies.awaitGroup(group, topic);
         west.groups.awaitExpiry("unused-" + scene.id, first(topic));

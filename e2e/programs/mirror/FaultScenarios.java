@@ -22,7 +22,7 @@ final class FaultScenarios {
     private static void unreachableBroker(Scene scene) throws Exception {
         String near = scene.east.topics.createOn(scene.name("near"), List.of(List.of(1), List.of(2)));
         String far = scene.east.topics.createOn(scene.name("far"), List.of(List.of(3)));
-        Mirror mirror = scene.mirror().start();
+        Mirror mirror = Mirror.of(scene).start();
         mirror.copies.awaitExact(near, far);
         Wait.Step reconnect = mirror.cutOff(List.of(scene.east.broker(3)));
         scene.east.records.write(far, 10);
@@ -38,8 +38,8 @@ final class FaultScenarios {
     }
 
     private static void uncleanElection(Scene scene) throws Exception {
-        UncleanElection election = new UncleanElection(scene.east, scene.name("fragile"));
-        Mirror mirror = scene.mirror().start();
+        MirroredElection election = new MirroredElection(scene.east, scene.name("fragile"));
+        Mirror mirror = Mirror.of(scene).start();
         election.prepare(mirror);
         scene.east.groups.commitEnd(scene.name("billing"), new TopicPartition(election.topic, 0));
         mirror.stop();
@@ -51,7 +51,7 @@ final class FaultScenarios {
     private static void rollingRestart(Scene scene) throws Exception {
         String topic = scene.east.topics.create(scene.name("orders"), 6);
         Wait.Step endLoad = scene.load(topic);
-        Mirror mirror = scene.mirror().start();
+        Mirror mirror = Mirror.of(scene).start();
         mirror.status.awaitGreen();
         for (Broker broker : scene.west.brokers) {
             broker.stop();

@@ -25,7 +25,7 @@ final class Faults {
     }
 
     /** Each kind of fault `rounds` times, and one unclean election, in a random order. */
-    List<Fault> plan(int rounds, UncleanElection election) {
+    List<Fault> plan(int rounds, MirroredElection election) {
         List<Fault> plan = new ArrayList<>();
         for (int round = 0; round < rounds; round++) {
             plan.addAll(kinds());

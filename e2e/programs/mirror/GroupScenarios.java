@@ -49,7 +49,7 @@ final class GroupScenarios {
 
     private static void farBehind(Scene scene) throws Exception {
         String topic = scene.topic("orders", 0);
-        Pair pair = scene.pair().start();
+        Pair pair = Pair.of(scene).start();
         long records = writeHistory(scene, pair.west(), topic, 300);
         List<Long> positions = LongStream.rangeClosed(0, 12)
                 .map(part -> records * part / 12)
@@ -67,7 +67,7 @@ final class GroupScenarios {
     private static void startMoved(Scene scene) throws Exception {
         String topic = scene.topic("orders", 0);
         String group = scene.name("billing");
-        Mirror mirror = scene.mirror().start();
+        Mirror mirror = Mirror.of(scene).start();
         int middle = (int) writeHistory(scene, mirror, topic, 80) / 3;
         long exact = scene.west.records.read(topic).get(middle).offset();
         scene.west.topics.deleteBefore(first(topic), exact - 1);
@@ -84,7 +84,7 @@ final class GroupScenarios {
         String topic = scene.topic("orders", 100);
         String group = scene.name("billing");
         scene.east.groups.commit(group, first(topic), 50);
-        Mirror mirror = scene.mirror().groups(group);
+        Mirror mirror = Mirror.of(scene).groups(group);
         Wait.Step allow = mirror.denyOnSource(ResourceType.GROUP, group, AclOperation.DESCRIBE);
         mirror.start().status.awaitProblem(group, "GroupAuthorizationFailed");
         mirror.role("Primary").start().status.expectNoTakeover();
@@ -97,7 +97,7 @@ final class GroupScenarios {
         String topic = scene.topic("orders", 100);
         String group = scene.name("billing");
         scene.east.groups.commit(group, first(topic), 50);
-        Mirror mirror = scene.mirror().start();
+        Mirror mirror = Mirror.of(scene).start();
         mirror.copies.awaitExact(topic);
         mirror.copies.awaitGroup(group, topic);
         scene.west.groups.commit(group, first(topic), scene.west.topics.size(topic));

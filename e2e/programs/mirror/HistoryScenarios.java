@@ -159,7 +159,7 @@ final class HistoryScenarios {
     }
 
     private static void upgrade(Scene scene) throws Exception {
-        Path released = UpgradeScenarios.released(scene);
+        Path released = scene.released();
         Bucket bucket = Bucket.s3(scene);
         String topic = scene.topic("orders", 100);
         scene.east.groups.commit(scene.name("readers"), first(topic), 40);

@@ -26,7 +26,7 @@ final class LoginScenarios {
 
     /** A mirror whose Secret has no certificate of its own, and no CA unless the listener has TLS. */
     private static Mirror mirror(Scene scene, Listener listener, String type) throws Exception {
-        Mirror mirror = scene.mirror().from(scene.east, listener).set(AUTHENTICATION + "type", type);
+        Mirror mirror = Mirror.of(scene).from(scene.east, listener).set(AUTHENTICATION + "type", type);
         Files.delete(mirror.secret.resolve("user.crt"));
         Files.delete(mirror.secret.resolve("user.key"));
         if (listener != Listener.LOGIN) {
@@ -105,7 +105,7 @@ final class LoginScenarios {
 
     private static void publicCa(Scene scene) throws Exception {
         String topic = scene.topic("orders", 10);
-        Mirror mirror = scene.mirror().set("spec.source.tls", "PublicCa");
+        Mirror mirror = Mirror.of(scene).set("spec.source.tls", "PublicCa");
         Files.delete(mirror.secret.resolve("ca.crt"));
         mirror.start().status.awaitProblem("certificate");
         expect(!scene.west.topics.exists(topic), "the mirror has trusted a private CA");

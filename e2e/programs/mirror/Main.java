@@ -2,12 +2,37 @@ package mirror;
 
 import java.nio.file.Files;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Mirrors and backups on real Kafka, without Kubernetes: `test OPTIONS` runs the scenarios, `bench OPTIONS` measures. Brokers and mirrors
  * are child processes. It changes the firewall, so it needs a network namespace of its own.
  */
 public final class Main {
+    /** Those that mostly wait come first. */
+    private static final List<Scenario> ALL = Stream.of(
+                    ExpiryScenarios.ALL,
+                    SettingScenarios.ALL,
+                    RoleScenarios.ALL,
+                    StatusScenarios.ALL,
+                    GroupScenarios.ALL,
+                    UpgradeScenarios.ALL,
+                    LoginScenarios.ALL,
+                    RecordScenarios.ALL,
+                    BlockedScenarios.ALL,
+                    FaultScenarios.ALL,
+                    OldSourceScenarios.ALL,
+                    SizeScenarios.ALL,
+                    MirrorMakerScenarios.ALL,
+                    Differential.ALL,
+                    BucketScenarios.ALL,
+                    BackupScenarios.ALL,
+                    HistoryScenarios.ALL,
+                    RestoreScenarios.ALL,
+                    BackupDifferential.ALL)
+            .flatMap(List::stream)
+            .toList();
+
     private Main() {}
 
     public static void main(String[] arguments) {
@@ -33,7 +58,7 @@ public final class Main {
         World world = new World(options);
         switch (command) {
             case "test" -> {
-                return new Runner(world).run();
+                return new Runner(world, ALL).run();
             }
             case "bench" -> new Benchmark(world).run();
             case "bench-backup" -> new BackupBenchmark(world).run();

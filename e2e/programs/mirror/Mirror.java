@@ -15,8 +15,9 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.resource.ResourceType;
 
 /** The process of a mirror, with what the operator and the kubelet do for it. */
-final class Mirror {
+final class Mirror implements Scene.Subject {
     static final String PREFIX = "__productionkafka-mirror-";
+    private static final int LOG_LINES = 12;
     private static final AtomicInteger NEXT_GROUP = new AtomicInteger(50_000);
 
     final String name;
@@ -64,6 +65,22 @@ final class Mirror {
         spec.set("spec.source.authentication.type", "Mtls").set("spec.source.authentication.secretName", "source");
         from(source, Listener.MTLS);
         status = new Status(this);
+    }
+
+    /** A mirror from east to west for all topics and groups of the scenario. It doesn't run yet. */
+    static Mirror of(Scene scene) throws Exception {
+        return of(scene, "west", scene.east, scene.west);
+    }
+
+    static Mirror of(Scene scene, String end, Cluster source, Cluster target) throws Exception {
+        Mirror mirror = new Mirror(scene.id, scene.name(end), source, target);
+        mirror.topics(scene.name("*")).groups(scene.name("*"));
+        String retention = target.overrides.get("offsets.retention.minutes");
+        if (retention != null) {
+            mirror.set("offsetsRetentionMinutes", Integer.parseInt(retention));
+        }
+        scene.watch(mirror);
+        return mirror;
     }
 
     private void issue(Path to, String stem) throws Exception {
@@ -206,5 +223,30 @@ final class Mirror {
         target.topics.create(topic, 1, settings);
         target.topics.set(topic, "retention.ms=" + source.topics.setting(topic, "retention.ms"));
         return denyOnTarget(topic, AclOperation.ALTER_CONFIGS);
+    }
+
+    @Override
+    public void expectNoPanic() throws Exception {
+        Wait.expect(!Files.exists(log) || !Files.readString(log).contains("panicked"), name + " has panicked");
+    }
+
+    /** Adds the last report and the end of the log. */
+    @Override
+    public void diagnose(List<String> notes) throws Exception {
+        List<Report> reports = status.history();
+        notes.add("last report of " + name + ": "
+                + (reports.isEmpty() ? "none" : reports.get(reports.size() - 1).json()));
+        List<String> lines = Files.exists(log) ? Files.readAllLines(log) : List.of();
+        notes.add("end of " + log + ":");
+        lines.stream().skip(Math.max(0, lines.size() - LOG_LINES)).forEach(line -> notes.add("  " + line));
+    }
+
+    @Override
+    public void close() throws Exception {
+        kill();
+        status.close();
+        if (workers != null) {
+            workers.kill();
+        }
     }
 }

@@ -21,7 +21,7 @@ final class MirrorMakerScenarios {
         String topic = scene.east.topics.create(scene.name("heartbeats"), 4);
         String group = scene.name("billing");
         scene.east.records.write(topic, 100);
-        Pair pair = scene.pair();
+        Pair pair = Pair.of(scene);
         pair.west().withMirrorMaker();
         pair.east().withMirrorMaker();
         Wait.Step stop = scene.load(topic);
@@ -47,7 +47,7 @@ final class MirrorMakerScenarios {
     private static void failOver(Scene scene) throws Exception {
         String topic = scene.topic("orders", 100);
         scene.topic("other", 1);
-        Pair pair = scene.pair();
+        Pair pair = Pair.of(scene);
         Mirror west = pair.west().withMirrorMaker();
         pair.start().west().copies.awaitExact(topic);
         west.workers.awaitTasks();
@@ -79,7 +79,7 @@ final class MirrorMakerScenarios {
     private static void engines(Scene scene) throws Exception {
         String topic = scene.east.topics.create(scene.name("a.b"), 4);
         Wait.Step stop = scene.load(topic);
-        Mirror mirror = scene.mirror().set("spec.topicPrefix", "east.").start();
+        Mirror mirror = Mirror.of(scene).set("spec.topicPrefix", "east.").start();
         for (boolean isKilled : List.of(true, false)) {
             mirror.copies.awaitGrowth(topic);
             mirror.withMirrorMaker().start().workers.awaitTasks();
@@ -97,7 +97,7 @@ final class MirrorMakerScenarios {
     private static void losses(Scene scene) throws Exception {
         String expired = scene.topic("expired", 10);
         String recreated = scene.topic("recreated", 10);
-        Mirror mirror = scene.mirror().withMirrorMaker().start();
+        Mirror mirror = Mirror.of(scene).withMirrorMaker().start();
         mirror.copies.awaitExact(expired, recreated);
 
         // MirrorMaker jumps over the gap while nobody watches.

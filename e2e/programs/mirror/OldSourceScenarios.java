@@ -32,7 +32,7 @@ final class OldSourceScenarios {
         }
         String group = scene.name("billing");
         source.groups.commit(group, first(topic), 50);
-        Mirror mirror = scene.mirror("west", source, scene.west).start();
+        Mirror mirror = Mirror.of(scene, "west", source, scene.west).start();
         mirror.copies.awaitExact(topic);
         mirror.copies.awaitGroup(group, topic);
         mirror.role("Primary").start().status.awaitOpen();
@@ -53,6 +53,6 @@ final class OldSourceScenarios {
             source.topics.deleteBefore(first(topic), 5);
             topics.add(topic);
         }
-        scene.mirror("west", source, scene.west).start().copies.awaitExact(topics.toArray(String[]::new));
+        Mirror.of(scene, "west", source, scene.west).start().copies.awaitExact(topics.toArray(String[]::new));
     }
 }

@@ -2,6 +2,10 @@ package mirror;
 
 /** A mirror on each of two clusters. Each has the name of the cluster that it writes to. */
 record Pair(Mirror east, Mirror west) {
+    static Pair of(Scene scene) throws Exception {
+        return new Pair(Mirror.of(scene, "east", scene.west, scene.east), Mirror.of(scene));
+    }
+
     Pair topics(String... names) {
         east.topics(names);
         west.topics(names);

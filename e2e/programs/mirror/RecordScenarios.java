@@ -55,7 +55,7 @@ final class RecordScenarios {
             early.commitTransaction();
         }
         scene.east.records.write(topic, 5);
-        scene.mirror().start().copies.awaitExact(topic);
+        Mirror.of(scene).start().copies.awaitExact(topic);
     }
 
     private static void sizeLimit(Scene scene) throws Exception {
@@ -64,7 +64,7 @@ final class RecordScenarios {
         scene.east.records.write(first(large), 1, 900_000);
         String small = scene.topic("small", 0, "max.message.bytes=20000");
         scene.east.records.write(first(small), 600, 1000);
-        scene.mirror().start().copies.awaitExact(large, small);
+        Mirror.of(scene).start().copies.awaitExact(large, small);
     }
 
     private static void largeRecord(Scene scene) throws Exception {
@@ -72,7 +72,7 @@ final class RecordScenarios {
         String other = scene.east.topics.createOn(scene.name("z"), List.of(List.of(1)));
         scene.east.records.write(first(large), 1, 10_000_000);
         scene.east.records.write(other, 10);
-        scene.mirror().start().copies.awaitExact(large, other);
+        Mirror.of(scene).start().copies.awaitExact(large, other);
     }
 
     /** A quota makes the backlog last, however fast the computer is. */
@@ -82,7 +82,7 @@ final class RecordScenarios {
         String quiet = scene.east.topics.createOn(scene.name("z"), List.of(List.of(2)));
         scene.east.records.write(first(busy), records, 100_000);
         scene.east.records.write(quiet, 1);
-        Mirror mirror = scene.mirror();
+        Mirror mirror = Mirror.of(scene);
         var user = new ClientQuotaEntity(Map.of(ClientQuotaEntity.USER, mirror.user));
         var rate = new ClientQuotaAlteration.Op("consumer_byte_rate", 500_000.0);
         scene.east
@@ -105,7 +105,7 @@ final class RecordScenarios {
                 one.get();
             }
         }
-        Mirror mirror = scene.mirror().start();
+        Mirror mirror = Mirror.of(scene).start();
         mirror.copies.awaitExact(topic);
         mirror.copies.expectNothingAborted(topic);
     }
@@ -114,7 +114,7 @@ final class RecordScenarios {
         String topic = scene.topic("orders", 0);
         scene.east.records.write(first(topic), 5000, 1000);
         scene.west.topics.create(topic, 1);
-        Mirror mirror = scene.mirror().start();
+        Mirror mirror = Mirror.of(scene).start();
         long deadline = System.nanoTime() + Wait.patience.toNanos();
         while (scene.west.topics.size(topic) == 0 && System.nanoTime() < deadline) {
             Thread.sleep(5);
@@ -126,7 +126,7 @@ final class RecordScenarios {
     private static void frozenProcess(Scene scene) throws Exception {
         String topic = scene.east.topics.create(scene.name("orders"), 3);
         Wait.Step endLoad = scene.load(topic);
-        Mirror mirror = scene.mirror().start();
+        Mirror mirror = Mirror.of(scene).start();
         mirror.copies.awaitGrowth(topic);
         Child frozen = mirror.abandon();
         frozen.signal("STOP");
@@ -139,7 +139,7 @@ final class RecordScenarios {
 
     private static void growth(Scene scene) throws Exception {
         String topic = scene.topic("old", 10);
-        Mirror mirror = scene.mirror().start();
+        Mirror mirror = Mirror.of(scene).start();
         mirror.copies.awaitExact(topic);
         scene.east.topics.grow(topic, 3);
         scene.east.records.write(new TopicPartition(topic, 2), 10, 20);
@@ -148,7 +148,7 @@ final class RecordScenarios {
 
     private static void startAtNewest(Scene scene) throws Exception {
         String topic = scene.topic("old", 100);
-        Mirror mirror = scene.mirror().set("spec.startAt", "Newest").start();
+        Mirror mirror = Mirror.of(scene).set("spec.startAt", "Newest").start();
         mirror.status.awaitGreen();
         mirror.stop();
         scene.east.records.write(topic, 10);
@@ -161,7 +161,7 @@ final class RecordScenarios {
         String topic = scene.topic("orders", 100);
         String group = scene.name("billing");
         scene.east.groups.commit(group, first(topic), 40);
-        Mirror mirror = scene.mirror().set("spec.topicPrefix", "east.").start();
+        Mirror mirror = Mirror.of(scene).set("spec.topicPrefix", "east.").start();
         mirror.copies.awaitExact(topic);
         mirror.copies.awaitGroup(group, topic);
         expect(!scene.west.topics.exists(topic), "there is a copy without the prefix");

@@ -33,7 +33,7 @@ final class RoleScenarios {
         while (topics.size() < MANY_TOPICS) {
             topics.add(scene.topic("t%02d".formatted(topics.size()), 5));
         }
-        Pair pair = scene.pair().start();
+        Pair pair = Pair.of(scene).start();
         pair.west().copies.awaitExact(topics.toArray(String[]::new));
         failOverWithLoss(scene, pair, topics);
         pair.east().role("Standby").start().status.await("lists all topics", report -> {
@@ -71,7 +71,7 @@ final class RoleScenarios {
 
     private static void hiddenAfterSwitch(Scene scene) throws Exception {
         String topic = scene.topic("orders", 10);
-        Pair pair = scene.pair().start();
+        Pair pair = Pair.of(scene).start();
         pair.west().copies.awaitExact(topic);
         Pair.switchOver(pair.east(), pair.west());
         scene.west.records.write(topic, 100);
@@ -91,7 +91,7 @@ final class RoleScenarios {
         String topic = scene.east.topics.create("__connect-" + scene.id + ".offset", 2, "cleanup.policy=compact");
         scene.east.records.write(topic, 10);
 
-        Pair pair = scene.pair().topics(topic).start();
+        Pair pair = Pair.of(scene).topics(topic).start();
         pair.west().copies.awaitExact(topic);
         pair.west().status.awaitGreen();
 
@@ -103,7 +103,7 @@ final class RoleScenarios {
     private static void differentTopics(Scene scene) throws Exception {
         String both = scene.topic("a", 10);
         String onlyWest = scene.topic("b", 10);
-        Pair pair = scene.pair().topics(both, onlyWest);
+        Pair pair = Pair.of(scene).topics(both, onlyWest);
         pair.east().topics(both);
         pair.start().west().copies.awaitEqual(both, onlyWest);
         Pair.beginSwitch(pair.east(), pair.west());
@@ -117,8 +117,8 @@ final class RoleScenarios {
         List<Pair> pairs = new ArrayList<>();
         for (String end : List.of("a", "b")) {
             Pair pair = new Pair(
-                    scene.mirror(end + "-east", scene.west, scene.east),
-                    scene.mirror(end + "-west", scene.east, scene.west));
+                    Mirror.of(scene, end + "-east", scene.west, scene.east),
+                    Mirror.of(scene, end + "-west", scene.east, scene.west));
             pairs.add(pair.topics(scene.topic(end, 10)).start());
             pair.west().copies.awaitExact(scene.name(end));
         }
@@ -132,7 +132,7 @@ final class RoleScenarios {
 
     private static void drill(Scene scene) throws Exception {
         String topic = scene.topic("orders", 10);
-        Mirror mirror = scene.mirror().start();
+        Mirror mirror = Mirror.of(scene).start();
         mirror.copies.awaitExact(topic);
         mirror.role("Primary")
                 .set("spec.promotion.loss", "Drill")

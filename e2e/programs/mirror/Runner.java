@@ -5,44 +5,21 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
-import java.util.stream.Stream;
 
 /** Runs the scenarios. Each gets a line of `ok`, `FAILED` or `skipped`, seconds, name and reason, with tabs between. */
 final class Runner {
-    /** Those that mostly wait come first. */
-    private static final List<Scenario> ALL = Stream.of(
-                    ExpiryScenarios.ALL,
-                    SettingScenarios.ALL,
-                    RoleScenarios.ALL,
-                    StatusScenarios.ALL,
-                    GroupScenarios.ALL,
-                    UpgradeScenarios.ALL,
-                    LoginScenarios.ALL,
-                    RecordScenarios.ALL,
-                    BlockedScenarios.ALL,
-                    FaultScenarios.ALL,
-                    OldSourceScenarios.ALL,
-                    SizeScenarios.ALL,
-                    MirrorMakerScenarios.ALL,
-                    Differential.ALL,
-                    BucketScenarios.ALL,
-                    BackupScenarios.ALL,
-                    HistoryScenarios.ALL,
-                    RestoreScenarios.ALL,
-                    BackupDifferential.ALL)
-            .flatMap(List::stream)
-            .toList();
-
     private final World world;
+    private final List<Scenario> scenarios;
     private volatile boolean hasFailed;
 
-    Runner(World world) {
+    Runner(World world, List<Scenario> scenarios) {
         this.world = world;
+        this.scenarios = scenarios;
     }
 
     /** Returns whether all have passed. */
     boolean run() throws Exception {
-        if (ALL.stream().noneMatch(scenario -> world.options.selects(scenario))) {
+        if (scenarios.stream().noneMatch(scenario -> world.options.selects(scenario))) {
             return true;
         }
         world.startClusters();
@@ -63,20 +40,20 @@ final class Runner {
     }
 
     private List<Scenario> chosen(Scenario.Kind... kinds) {
-        return ALL.stream()
+        return scenarios.stream()
                 .filter(one -> List.of(kinds).contains(one.kind()) && world.options.selects(one))
                 .toList();
     }
 
     private boolean play(Scenario scenario) throws Exception {
         long begun = System.nanoTime();
-        Scene scene = new Scene(world, ALL.indexOf(scenario));
+        Scene scene = new Scene(world, scenarios.indexOf(scenario));
         try {
             scenario.body().run(scene);
             scene.expectNoPanic();
             print("ok", System.nanoTime() - begun, scenario, "", scene.notes);
             return true;
-        } catch (UpgradeScenarios.NoRelease missing) {
+        } catch (NoRelease missing) {
             print("skipped", 0, scenario, missing.getMessage(), List.of());
             return true;
         } catch (Exception | AssertionError error) {

@@ -1,6 +1,6 @@
 package mirror;
 
-import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -8,7 +8,16 @@ import org.apache.kafka.common.TopicPartition;
 
 /** What one scenario has created. Names of its topics, groups and mirrors begin with its id. */
 final class Scene {
-    private static final int LOG_LINES = 12;
+    /** A program under test, which is checked and stopped when the scenario ends. */
+    interface Subject {
+        void expectNoPanic() throws Exception;
+
+        /** Adds what helps to explain a failure. */
+        void diagnose(List<String> notes) throws Exception;
+
+        void close() throws Exception;
+    }
+
     final World world;
     final Cluster east;
     final Cluster west;
@@ -16,7 +25,7 @@ final class Scene {
     /** Lines that are printed below the result. */
     final List<String> notes = new ArrayList<>();
 
-    private final List<Mirror> mirrors = new ArrayList<>();
+    private final List<Subject> subjects = new ArrayList<>();
     private final List<Wait.Step> cleanups = new ArrayList<>();
 
     Scene(World world, int number) {
@@ -39,26 +48,6 @@ final class Scene {
         String topic = east.topics.create(name(end), 1, settings);
         east.records.write(topic, records);
         return topic;
-    }
-
-    /** A mirror from east to west for all topics and groups of the scenario. It doesn't run yet. */
-    Mirror mirror() throws Exception {
-        return mirror("west", east, west);
-    }
-
-    Mirror mirror(String end, Cluster source, Cluster target) throws Exception {
-        Mirror mirror =
-                new Mirror(id, name(end), source, target).topics(name("*")).groups(name("*"));
-        String retention = target.overrides.get("offsets.retention.minutes");
-        if (retention != null) {
-            mirror.set("offsetsRetentionMinutes", Integer.parseInt(retention));
-        }
-        mirrors.add(mirror);
-        return mirror;
-    }
-
-    Pair pair() throws Exception {
-        return new Pair(mirror("east", west, east), mirror());
     }
 
     /** Starts a cluster for this scenario alone. */
@@ -85,39 +74,37 @@ final class Scene {
         return end;
     }
 
+    /** The binary of the last release. Without one, the scenario is skipped. */
+    Path released() throws NoRelease {
+        if (world.options.released == null) {
+            throw new NoRelease();
+        }
+        return world.options.released;
+    }
+
     void atEnd(Wait.Step cleanup) {
         cleanups.add(0, cleanup);
     }
 
+    void watch(Subject subject) {
+        subjects.add(subject);
+    }
+
     void expectNoPanic() throws Exception {
-        for (Mirror mirror : mirrors) {
-            Wait.expect(
-                    !Files.exists(mirror.log) || !Files.readString(mirror.log).contains("panicked"),
-                    mirror.name + " has panicked");
+        for (Subject subject : subjects) {
+            subject.expectNoPanic();
         }
     }
 
-    /** Adds the last report and the end of the log of each mirror to the notes. */
     void diagnose() throws Exception {
-        for (Mirror mirror : mirrors) {
-            List<Report> reports = mirror.status.history();
-            notes.add("last report of " + mirror.name + ": "
-                    + (reports.isEmpty()
-                            ? "none"
-                            : reports.get(reports.size() - 1).json()));
-            List<String> lines = Files.exists(mirror.log) ? Files.readAllLines(mirror.log) : List.of();
-            notes.add("end of " + mirror.log + ":");
-            lines.stream().skip(Math.max(0, lines.size() - LOG_LINES)).forEach(line -> notes.add("  " + line));
+        for (Subject subject : subjects) {
+            subject.diagnose(notes);
         }
     }
 
     void close() throws Exception {
-        for (Mirror mirror : mirrors) {
-            mirror.kill();
-            mirror.status.close();
-            if (mirror.workers != null) {
-                mirror.workers.kill();
-            }
+        for (Subject subject : subjects) {
+            subject.close();
         }
         for (Wait.Step cleanup : cleanups) {
             cleanup.run();

@@ -59,7 +59,7 @@ final class SettingScenarios {
         String past = outdated(scene, "past", record(-DAY, "key", 10), AN_HOUR_BACK);
         String keyless = outdated(scene, "keyless", record(0, null, 10), COMPACT);
         String large = outdated(scene, "large", record(0, "key", 100_000), SMALL);
-        Mirror mirror = scene.mirror().start();
+        Mirror mirror = Mirror.of(scene).start();
         mirror.copies.awaitEqual(future, past, keyless, large);
         scene.west.topics.awaitSettings(future, AN_HOUR_AHEAD);
         scene.west.topics.awaitSettings(past, AN_HOUR_BACK);
@@ -70,7 +70,7 @@ final class SettingScenarios {
 
     private static void restoredAtPromotion(Scene scene) throws Exception {
         String topic = outdated(scene, "keyless", record(0, null, 10), COMPACT);
-        Mirror mirror = scene.mirror().start();
+        Mirror mirror = Mirror.of(scene).start();
         mirror.copies.awaitEqual(topic);
         mirror.role("Primary").start().status.awaitOpen();
         scene.west.topics.awaitSettings(topic, COMPACT);
@@ -78,7 +78,7 @@ final class SettingScenarios {
 
     private static void followed(Scene scene) throws Exception {
         String topic = scene.topic("orders", 10);
-        Mirror mirror = scene.mirror().start();
+        Mirror mirror = Mirror.of(scene).start();
         mirror.copies.awaitExact(topic);
         scene.west.topics.awaitSettings(topic, "retention.ms=" + 90 * DAY);
         String[] changed = {"retention.ms=-1", COMPACT, "max.message.bytes=2000000", "delete.retention.ms=" + 3 * DAY};
@@ -91,7 +91,7 @@ final class SettingScenarios {
 
     private static void unreadable(Scene scene) throws Exception {
         String topic = scene.topic("table", 10, COMPACT);
-        Mirror mirror = scene.mirror();
+        Mirror mirror = Mirror.of(scene);
         Wait.Step allow = mirror.denyOnSource(ResourceType.TOPIC, topic, AclOperation.DESCRIBE_CONFIGS);
         mirror.start().status.awaitProblem(topic, "TopicAuthorizationFailed");
         expect(!scene.west.topics.exists(topic), "the copy was created with other settings");
@@ -102,7 +102,7 @@ final class SettingScenarios {
 
     private static void managed(Scene scene) throws Exception {
         String topic = scene.topic("table", 10, COMPACT);
-        Mirror mirror = scene.mirror();
+        Mirror mirror = Mirror.of(scene);
         mirror.manageCopy(topic);
         mirror.start().status.awaitProblem(topic, "cleanup.policy");
         mirror.copies.awaitEqual(topic);
@@ -112,7 +112,7 @@ final class SettingScenarios {
 
     private static void deleteRecords(Scene scene) throws Exception {
         String topic = scene.topic("repartition", 100);
-        Mirror mirror = scene.mirror().start();
+        Mirror mirror = Mirror.of(scene).start();
         mirror.copies.awaitExact(topic);
         scene.east.records.write(topic, 100);
         mirror.copies.awaitExact(topic);
@@ -122,7 +122,7 @@ final class SettingScenarios {
 
     private static void appendTime(Scene scene) throws Exception {
         String topic = scene.topic("audit", 10, "message.timestamp.type=LogAppendTime");
-        Pair pair = scene.pair().start();
+        Pair pair = Pair.of(scene).start();
         pair.west().copies.awaitExact(topic);
         expectEqual(
                 "the copy's type of times", "CreateTime", scene.west.topics.setting(topic, "message.timestamp.type"));

@@ -46,7 +46,7 @@ final class SizeScenarios {
     private static void compressesWell(Scene scene) throws Exception {
         String topic =
                 backlog(scene.east, scene.name("logs"), 3000, 50_000, "compression.type=zstd", "batch.size=1000000");
-        Mirror mirror = scene.mirror().start();
+        Mirror mirror = Mirror.of(scene).start();
         mirror.copies.awaitExact(topic);
         expectWithinLimit(scene, mirror);
     }
@@ -54,7 +54,7 @@ final class SizeScenarios {
     private static void nineBrokers(Scene scene) throws Exception {
         Cluster source = scene.cluster("nine", Release.CURRENT, 9, Map.of("broker.session.timeout.ms", "60000"));
         String topic = backlog(source, scene.name("logs"), 200, 100_000);
-        Mirror mirror = scene.mirror("west", source, scene.west).start();
+        Mirror mirror = Mirror.of(scene, "west", source, scene.west).start();
         mirror.copies.awaitExact(topic);
         mirror.status.expectNever();
         expectWithinLimit(scene, mirror);
@@ -65,7 +65,7 @@ final class SizeScenarios {
         Cluster target = scene.cluster("target", Release.OPTIMISED, 1, Map.of());
         List<TopicPartition> partitions = createPartitions(source, scene.name("t"));
         source.records.write(partitions.size(), index -> Records.unique(partitions.get(index), 20), "batch.size=200");
-        Mirror mirror = scene.mirror("west", source, target).start();
+        Mirror mirror = Mirror.of(scene, "west", source, target).start();
         Wait.until("each partition has a record", Wait.patience.multipliedBy(3), () -> {
             var ends = target.topics.offsets(partitions, OffsetSpec.latest(), IsolationLevel.READ_COMMITTED);
             expect(!ends.containsValue(0L), "some are empty");

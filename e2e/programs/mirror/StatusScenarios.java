@@ -34,7 +34,7 @@ final class StatusScenarios {
     private static void hiddenTopic(Scene scene) throws Exception {
         String visible = scene.topic("a", 100);
         String hidden = scene.topic("b", 100);
-        Mirror mirror = scene.mirror().topics(visible, hidden);
+        Mirror mirror = Mirror.of(scene).topics(visible, hidden);
         mirror.readable = List.of(visible);
         mirror.start().copies.awaitEqual(visible);
         mirror.status.awaitProblem(hidden, "isn't copied", "TopicAuthorizationFailed");
@@ -46,7 +46,7 @@ final class StatusScenarios {
 
     private static void emptyPattern(Scene scene) throws Exception {
         String topic = scene.topic("orders", 10);
-        Mirror mirror = scene.mirror()
+        Mirror mirror = Mirror.of(scene)
                 .topics(topic, scene.name("pay*"), scene.name("oders"))
                 .start();
         mirror.status.awaitProblem(scene.name("pay"), "matches no topic");
@@ -57,7 +57,7 @@ final class StatusScenarios {
     private static void partOfPrefix(Scene scene) throws Exception {
         String visible = scene.topic("a", 10);
         scene.topic("b", 10);
-        Mirror mirror = scene.mirror();
+        Mirror mirror = Mirror.of(scene);
         mirror.readable = List.of(visible);
         mirror.start().copies.awaitEqual(visible);
         mirror.status.awaitProblem(scene.name(""));
@@ -65,7 +65,7 @@ final class StatusScenarios {
 
     private static void cutOff(Scene scene) throws Exception {
         String topic = scene.topic("orders", 10);
-        Mirror mirror = scene.mirror().start();
+        Mirror mirror = Mirror.of(scene).start();
         mirror.copies.awaitExact(topic);
         Wait.Step reconnect = mirror.cutOff(scene.east.brokers);
         // A fetch that was waiting in a broker is still answered.
@@ -86,7 +86,7 @@ final class StatusScenarios {
     }
 
     private static void addedTopic(Scene scene) throws Exception {
-        Mirror mirror = scene.mirror();
+        Mirror mirror = Mirror.of(scene);
         String added = BlockedScenarios.blockedTopic(scene, mirror);
         Instant written = Instant.now();
         String topic = scene.topic("orders", 10);
@@ -99,7 +99,7 @@ final class StatusScenarios {
 
     private static void deletedEarly(Scene scene) throws Exception {
         String topic = scene.topic("orders", 10);
-        Mirror mirror = scene.mirror().start();
+        Mirror mirror = Mirror.of(scene).start();
         mirror.copies.awaitExact(topic);
         mirror.stop();
         scene.east.records.write(topic, 100);
@@ -113,7 +113,7 @@ final class StatusScenarios {
 
     private static void recreated(Scene scene) throws Exception {
         String topic = scene.topic("orders", 10);
-        Mirror mirror = scene.mirror().start();
+        Mirror mirror = Mirror.of(scene).start();
         mirror.copies.awaitExact(topic);
         List<Row> both = new ArrayList<>(scene.east.records.read(topic));
         scene.east.topics.delete(topic);
@@ -126,7 +126,7 @@ final class StatusScenarios {
     private static void occupied(Scene scene) throws Exception {
         String topic = scene.topic("orders", 10);
         scene.west.records.write(scene.west.topics.create(topic, 1), 3);
-        Mirror mirror = scene.mirror().start();
+        Mirror mirror = Mirror.of(scene).start();
         mirror.status.awaitProblem(topic, "the mirror didn't write");
         expectEqual("the number of records", 3, scene.west.records.read(topic).size());
         scene.west.topics.delete(topic);
@@ -135,7 +135,7 @@ final class StatusScenarios {
 
     private static void ownCluster(Scene scene) throws Exception {
         String topic = scene.topic("orders", 100);
-        Mirror mirror = scene.mirror().start();
+        Mirror mirror = Mirror.of(scene).start();
         mirror.copies.awaitExact(topic);
         mirror.from(scene.west, Listener.MTLS).start().status.awaitProblem("is this cluster itself");
         expectEqual("the number of records", 100, scene.west.records.read(topic).size());
@@ -146,7 +146,7 @@ final class StatusScenarios {
         String topic = scene.topic("orders", 10);
         Cluster other = scene.world.forgetful();
         other.records.write(other.topics.create(topic, 1), 20);
-        Mirror mirror = scene.mirror().start();
+        Mirror mirror = Mirror.of(scene).start();
         mirror.copies.awaitExact(topic);
         mirror.from(other, Listener.MTLS).start().status.awaitProblem("has another cluster id");
         List<Row> both = new ArrayList<>(scene.east.records.read(topic));

@@ -3,7 +3,6 @@ package mirror;
 import static mirror.Scenario.shared;
 import static mirror.Scene.first;
 
-import java.nio.file.Path;
 import java.util.List;
 
 /** The mirror continues what the last release has stored, and works with it in a pair. */
@@ -15,23 +14,7 @@ final class UpgradeScenarios {
                     UpgradeScenarios::afterSwitch),
             shared("upgrade: copying continues where the last release has stopped", UpgradeScenarios::standby));
 
-    /** The scenario can't run. */
-    static final class NoRelease extends Exception {
-        private static final long serialVersionUID = 1;
-
-        NoRelease() {
-            super("the binary of the last release is missing");
-        }
-    }
-
     private UpgradeScenarios() {}
-
-    static Path released(Scene scene) throws NoRelease {
-        if (scene.world.options.released == null) {
-            throw new NoRelease();
-        }
-        return scene.world.options.released;
-    }
 
     /** Writes on the source, moves a group to the third record from the end, and waits until both have arrived. */
     private static void advance(Scene scene, Mirror mirror, String topic) throws Exception {
@@ -46,8 +29,8 @@ final class UpgradeScenarios {
         String quiet = scene.topic("quiet", 10);
         String empty = scene.topic("empty", 0);
         scene.east.groups.commit(scene.name("slow"), first(topic), 30);
-        Mirror mirror = scene.mirror();
-        mirror.binary = released(scene);
+        Mirror mirror = Mirror.of(scene);
+        mirror.binary = scene.released();
         advance(scene, mirror.start(), topic);
         advance(scene, mirror, topic);
         mirror.stop();
@@ -61,9 +44,9 @@ final class UpgradeScenarios {
     private static void afterSwitch(Scene scene) throws Exception {
         String topic = scene.topic("orders", 100);
         String quiet = scene.topic("quiet", 10);
-        Pair pair = scene.pair();
-        pair.east().binary = released(scene);
-        pair.west().binary = released(scene);
+        Pair pair = Pair.of(scene);
+        pair.east().binary = scene.released();
+        pair.west().binary = scene.released();
         advance(scene, pair.start().west(), topic);
         Pair.switchOver(pair.east(), pair.west());
         advance(scene, pair.east(), topic);
@@ -78,8 +61,8 @@ final class UpgradeScenarios {
 
     private static void mixedPair(Scene scene) throws Exception {
         String topic = scene.topic("orders", 100);
-        Pair pair = scene.pair();
-        pair.east().binary = released(scene);
+        Pair pair = Pair.of(scene);
+        pair.east().binary = scene.released();
         advance(scene, pair.start().west(), topic);
         Pair.switchOver(pair.east(), pair.west());
         advance(scene, pair.east(), topic);
