@@ -1,8 +1,33 @@
-package mirror;
-
+import backup.BackupBenchmark;
+import backup.BackupDifferential;
+import backup.BackupScenarios;
+import backup.BucketScenarios;
+import backup.HistoryScenarios;
+import backup.RestoreScenarios;
+import harness.Network;
+import harness.Options;
+import harness.Runner;
+import harness.Scenario;
+import harness.Wait;
+import harness.World;
 import java.nio.file.Files;
 import java.util.List;
 import java.util.stream.Stream;
+import mirror.Benchmark;
+import mirror.BlockedScenarios;
+import mirror.Differential;
+import mirror.ExpiryScenarios;
+import mirror.FaultScenarios;
+import mirror.GroupScenarios;
+import mirror.LoginScenarios;
+import mirror.MirrorMakerScenarios;
+import mirror.OldSourceScenarios;
+import mirror.RecordScenarios;
+import mirror.RoleScenarios;
+import mirror.SettingScenarios;
+import mirror.SizeScenarios;
+import mirror.StatusScenarios;
+import mirror.UpgradeScenarios;
 
 /**
  * Mirrors and backups on real Kafka, without Kubernetes: `test OPTIONS` runs the scenarios, `bench OPTIONS` measures. Brokers and mirrors

@@ -1,5 +1,5 @@
-//! The program that tests and measures the mirror on real Kafka, and the releases of Kafka that it starts.
-//! `e2e/programs/mirror/*.java` is compiled against the libraries of the default release.
+//! The program that tests and measures mirrors and backups on real Kafka, and the releases of Kafka that it starts.
+//! The packages in `e2e/programs/mirror` are compiled against the libraries of the default release.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;

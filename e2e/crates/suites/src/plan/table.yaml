@@ -32,7 +32,8 @@ suites:
     minutes: 4
     code: [backup.rs, mirror_faults.rs]
     sources: [src/agent/backup.rs, src/backup, src/cli/backup.rs, src/kafka, src/mirror, src/tests/released/backups,
-      e2e/programs/go/gcs, e2e/programs/go/versitygw, e2e/programs/mirror, e2e/crates/local-cluster/src/build/mirror.rs]
+      e2e/programs/go/gcs, e2e/programs/go/versitygw, e2e/programs/mirror/Main.java, e2e/programs/mirror/backup,
+      e2e/programs/mirror/harness, e2e/programs/mirror/pom.xml, e2e/crates/local-cluster/src/build/mirror.rs]
 
   balance:
     # The test takes 19 seconds, after its program is compiled.
@@ -195,7 +196,9 @@ suites:
   mirror-faults:
     minutes: 24
     code: [mirror_faults.rs]
-    sources: [src/agent/mirror_copy.rs, src/kafka, src/mirror, e2e/programs/mirror, e2e/crates/local-cluster/src/build/mirror.rs]
+    sources: [src/agent/mirror_copy.rs, src/kafka, src/mirror, e2e/programs/mirror/Main.java, e2e/programs/mirror/harness,
+      e2e/programs/mirror/mirror, e2e/programs/mirror/pom.xml, e2e/programs/mirror/worker.properties,
+      e2e/crates/local-cluster/src/build/mirror.rs]
 
   neighbours:
     minutes: 6

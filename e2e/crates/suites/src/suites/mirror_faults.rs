@@ -98,7 +98,7 @@ pub(super) fn program(context: &Context, command: &str) -> Result<Command> {
     program.arg(jdk::home()?.join("bin/java"));
     program.args(["-Xmx3g", "-XX:+UseSerialGC"]);
     program.args((command == "test").then_some("-XX:TieredStopAtLevel=1"));
-    program.args(["-cp", &built.class_path, "mirror.Main", command]);
+    program.args(["-cp", &built.class_path, "Main", command]);
     program.arg("--binary").arg(operator::binary());
     program.arg("--libraries").arg(built.libraries);
     program

@@ -1,5 +1,5 @@
 //! How fast a mirror copies a backlog and what it uses for that, beside Kafka's `MirrorMaker` 2: nearby, and at a round
-//! trip of 80 ms. `e2e/programs/mirror/Benchmark.java` measures, and has the names for `--only`.
+//! trip of 80 ms. `e2e/programs/mirror/mirror/Benchmark.java` measures, and has the names for `--only`.
 
 use crate::harness::{Context, Measurement};
 use crate::suites::mirror_faults;
