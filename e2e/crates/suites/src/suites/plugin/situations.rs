@@ -4,7 +4,7 @@ use json_patch::merge;
 use serde_json::{Value, json};
 
 pub fn resources(namespace: &str) -> anyhow::Result<Vec<Value>> {
-    let file: Value = serde_saphyr::from_str(include_str!("../../../../../programs/browser/situations.yaml"))?;
+    let file: Value = serde_saphyr::from_str(include_str!("../../../../../../src/overview/tests/situations.yaml"))?;
     let mut all = Vec::new();
     for (kind, situations) in fields(file.get("situations")) {
         for (name, patch) in fields(Some(situations)) {

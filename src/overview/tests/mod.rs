@@ -1,6 +1,6 @@
 //! The overview as the terminal and the page show it.
 
-#[path = "../../e2e/crates/suites/src/suites/plugin/situations.rs"]
+#[path = "../../../e2e/crates/suites/src/suites/plugin/situations.rs"]
 mod situations;
 
 use super::dependents::{Dependent, DependentKind};
