@@ -1,6 +1,5 @@
 //! The overview as the terminal and the page show it.
 
-#[path = "../../../e2e/crates/suites/src/suites/plugin/situations.rs"]
 mod situations;
 
 use super::dependents::{Dependent, DependentKind};
@@ -16,7 +15,7 @@ use strum::IntoEnumIterator as _;
 use tower::ServiceExt as _;
 
 fn resource(name: &str) -> Value {
-    let mut all = situations::resources("kafka").unwrap().into_iter();
+    let mut all = situations::resources().into_iter();
     all.find(|resource| resource["metadata"]["name"] == name).unwrap()
 }
 
@@ -36,8 +35,7 @@ fn text(overview: &Overview) -> String {
 
 #[test]
 fn the_first_line_tells_the_situations_of_the_runbooks_apart() {
-    let situations = situations::resources("kafka")
-        .unwrap()
+    let situations = situations::resources()
         .into_iter()
         .map(observed)
         .chain([Observed::OperatorDown]);

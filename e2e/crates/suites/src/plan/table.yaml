@@ -239,7 +239,7 @@ suites:
     minutes: 16
     code: [plugin]
     sources: [src/cli, src/overview, src/runtime/server, examples/capacity.yaml, e2e/programs/browser, e2e/inputs/strimzi/legacy.yaml,
-      e2e/crates/local-cluster/src/build/browser.rs, docs/runbooks]
+      e2e/crates/local-cluster/src/build/browser.rs, e2e/inputs/situations.jsonl, docs/runbooks]
 
   quorum:
     minutes: 5

@@ -5,7 +5,6 @@ mod json_output;
 mod load;
 pub(super) mod page;
 mod runbooks;
-mod situations;
 
 use super::rolling_updates::fixture::{READY, resource_to_apply};
 use crate::harness::plugin::Plugin;

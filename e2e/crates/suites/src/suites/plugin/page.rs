@@ -150,12 +150,25 @@ pub fn situations(plugin: &Plugin<'_>) -> Result<()> {
     context.delete_namespace(UNWATCHED)
 }
 
+fn read_situations() -> Result<Vec<Value>> {
+    let path = paths::repository().join("e2e/inputs/situations.jsonl");
+    let text = std::fs::read_to_string(&path).with_context(|| format!("read {}", path.display()))?;
+
+    let mut all = Vec::new();
+    for line in text.lines() {
+        let mut resource: Value = serde_json::from_str(line)?;
+        resources::merge(&mut resource, &json!({"metadata": {"namespace": UNWATCHED}}));
+        all.push(resource);
+    }
+    Ok(all)
+}
+
 /// The situations, and as many healthy clusters as make 100.
 fn create_resources(context: &Context) -> Result<()> {
-    let mut all = super::situations::resources(UNWATCHED)?;
+    let mut all = read_situations()?;
     let healthy = all
         .iter()
-        .find(|one| one.pointer("/metadata/name") == Some(&json!("orders")))
+        .find(|one| one.get("metadata").and_then(|metadata| metadata.get("name")) == Some(&json!("orders")))
         .context("orders")?
         .clone();
     for index in all.iter().filter(|one| one.get("kind") == healthy.get("kind")).count()..100 {
