@@ -1,5 +1,6 @@
-//! The operator's planner of reassignments. Only its files are compiled, because an optimised build of the whole
-//! operator takes minutes.
+//! The operator's planner of reassignments. Only its files are compiled: as a dependency, the whole operator would be
+//! optimised once more for the benchmark, which takes minutes. The planner of the last release, which it is compared
+//! with, is compiled from its files in the same way.
 #![allow(dead_code)]
 
 #[path = "../../../../src/planner/reassignment/balance.rs"]
