@@ -34,30 +34,6 @@ import mirror.UpgradeScenarios;
  * are child processes. It changes the firewall, so it needs a network namespace of its own.
  */
 public final class Main {
-    /** Those that mostly wait come first. */
-    private static final List<Scenario> ALL = Stream.of(
-                    ExpiryScenarios.ALL,
-                    SettingScenarios.ALL,
-                    RoleScenarios.ALL,
-                    StatusScenarios.ALL,
-                    GroupScenarios.ALL,
-                    UpgradeScenarios.ALL,
-                    LoginScenarios.ALL,
-                    RecordScenarios.ALL,
-                    BlockedScenarios.ALL,
-                    FaultScenarios.ALL,
-                    OldSourceScenarios.ALL,
-                    SizeScenarios.ALL,
-                    MirrorMakerScenarios.ALL,
-                    Differential.ALL,
-                    BucketScenarios.ALL,
-                    BackupScenarios.ALL,
-                    HistoryScenarios.ALL,
-                    RestoreScenarios.ALL,
-                    BackupDifferential.ALL)
-            .flatMap(List::stream)
-            .toList();
-
     private Main() {}
 
     public static void main(String[] arguments) {
@@ -72,6 +48,32 @@ public final class Main {
         }
     }
 
+    /** Those that mostly wait come first. */
+    private static List<Scenario> scenarios() {
+        return Stream.of(
+                        ExpiryScenarios.ALL,
+                        SettingScenarios.ALL,
+                        RoleScenarios.ALL,
+                        StatusScenarios.ALL,
+                        GroupScenarios.ALL,
+                        UpgradeScenarios.ALL,
+                        LoginScenarios.ALL,
+                        RecordScenarios.ALL,
+                        BlockedScenarios.ALL,
+                        FaultScenarios.ALL,
+                        OldSourceScenarios.ALL,
+                        SizeScenarios.ALL,
+                        MirrorMakerScenarios.ALL,
+                        Differential.ALL,
+                        BucketScenarios.ALL,
+                        BackupScenarios.ALL,
+                        HistoryScenarios.ALL,
+                        RestoreScenarios.ALL,
+                        BackupDifferential.ALL)
+                .flatMap(List::stream)
+                .toList();
+    }
+
     private static boolean run(String command, Options options) throws Exception {
         Files.createDirectories(options.work);
         System.setProperty(
@@ -83,7 +85,7 @@ public final class Main {
         World world = new World(options);
         switch (command) {
             case "test" -> {
-                return new Runner(world, ALL).run();
+                return new Runner(world, scenarios()).run();
             }
             case "bench" -> new Benchmark(world).run();
             case "bench-backup" -> new BackupBenchmark(world).run();

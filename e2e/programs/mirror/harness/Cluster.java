@@ -37,7 +37,8 @@ public final class Cluster {
     public final Records records = new Records(this);
     private Child zooKeeper;
 
-    public Cluster(World world, String name, Release release, int size, Map<String, String> overrides) throws Exception {
+    public Cluster(World world, String name, Release release, int size, Map<String, String> overrides)
+            throws Exception {
         this.world = world;
         this.name = name;
         this.release = release;

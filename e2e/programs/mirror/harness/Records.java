@@ -67,7 +67,8 @@ public final class Records {
         write(count, index -> unique(partition, size), settings);
     }
 
-    public void write(int count, IntFunction<ProducerRecord<byte[], byte[]>> record, String... settings) throws Exception {
+    public void write(int count, IntFunction<ProducerRecord<byte[], byte[]>> record, String... settings)
+            throws Exception {
         // A broker that doesn't know a new topic yet rejects the first batch, and may accept the second one before it.
         Map<String, String> all = new HashMap<>(Map.of("max.in.flight.requests.per.connection", "1"));
         all.putAll(Topics.parse(settings));

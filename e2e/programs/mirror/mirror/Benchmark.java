@@ -111,7 +111,8 @@ public final class Benchmark {
         Copying supervised = Copying.measure(mirror.workers.process(0), target, partitions, RECORDS);
         mirror.kill();
         print("mirror_on_worker_" + one.prefix, supervised);
-        Figures.print("mirror_on_worker_" + one.prefix + "ratio", mirrorMaker.seconds() / supervised.seconds(), "times");
+        Figures.print(
+                "mirror_on_worker_" + one.prefix + "ratio", mirrorMaker.seconds() / supervised.seconds(), "times");
         target.topics.delete(topic);
     }
 

@@ -21,7 +21,8 @@ public final class ExpiryScenarios {
     private static void lateReturn(Scene scene) throws Exception {
         Cluster west = scene.world.forgetful();
         String topic = scene.topic("orders", 100);
-        Pair pair = new Pair(Mirror.of(scene, "east", west, scene.east), Mirror.of(scene, "west", scene.east, west)).start();
+        Pair pair = new Pair(Mirror.of(scene, "east", west, scene.east), Mirror.of(scene, "west", scene.east, west))
+                .start();
         pair.west().copies.awaitExact(topic);
         pair.east().stop();
         pair.failOver();
