@@ -1,6 +1,6 @@
 # Each target only calls cargo, which does the work and prints what it does.
 
-.PHONY: help runner demo unit test test-all lint e2e bench crds
+.PHONY: help runner demo unit test test-all lint e2e bench screenshots crds
 .DEFAULT_GOAL := help
 
 help:
@@ -36,6 +36,9 @@ e2e: runner ## run the end-to-end suites on a new local cluster; only one of the
 
 bench: ## run the benchmarks and print each result as "name value unit"; only one group: make bench SUITE=smoke
 	cargo e2e bench $(SUITE)
+
+screenshots: runner ## renew the screenshot in docs/images, from a local cluster with records and traffic
+	cargo e2e screenshots
 
 crds: ## generate crds/, its copy in the chart, docs/reference/, docs/reasons.md and docs/commands.md from the Rust types
 	cargo run --quiet --bin productionkafka -- crd --dir crds && cargo run --quiet --bin productionkafka -- crd --reference-dir docs/reference

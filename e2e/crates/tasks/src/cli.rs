@@ -53,6 +53,8 @@ pub enum Command {
     Demo,
     /// Run the commands of README.md that install the operator, with kind and Docker. Then write and read records.
     Readme,
+    /// Renew the screenshot in docs/images, on the running local cluster or on a temporary one.
+    Screenshots,
     /// Run every check that needs no cluster: formatting, lints, unit tests, charts and examples.
     Check(CheckArgs),
     /// Build the release files: operator image, command line, bill of materials, charts, install.yaml and notes.
@@ -73,7 +75,7 @@ pub enum Command {
     Provision,
 }
 
-#[derive(Clone, Debug, Args)]
+#[derive(Clone, Debug, Default, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub struct TestArgs {
     /// Suites to run (default: all).

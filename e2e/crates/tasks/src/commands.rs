@@ -36,6 +36,7 @@ pub fn run(cli: Cli) -> Result<ExitCode> {
         cli::Command::Bench(arguments) => return runner::bench(&target, &arguments),
         cli::Command::Demo => demo::demo(&target)?,
         cli::Command::Readme => readme::on_kind(&target)?,
+        cli::Command::Screenshots => runner::screenshots(&target)?,
         cli::Command::Check(arguments) => return checks::check(arguments),
         cli::Command::Logs { log } => logs(name, log.as_deref())?,
         cli::Command::Release(arguments) => return release::release(&arguments),
@@ -50,9 +51,10 @@ pub fn run(cli: Cli) -> Result<ExitCode> {
 
 /// Rejects commands and flags for local clusters if the caller's own cluster is the target, and the reverse.
 fn fits(target: &Target, command: &cli::Command) -> Result<()> {
-    use cli::Command::{Down, Load, Logs, Status, Up};
+    use cli::Command::{Down, Load, Logs, Screenshots, Status, Up};
     let images = &target.images;
-    if target.use_current_context && matches!(command, Up(_) | Down | Status | Load { .. } | Logs { .. }) {
+    if target.use_current_context && matches!(command, Up(_) | Down | Status | Screenshots | Load { .. } | Logs { .. })
+    {
         bail!("this command is about local clusters only: leave --use-current-context out");
     }
     if !target.use_current_context && (images.operator_image.is_some() || images.kafka_image.is_some()) {
@@ -128,7 +130,7 @@ mod tests {
             fits(&cli.target, &cli.command).is_ok()
         };
 
-        for command in ["up", "down", "status", "logs"] {
+        for command in ["up", "down", "status", "logs", "screenshots"] {
             assert!(fits(&[command]), "{command}");
             assert!(!fits(&[command, "--use-current-context"]), "{command}");
         }

@@ -32,6 +32,7 @@ pub mod readme;
 mod release;
 mod rolling_updates;
 mod scale;
+pub mod screenshots;
 mod security;
 mod smoke;
 mod strimzi;

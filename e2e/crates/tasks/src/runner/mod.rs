@@ -16,6 +16,7 @@ use crate::checks;
 use crate::checks::background::Depth;
 use crate::cli::{CheckArgs, Part, TestArgs};
 use anyhow::{Context as _, Result, ensure};
+use e2e_suites::suites;
 use local_cluster::args::Target;
 use local_cluster::build::operator::Purpose;
 use std::process::ExitCode;
@@ -88,4 +89,23 @@ pub fn bench(target: &Target, arguments: &TestArgs) -> Result<ExitCode> {
         Ok(true)
     })?;
     Ok(ExitCode::SUCCESS)
+}
+
+/// Renews the manual's screenshot. No result is kept, because it isn't a test.
+pub fn screenshots(target: &Target) -> Result<()> {
+    let mut suite = suites::screenshots::SUITE;
+    // One Kubernetes node is enough, but with three the picture shows three zones.
+    if cluster::is_temporary(target)? {
+        suite.nodes = 3;
+    }
+    let image = Image {
+        purpose: Purpose::Suites,
+        built: None,
+    };
+
+    let is_written = cluster::run_on(target, &TestArgs::default(), &[&suite], image, |context| {
+        Ok((suite.run)(context)?.failed.is_empty())
+    })?;
+    ensure!(is_written, "the screenshot wasn't renewed: see the failed step above");
+    Ok(())
 }

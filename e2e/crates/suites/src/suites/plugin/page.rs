@@ -8,11 +8,17 @@ use local_cluster::build::{browser, packages};
 use local_cluster::{exec, paths};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 use std::time::Duration;
 
 pub const NAMESPACE: &str = "shop";
 /// The operator doesn't watch it, so the statuses that the test writes stay.
 const UNWATCHED: &str = "fleet";
+
+/// The folder in which each visit leaves `NAME-THEME-WIDTH.png`.
+pub fn screenshots() -> PathBuf {
+    paths::repository().join("target/e2e/screenshots")
+}
 
 pub struct StatusPage<'a> {
     plugin: &'a Plugin<'a>,
@@ -42,7 +48,7 @@ impl<'a> StatusPage<'a> {
 
     fn open(&self, visits: &Value) -> Result<()> {
         packages::for_browser()?;
-        let screenshots = paths::repository().join("target/e2e/screenshots");
+        let screenshots = screenshots();
         std::fs::create_dir_all(&screenshots)?;
         let mut node = self.plugin.context.command(&["node"])?;
         exec::output_with_input(
