@@ -2,10 +2,12 @@
 //! operator. All functions work on a local cluster and on the caller's own, except where `audit` is needed.
 
 use super::Audit;
+use super::objects::{List, Pod};
 use anyhow::{Context as _, Result, bail};
 use local_cluster::args::Target;
 use local_cluster::cluster::{Spec, enter};
 use local_cluster::{exec, paths};
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -93,8 +95,32 @@ impl Context {
         exec::output(&mut self.command(&[&["kubectl"], arguments].concat())?)
     }
 
-    /// Runs `kubectl … -o json` and parses its output.
+    /// Reads one object. `words` follow `kubectl get`, for example `["pod", name]`.
+    pub fn get<T: DeserializeOwned>(&self, namespace: &str, words: &[&str]) -> Result<T> {
+        self.kubectl_parsed(&[&["-n", namespace, "get"], words].concat())
+    }
+
+    /// Lists objects. `words` follow `kubectl get`, for example `["pods", "-l", selector]`.
+    pub fn list<T: DeserializeOwned>(&self, namespace: &str, words: &[&str]) -> Result<Vec<T>> {
+        Ok(self.get::<List<T>>(namespace, words)?.items)
+    }
+
+    /// Like [`Context::get`], for a kind without namespaces.
+    pub fn get_global<T: DeserializeOwned>(&self, words: &[&str]) -> Result<T> {
+        self.kubectl_parsed(&[&["get"], words].concat())
+    }
+
+    /// Like [`Context::list`], for a kind without namespaces, or with `--all-namespaces`.
+    pub fn list_global<T: DeserializeOwned>(&self, words: &[&str]) -> Result<Vec<T>> {
+        Ok(self.get_global::<List<T>>(words)?.items)
+    }
+
+    /// Runs `kubectl … -o json`, for an object that is edited or applied again with all its fields.
     pub fn kubectl_json(&self, arguments: &[&str]) -> Result<Value> {
+        self.kubectl_parsed(arguments)
+    }
+
+    fn kubectl_parsed<T: DeserializeOwned>(&self, arguments: &[&str]) -> Result<T> {
         let text = self.kubectl(&[arguments, &["-o", "json"]].concat())?;
         serde_json::from_str(&text).with_context(|| format!("parse the answer of kubectl {}", arguments.join(" ")))
     }
@@ -145,14 +171,9 @@ impl Context {
             &format!("{count} pods {selector} in {namespace} are Ready"),
             timeout,
             || {
-                let pods = self.kubectl_json(&["-n", namespace, "get", "pods", "-l", selector])?;
-                let pods = pods
-                    .pointer("/items")
-                    .and_then(Value::as_array)
-                    .cloned()
-                    .unwrap_or_default();
+                let pods: Vec<Pod> = self.list(namespace, &["pods", "-l", selector])?;
 
-                let ready = pods.iter().filter(|pod| is_ready(pod)).count();
+                let ready = pods.iter().filter(|pod| pod.is_ready()).count();
                 if ready == count && pods.len() == count {
                     Ok(Some(()))
                 } else {
@@ -251,15 +272,6 @@ impl Context {
         ];
         exec::output_with_input(&mut self.command(&words)?, yaml).map(drop)
     }
-}
-
-fn is_ready(pod: &Value) -> bool {
-    let conditions = pod.pointer("/status/conditions").and_then(Value::as_array);
-    let ready = |condition: &Value| {
-        condition.get("type") == Some(&"Ready".into()) && condition.get("status") == Some(&"True".into())
-    };
-    pod.pointer("/metadata/deletionTimestamp").is_none()
-        && conditions.is_some_and(|conditions| conditions.iter().any(ready))
 }
 
 /// Label of the namespaces that the demo and the suites create. Namespaces without it are never used or deleted.

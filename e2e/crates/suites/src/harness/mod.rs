@@ -11,6 +11,7 @@ pub mod images;
 pub mod install;
 pub mod kafka_tools;
 mod measurements;
+pub mod objects;
 pub mod permissions;
 pub mod plugin;
 mod processes;
