@@ -1,11 +1,13 @@
 //! Argo CD's application controller and repo server, as processes in the cluster's network.
 
-use super::repository::{Repository, text};
+use super::repository::Repository;
 use super::tool::{Health, Tool, install_crds};
+use crate::harness::objects::name_of;
 use crate::harness::{Context, Server};
 use anyhow::{Context as _, Result};
 use local_cluster::build::{applications, go};
 use local_cluster::{paths, versions};
+use serde::Deserialize;
 use serde_json::{Value, json};
 use std::time::Duration;
 
@@ -62,8 +64,44 @@ impl<'a> ArgoCd<'a> {
     }
 }
 
-fn resources(status: &Value) -> impl Iterator<Item = &Value> {
-    status.get("resources").and_then(Value::as_array).into_iter().flatten()
+/// The status of an Application. Argo CD omits what it doesn't know yet.
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct Status {
+    sync: Comparison,
+    health: Assessment,
+    resources: Vec<Managed>,
+    operation_state: Note,
+    conditions: Vec<Note>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Comparison {
+    revision: String,
+    status: String,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Assessment {
+    status: String,
+    message: String,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Managed {
+    kind: String,
+    name: String,
+    status: String,
+    health: Assessment,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Note {
+    message: String,
 }
 
 impl Tool for ArgoCd<'_> {
@@ -80,7 +118,7 @@ impl Tool for ArgoCd<'_> {
         std::fs::create_dir(&folder)?;
         for application in repository.example("argocd.yaml")? {
             std::fs::write(
-                folder.join(format!("{}.json", text(&application, "/metadata/name"))),
+                folder.join(format!("{}.json", name_of(&application))),
                 application.to_string(),
             )?;
         }
@@ -140,41 +178,42 @@ impl Tool for ArgoCd<'_> {
             })
     }
 
-    fn has_applied(&self, status: &Value, commit: &str) -> bool {
-        text(status, "/sync/revision") == commit && text(status, "/sync/status") == "Synced"
+    fn has_applied(&self, status: &str, commit: &str) -> Result<bool> {
+        let status: Status = serde_json::from_str(status)?;
+        Ok(status.sync.revision == commit && status.sync.status == "Synced")
     }
 
-    fn shows(&self, status: &Value, health: Health, objects: &[String]) -> bool {
+    fn shows(&self, status: &str, health: Health, objects: &[String]) -> Result<bool> {
+        let status: Status = serde_json::from_str(status)?;
         let word = match health {
             Health::Done => "Healthy",
             Health::Waiting => "Progressing",
             Health::Suspended => "Suspended",
             Health::Rejected | Health::Broken => "Degraded",
         };
-        let has_it = |part: &&Value| text(part, "/health/status") == word;
-        let name = |resource| format!("{}/{}", text(resource, "/kind"), text(resource, "/name"));
 
-        let found: Vec<String> = resources(status).filter(has_it).map(name).collect();
-        has_it(&status) && objects.iter().all(|object| found.contains(object))
+        let found: Vec<String> = status
+            .resources
+            .iter()
+            .filter(|resource| resource.health.status == word)
+            .map(|resource| format!("{}/{}", resource.kind, resource.name))
+            .collect();
+        Ok(status.health.status == word && objects.iter().all(|object| found.contains(object)))
     }
 
-    fn summary(&self, status: &Value) -> String {
-        let describe = |resource| {
-            ["/kind", "/name", "/status", "/health/status", "/health/message"]
-                .map(|field| text(resource, field))
-                .join(" ")
-        };
-        let general = [
-            "/health/status",
-            "/sync/revision",
-            "/operationState/message",
-            "/conditions/0/message",
-        ]
-        .map(|field| text(status, field));
-        let lines: Vec<String> = [general.join(" ")]
-            .into_iter()
-            .chain(resources(status).map(describe))
-            .collect();
-        lines.join("\n")
+    fn summary(&self, status: &str) -> Result<String> {
+        let status: Status = serde_json::from_str(status)?;
+
+        let mut lines = vec![format!(
+            "{} {} {}",
+            status.health.status, status.sync.revision, status.operation_state.message
+        )];
+        lines.extend(status.conditions.into_iter().map(|condition| condition.message));
+        for resource in status.resources {
+            let object = format!("{}/{} {}", resource.kind, resource.name, resource.status);
+            let health = resource.health;
+            lines.push(format!("{object} {} {}", health.status, health.message));
+        }
+        Ok(lines.join("\n"))
     }
 }

@@ -82,11 +82,11 @@ impl GitOps<'_> {
         self.push()
     }
 
-    fn wait_status(&self, what: &str, timeout: Duration, holds: impl Fn(&Value) -> bool) -> Result<()> {
+    fn wait_status(&self, what: &str, timeout: Duration, holds: impl Fn(&str) -> Result<bool>) -> Result<()> {
         self.context
             .wait_until(&format!("{} {what}", self.tool.name()), timeout, || {
-                let status = self.on_tool("get -o 'jsonpath={.status}'")?.parse()?;
-                ensure!(holds(&status), "{}", self.tool.summary(&status));
+                let status = self.on_tool("get -o 'jsonpath={.status}'")?;
+                ensure!(holds(&status)?, "{}", self.tool.summary(&status)?);
                 Ok(Some(()))
             })
     }

@@ -1,12 +1,14 @@
 //! Flux's kustomize-controller, as a process in the cluster's network. The suite does the work of the source-controller,
 //! which packs a commit, and of the helm-controller.
 
-use super::repository::{Repository, text};
+use super::repository::Repository;
 use super::tool::{Health, Tool, install_crds};
+use crate::harness::objects::{Condition, kind_of};
 use crate::harness::{Context, RELEASE, Server, install};
 use anyhow::{Context as _, Result};
 use local_cluster::build::go;
 use local_cluster::digest;
+use serde::Deserialize;
 use serde_json::{Value, json};
 
 const ARCHIVES: &str = "127.0.0.1:19090";
@@ -67,10 +69,31 @@ fn source_crd(kind: &str, plural: &str) -> Value {
     })
 }
 
-fn condition<'a>(status: &'a Value, kind: &str) -> &'a Value {
-    let mut all = status.get("conditions").and_then(Value::as_array).into_iter().flatten();
-    all.find(|condition| text(condition, "/type") == kind)
-        .unwrap_or(&Value::Null)
+#[derive(Deserialize)]
+struct HelmRelease {
+    spec: ReleaseSpec,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct ReleaseSpec {
+    target_namespace: String,
+    values: Value,
+}
+
+/// The status of a Kustomization.
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct Status {
+    last_applied_revision: String,
+    last_attempted_revision: String,
+    conditions: Vec<Condition>,
+}
+
+impl Status {
+    fn condition(&self, kind: &str) -> Option<&Condition> {
+        self.conditions.iter().find(|condition| condition.kind == kind)
+    }
 }
 
 impl Tool for Flux<'_> {
@@ -85,15 +108,12 @@ impl Tool for Flux<'_> {
     fn install_example(&self, repository: &Repository) -> Result<()> {
         self.announce(repository, &repository.commit()?)?;
         for resource in repository.example("flux.yaml")? {
-            match text(&resource, "/kind") {
+            match kind_of(&resource) {
                 "Kustomization" => self.context.apply(&resource.to_string()).map(drop)?,
                 "HelmRelease" => {
-                    let values = resource.pointer("/spec/values").context("the chart's values")?;
-                    self.context.install_chart(
-                        RELEASE,
-                        text(&resource, "/spec/targetNamespace"),
-                        &values.to_string(),
-                    )?;
+                    let spec = HelmRelease::deserialize(&resource)?.spec;
+                    self.context
+                        .install_chart(RELEASE, &spec.target_namespace, &spec.values.to_string())?;
                 }
                 _ => {}
             }
@@ -148,33 +168,41 @@ impl Tool for Flux<'_> {
         self.context.apply(&source.to_string()).map(drop)
     }
 
-    fn has_applied(&self, status: &Value, commit: &str) -> bool {
-        let has_failed_check = text(status, "/lastAttemptedRevision").ends_with(commit)
-            && text(condition(status, "Ready"), "/reason") == "HealthCheckFailed";
-        let is_checking = text(condition(status, "Healthy"), "/message").contains(commit);
-        text(status, "/lastAppliedRevision").ends_with(commit) || is_checking || has_failed_check
+    fn has_applied(&self, status: &str, commit: &str) -> Result<bool> {
+        let status: Status = serde_json::from_str(status)?;
+
+        let has_failed_check = status.last_attempted_revision.ends_with(commit)
+            && status
+                .condition("Ready")
+                .is_some_and(|ready| ready.reason == "HealthCheckFailed");
+        let is_checking = status
+            .condition("Healthy")
+            .is_some_and(|healthy| healthy.message.contains(commit));
+        Ok(status.last_applied_revision.ends_with(commit) || is_checking || has_failed_check)
     }
 
-    fn shows(&self, status: &Value, health: Health, objects: &[String]) -> bool {
-        let ready = condition(status, "Ready");
+    fn shows(&self, status: &str, health: Health, objects: &[String]) -> Result<bool> {
+        let status: Status = serde_json::from_str(status)?;
+        let is_ready = status.condition("Ready").is_some_and(Condition::is_true);
         let words = match health {
-            Health::Done | Health::Suspended => return text(ready, "/status") == "True",
+            Health::Done | Health::Suspended => return Ok(is_ready),
             Health::Waiting | Health::Broken => "timeout waiting for",
             Health::Rejected => "failed early",
         };
 
         // A retry can replace the condition within milliseconds, so the cause comes from the log.
         let log = std::fs::read_to_string(self.folder.path().join("log")).unwrap_or_default();
-        let mut parts = vec![words.to_owned(), text(status, "/lastAttemptedRevision").to_owned()];
+        let mut parts = vec![words.to_owned(), status.last_attempted_revision];
         parts.extend(
             objects
                 .iter()
                 .map(|object| format!("{} ", object.replace('/', "/kafka/"))),
         );
-        text(ready, "/status") != "True" && log.lines().any(|line| parts.iter().all(|part| line.contains(part)))
+        Ok(!is_ready && log.lines().any(|line| parts.iter().all(|part| line.contains(part))))
     }
 
-    fn summary(&self, status: &Value) -> String {
-        condition(status, "Ready").to_string()
+    fn summary(&self, status: &str) -> Result<String> {
+        let status: Status = serde_json::from_str(status)?;
+        Ok(format!("{:?}", status.condition("Ready")))
     }
 }

@@ -1,5 +1,6 @@
 //! A Git repository with this checkout's charts, CRDs and examples, and a folder for the manifests of the tests.
 
+use crate::harness::objects::{kind_of, name_of};
 use anyhow::Result;
 use local_cluster::{exec, paths};
 use serde_json::Value;
@@ -77,7 +78,7 @@ impl Repository {
     pub fn add(&self, manifests: &str) -> Result<Vec<String>> {
         let mut objects = Vec::new();
         for resource in serde_saphyr::from_multiple::<Value>(manifests)? {
-            let object = format!("{}/{}", text(&resource, "/kind"), text(&resource, "/metadata/name"));
+            let object = format!("{}/{}", kind_of(&resource), name_of(&resource));
             fs::write(self.file(&object), serde_saphyr::to_string(&resource)?)?;
             objects.push(object);
         }
@@ -107,8 +108,4 @@ impl Repository {
         fs::create_dir(folder)?;
         self.add_file("examples/dev.yaml").map(drop)
     }
-}
-
-pub fn text<'a>(value: &'a Value, pointer: &str) -> &'a str {
-    value.pointer(pointer).and_then(Value::as_str).unwrap_or_default()
 }

@@ -40,13 +40,14 @@ pub trait Tool {
     /// Tells the tool about a commit, as a webhook would.
     fn announce(&self, repository: &Repository, commit: &str) -> Result<()>;
 
-    fn has_applied(&self, status: &Value, commit: &str) -> bool;
+    /// `status` is the JSON of the Application's or Kustomization's status.
+    fn has_applied(&self, status: &str, commit: &str) -> Result<bool>;
 
     /// Whether the status shows this health, and blames all of `objects` for it.
-    fn shows(&self, status: &Value, health: Health, objects: &[String]) -> bool;
+    fn shows(&self, status: &str, health: Health, objects: &[String]) -> Result<bool>;
 
     /// The parts of the status that explain a failure.
-    fn summary(&self, status: &Value) -> String;
+    fn summary(&self, status: &str) -> Result<String>;
 }
 
 /// Applies CRDs with these arguments of kubectl, and waits until all are served.
