@@ -3,6 +3,7 @@
 use super::Context;
 use anyhow::{Context as _, Result};
 use local_cluster::build;
+use serde::Deserialize;
 use serde_json::{Value, json};
 
 /// The JSON output of `productionkafka plan`.
@@ -11,7 +12,33 @@ pub struct Planned {
     pub exit_code: i64,
     /// Pods that would restart, in order.
     pub pods: Vec<String>,
-    pub document: Value,
+    pub objects: Vec<ObjectChange>,
+    document: Value,
+}
+
+#[derive(Deserialize)]
+pub struct ObjectChange {
+    pub action: String,
+    pub kind: String,
+    pub name: String,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct Plan {
+    exit_code: i64,
+    restarts: Vec<RestartStep>,
+    objects: Vec<ObjectChange>,
+}
+
+#[derive(Deserialize)]
+struct RestartStep {
+    pods: Vec<PodRestart>,
+}
+
+#[derive(Deserialize)]
+struct PodRestart {
+    pod: String,
 }
 
 impl Planned {
@@ -45,18 +72,13 @@ pub fn whole(context: &Context, mut wanted: Value) -> Result<Planned> {
     );
     let document: Value = serde_json::from_str(&context.sh(&line)?).context("the plan is JSON")?;
 
-    let steps = document.pointer("/restarts").and_then(Value::as_array);
-    let pods = steps
-        .into_iter()
-        .flatten()
-        .filter_map(|step| step.get("pods")?.as_array());
-    let names = pods
-        .flatten()
-        .filter_map(|pod| pod.get("pod")?.as_str().map(str::to_owned));
+    let plan = Plan::deserialize(&document).with_context(|| format!("parse the plan {document}"))?;
+    let restarts = plan.restarts.into_iter().flat_map(|step| step.pods);
 
     Ok(Planned {
-        exit_code: document.pointer("/exitCode").and_then(Value::as_i64).unwrap_or(-1),
-        pods: names.collect(),
+        exit_code: plan.exit_code,
+        pods: restarts.map(|restart| restart.pod).collect(),
+        objects: plan.objects,
         document,
     })
 }

@@ -1,13 +1,14 @@
 //! Installs the operator for the demo and the suites: both charts, in a restricted namespace of its own, with the
 //! image of this checkout.
 
-use super::{Context, RELEASE, diagnosis};
+use super::objects::Pod;
+use super::{Context, RELEASE};
 use anyhow::{Context as _, Result};
 use local_cluster::build::released::{self, Released};
 use local_cluster::build::{self};
 use local_cluster::cluster::containerd;
 use local_cluster::exec;
-use serde_json::Value;
+use serde::Deserialize;
 use std::time::{Duration, UNIX_EPOCH};
 
 /// Namespace of the operator.
@@ -61,21 +62,30 @@ pub fn uninstall(context: &Context, release: &str, namespace: &str) -> Result<()
 }
 
 /// The operator's pods, except those that are being deleted.
-pub fn pods(context: &Context) -> Result<Vec<Value>> {
-    let words = ["-n", NAMESPACE, "get", "pods", "-l", SELECTOR];
-    let all = context.kubectl_json(&words)?;
-    let is_not_deleted = |pod: &&Value| pod.pointer("/metadata/deletionTimestamp").is_none();
-    Ok(diagnosis::items(&all).iter().filter(is_not_deleted).cloned().collect())
+pub fn pods(context: &Context) -> Result<Vec<Pod>> {
+    let mut pods: Vec<Pod> = context.list(NAMESPACE, &["pods", "-l", SELECTOR])?;
+    pods.retain(|pod| !pod.metadata.is_being_deleted());
+    Ok(pods)
+}
+
+#[derive(Deserialize)]
+struct Lease {
+    spec: LeaseSpec,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct LeaseSpec {
+    holder_identity: Option<String>,
 }
 
 /// Name of the operator's pod that holds the Lease, unless it is being deleted.
 pub fn leader(context: &Context) -> Result<Option<String>> {
-    let lease = context.kubectl_json(&["-n", NAMESPACE, "get", "lease", RELEASE])?;
-    let holder = lease.pointer("/spec/holderIdentity").and_then(Value::as_str);
+    let lease: Lease = context.get(NAMESPACE, &["lease", RELEASE])?;
+    let holder = lease.spec.holder_identity;
 
     let pods = pods(context)?;
-    let mut names = pods.iter().filter_map(|pod| pod.pointer("/metadata/name")?.as_str());
-    Ok(names.find(|name| holder == Some(name)).map(str::to_owned))
+    Ok(holder.filter(|holder| pods.iter().any(|pod| pod.metadata.name == *holder)))
 }
 
 /// Scales the operator to `count` replicas, and waits until exactly that many pods are ready.
@@ -109,10 +119,7 @@ fn image_mark() -> String {
 pub fn metric(context: &Context, ends: &str) -> Result<Option<u64>> {
     let pods = pods(context)?;
     let pod = pods.first().context("the operator's pod")?;
-    let name = pod
-        .pointer("/metadata/name")
-        .and_then(Value::as_str)
-        .context("its name")?;
+    let name = &pod.metadata.name;
 
     let path = format!("/api/v1/namespaces/{NAMESPACE}/pods/{name}:8080/proxy/metrics");
     let text = context.kubectl(&["get", "--raw", &path])?;

@@ -2,9 +2,9 @@
 //! process of a container can't be stopped or killed from inside. Works on local clusters only.
 
 use anyhow::{Context as _, Result, ensure};
-use serde_json::Value;
 
 use super::Context;
+use super::objects::Pod;
 
 /// The main processes of some pods. Stopped processes continue when this is dropped.
 pub struct Processes<'a> {
@@ -108,17 +108,11 @@ impl Drop for Processes<'_> {
 
 /// Id of the running container. The name of its cgroup contains it.
 fn container(context: &Context, (namespace, pod): (&str, &str), name: &str) -> Result<String> {
-    let object = context.kubectl_json(&["-n", namespace, "get", "pod", pod])?;
-    let statuses = object
-        .pointer("/status/containerStatuses")
-        .and_then(Value::as_array)
-        .cloned();
-    let found = statuses
-        .into_iter()
-        .flatten()
-        .find(|status| status.get("name") == Some(&name.into()));
+    let object: Pod = context.get(namespace, &["pod", pod])?;
+    let mut statuses = object.status.container_statuses.into_iter();
+    let found = statuses.find(|status| status.name == name);
 
-    let id = found.and_then(|status| status.get("containerID").and_then(Value::as_str).map(str::to_owned));
+    let id = found.and_then(|status| status.container_id);
     let id = id.with_context(|| format!("pod {pod} has a container {name}"))?;
     Ok(id.rsplit('/').next().unwrap_or_default().to_owned())
 }

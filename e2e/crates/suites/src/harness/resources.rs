@@ -2,9 +2,11 @@
 //! quickly.
 
 use super::diagnosis::{self, kinds};
+use super::objects::{Condition, Resource, name_of};
 use super::{Context, Report, install};
 use anyhow::{Result, bail, ensure};
 pub use json_patch::merge;
+use serde::Deserialize;
 use serde_json::{Value, json};
 use std::time::Duration;
 
@@ -45,13 +47,13 @@ pub fn pool(name: &str, role: &str, replicas: i32) -> Value {
 }
 
 /// Waits until `object`, for example `pk/orders`, is ready. On timeout, the error includes its conditions.
-pub fn wait_ready(context: &Context, namespace: &str, object: &str, timeout: Duration) -> Result<Value> {
+pub fn wait_ready(context: &Context, namespace: &str, object: &str, timeout: Duration) -> Result<Resource> {
     context.wait_until(&format!("{object} is Ready"), timeout, || {
-        let resource = context.kubectl_json(&["-n", namespace, "get", object])?;
-        if diagnosis::holds(&resource, "Ready") {
+        let resource: Resource = context.get(namespace, &[object])?;
+        if resource.holds("Ready") {
             return Ok(Some(resource));
         }
-        bail!("{}", diagnosis::summary(&resource))
+        bail!("{}", resource.summary())
     })
 }
 
@@ -119,15 +121,15 @@ fn stop_pods(context: &Context, namespace: &str) -> Result<()> {
 }
 
 /// Waits until the condition `Ready` of `object` has all these words, and prints its message.
-pub fn wait_message(context: &Context, namespace: &str, object: &str, words: &[&str]) -> Result<Value> {
+pub fn wait_message(context: &Context, namespace: &str, object: &str, words: &[&str]) -> Result<Resource> {
     context.wait_until(&format!("{object} says {words:?}"), Duration::from_mins(3), || {
-        let resource = context.kubectl_json(&["-n", namespace, "get", object])?;
-        let has_words = |ready: &&Value| words.iter().all(|word| ready.to_string().contains(word));
-        let Some(ready) = diagnosis::condition(&resource, "Ready").filter(has_words) else {
-            bail!("{}", diagnosis::summary(&resource));
+        let resource: Resource = context.get(namespace, &[object])?;
+        let has_words = |ready: &&Condition| words.iter().all(|word| ready.to_string().contains(word));
+        let Some(ready) = resource.condition("Ready").filter(has_words) else {
+            bail!("{}", resource.summary());
         };
 
-        println!("          {}", ready.get("message").unwrap_or(ready));
+        println!("          {}", ready.message);
         Ok(Some(resource))
     })
 }
@@ -137,7 +139,7 @@ pub fn example(file: &str, name: &str, patch: &Value) -> Result<Value> {
     let text = std::fs::read_to_string(local_cluster::paths::repository().join("examples").join(file))?;
     for document in text.split("\n---\n") {
         let mut resource: Value = serde_saphyr::from_str(document)?;
-        if resource.pointer("/metadata/name") == Some(&json!(name)) {
+        if name_of(&resource) == name {
             merge(&mut resource, patch);
             return Ok(resource);
         }
@@ -145,19 +147,19 @@ pub fn example(file: &str, name: &str, patch: &Value) -> Result<Value> {
     bail!("examples/{file} has no resource {name}")
 }
 
+#[derive(Default, Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct BackupStatus {
+    complete_until: Option<jiff::Timestamp>,
+}
+
 /// Waits until the backup `all` has everything that was written before `time`.
 pub fn wait_saved(context: &Context, namespace: &str, time: jiff::Timestamp, timeout: Duration) -> Result<()> {
     context.wait_until("the backup is complete", timeout, || {
-        let backup = context.kubectl_json(&["-n", namespace, "get", "pkb/all"])?;
-        let until = backup
-            .pointer("/status/completeUntil")
-            .and_then(|until| until.as_str()?.parse().ok());
+        let backup: Resource<BackupStatus> = context.get(namespace, &["pkb/all"])?;
+        let until = backup.status.complete_until;
 
-        ensure!(
-            until > Some(time) && diagnosis::holds(&backup, "Complete"),
-            "{}",
-            diagnosis::summary(&backup)
-        );
+        ensure!(until > Some(time) && backup.holds("Complete"), "{}", backup.summary());
         Ok(Some(()))
     })
 }

@@ -1,9 +1,10 @@
 //! Tests of the local cluster itself: DNS, volumes, restricted pods and the audit log. All other suites depend on
 //! them.
 
+use crate::harness::objects::Pvc;
 use crate::harness::suite::Suite;
 use crate::harness::{Context, Report};
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Result, ensure};
 use jiff::Timestamp;
 use local_cluster::build::kafka;
 use local_cluster::cluster::Spec;
@@ -118,22 +119,20 @@ fn grows(context: &Context) -> Result<()> {
     let patch = r#"{"spec":{"resources":{"requests":{"storage":"2Gi"}}}}"#;
     context.kubectl(&["-n", NAMESPACE, "patch", "pvc", "data", "-p", patch])?;
     context.wait_until("the claim has 2Gi", Duration::from_secs(30), || {
-        let claim = context.kubectl_json(&["-n", NAMESPACE, "get", "pvc", "data"])?;
-        Ok((claim.pointer("/status/capacity/storage") == Some(&"2Gi".into())).then_some(()))
+        let claim: Pvc = context.get(NAMESPACE, &["pvc", "data"])?;
+        Ok((claim.capacity() == Some("2Gi")).then_some(()))
     })
 }
 
 fn is_reclaimed(context: &Context) -> Result<()> {
-    let claim = context.kubectl_json(&["-n", NAMESPACE, "get", "pvc", "data"])?;
-    let volume = claim
-        .pointer("/spec/volumeName")
-        .and_then(|name| name.as_str())
-        .context("the claim is bound")?
-        .to_owned();
+    let claim: Pvc = context.get(NAMESPACE, &["pvc", "data"])?;
+    let volume = claim.volume_name()?;
+
     context.kubectl(&["-n", NAMESPACE, "delete", "pod", "probe", "--grace-period=1"])?;
     context.kubectl(&["-n", NAMESPACE, "delete", "pvc", "data"])?;
+
     context.wait_until("the volume is gone", Duration::from_secs(30), || {
-        let left = context.kubectl(&["get", "pv", &volume, "--ignore-not-found"])?;
+        let left = context.kubectl(&["get", "pv", volume, "--ignore-not-found"])?;
         Ok(left.is_empty().then_some(()))
     })
 }

@@ -139,9 +139,12 @@ fn install_with(context: &Context, files: &Path, commands: &str) -> Result<()> {
     run(commands)?;
     run("kubectl wait --for=condition=Established crd --all && kubectl apply -f dev.yaml")?;
     readme::tutorial(context)?;
+
     let image = fs::read_to_string(files.join("image.txt"))?;
+    let pods = install::pods(context)?;
+    let mut containers = pods.iter().flat_map(|pod| &pod.spec.containers);
     ensure!(
-        json!(install::pods(context)?).to_string().contains(image.trim()),
+        containers.any(|container| container.image.contains(image.trim())),
         "the operator doesn't run {image}"
     );
     run(&format!("./{} plan dev.yaml", program())).map(drop)

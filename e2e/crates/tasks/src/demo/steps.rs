@@ -2,10 +2,10 @@
 
 use anyhow::{Context as _, Result, bail, ensure};
 use e2e_suites::harness::client_pod::{BIN, Client, numbered};
-use e2e_suites::harness::{Context, diagnosis, existing_cluster, install};
+use e2e_suites::harness::objects::Resource;
+use e2e_suites::harness::{Context, existing_cluster, install};
 use local_cluster::args::Target;
 use local_cluster::paths;
-use serde_json::Value;
 use std::thread::sleep;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
@@ -39,17 +39,14 @@ pub fn apply_example(context: &Context) -> Result<()> {
 pub fn wait_ready(context: &Context, clock: &Clock) -> Result<()> {
     let mut last_action = String::new();
     context.wait_until("the ProductionKafka is Ready", Duration::from_mins(5), || {
-        let resource = context.kubectl_json(&["-n", NAMESPACE, "get", "pk", "orders"])?;
-        let next = resource
-            .pointer("/status/nextAction")
-            .and_then(Value::as_str)
-            .unwrap_or_default();
+        let resource: Resource = context.get(NAMESPACE, &["pk", "orders"])?;
+        let next = resource.next_action().unwrap_or_default();
         if !next.is_empty() && next != last_action {
             clock.say(&format!("  next: {next}"));
             next.clone_into(&mut last_action);
         }
 
-        if diagnosis::holds(&resource, "Ready") {
+        if resource.holds("Ready") {
             return Ok(Some(()));
         }
         sleep(Duration::from_secs(1));
@@ -63,12 +60,9 @@ pub fn wait_ready(context: &Context, clock: &Clock) -> Result<()> {
 /// Waits until all resources of a kind are ready.
 pub fn wait_all_ready(context: &Context, kind: &str, timeout: Duration) -> Result<()> {
     context.wait_until(&format!("every {kind} is Ready"), timeout, || {
-        let list = context.kubectl_json(&["-n", NAMESPACE, "get", kind])?;
-        let waiting = diagnosis::items(&list)
-            .iter()
-            .find(|item| !diagnosis::holds(item, "Ready"));
-        match waiting {
-            Some(item) => bail!("{}", diagnosis::summary(item)),
+        let all: Vec<Resource> = context.list(NAMESPACE, &[kind])?;
+        match all.iter().find(|item| !item.holds("Ready")) {
+            Some(item) => bail!("{}", item.summary()),
             None => Ok(Some(())),
         }
     })

@@ -7,6 +7,7 @@ use super::identity_providers::{
     AUTHORITY, CAROL, ISSUER, REALM, SHOP, TICKETS, TOKENS, client_credentials, oauth_settings, rekey,
 };
 use crate::harness::client_pod::{BIN, Client, HURRY};
+use crate::harness::objects::Cluster;
 use crate::harness::{Context, Report};
 use anyhow::{Context as _, Result, ensure};
 use base64::Engine as _;
@@ -200,9 +201,13 @@ fn edge(context: &Context) -> Result<()> {
     let servers = bootstrap(context, "edge")?;
     round_trip(&client, &servers, "/tmp/edge.properties", ("edge", ""))?;
 
-    let resource = context.kubectl_json(&["-n", NAMESPACE, "get", "pk", super::fixture::CLUSTER])?;
+    let resource: Cluster = context.get(NAMESPACE, &["pk", super::fixture::CLUSTER])?;
     ensure!(
-        resource.to_string().contains("\"certificateAuthority\":\"edge\""),
+        resource
+            .status
+            .listeners
+            .iter()
+            .any(|listener| listener.certificate_authority == "edge"),
         "the status names whom to trust"
     );
 

@@ -2,10 +2,11 @@
 
 use super::fixture::{CLUSTER, NAMESPACE, change, listen, say, settled};
 use crate::harness::client_pod::{BIN, Client, HURRY};
-use crate::harness::{Context, Report, diagnosis};
+use crate::harness::objects::User;
+use crate::harness::{Context, Report};
 use crate::ledger::{Authentication, Ledger, Load};
 use anyhow::{Context as _, Result, bail, ensure};
-use serde_json::{Value, json};
+use serde_json::json;
 use std::time::Duration;
 
 /// Long enough for the load to end before the overlap does, and for two client pods to start on a busy machine.
@@ -55,7 +56,7 @@ fn turned(context: &Context, name: &str, authentication: Authentication) -> Resu
     let user = phase(context, name, Some("Overlapping"))?;
     say(&format!(
         "principal {} while both work",
-        text(&user, "/status/principal")
+        user.status.principal.unwrap_or_default()
     ));
 
     ledger.wait_written(4_000, Duration::from_mins(1))?;
@@ -97,19 +98,15 @@ fn turned(context: &Context, name: &str, authentication: Authentication) -> Resu
 }
 
 /// Waits until the rotation has reached this phase. `None` means its end.
-fn phase(context: &Context, name: &str, wanted: Option<&str>) -> Result<Value> {
+fn phase(context: &Context, name: &str, wanted: Option<&str>) -> Result<User> {
     context.wait_until(&format!("phase {wanted:?} of {name}"), TURNED, || {
-        let user = context.kubectl_json(&["-n", NAMESPACE, "get", "pku", name])?;
-        let is = user.pointer("/status/rotation/phase").and_then(Value::as_str);
-        if is == wanted && (wanted.is_some() || diagnosis::holds(&user, "Ready")) {
+        let user: User = context.get(NAMESPACE, &["pku", name])?;
+        let is = user.status.rotation.as_ref().map(|rotation| rotation.phase.as_str());
+        if is == wanted && (wanted.is_some() || user.holds("Ready")) {
             return Ok(Some(user));
         }
-        bail!("{is:?}; {}", diagnosis::summary(&user))
+        bail!("{is:?}; {}", user.summary())
     })
-}
-
-fn text<'a>(object: &'a Value, field: &str) -> &'a str {
-    object.pointer(field).and_then(Value::as_str).unwrap_or_default()
 }
 
 fn produce(properties: &str, topic: &str) -> String {

@@ -4,7 +4,8 @@
 use super::fixture::{BROKER, CLUSTER, NAMESPACE, TIME_LIMIT, user};
 use crate::harness::client_pod::{BIN, Client, counted, numbered};
 use crate::harness::kafka_tools::Admin;
-use crate::harness::{Context, Report, diagnosis, resources};
+use crate::harness::objects::Resource;
+use crate::harness::{Context, Report, resources};
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -62,12 +63,8 @@ fn account(password_from: Option<&str>) -> Value {
 
 fn rejected(context: &Context, object: &str, reason: &str) -> Result<()> {
     context.wait_until(&format!("{object} is {reason}"), REJECTED, || {
-        let found = context.kubectl_json(&["-n", NAMESPACE, "get", object])?;
-        let stalled = diagnosis::condition(&found, "Stalled");
-        let told = stalled
-            .and_then(|stalled| stalled.get("reason"))
-            .and_then(Value::as_str);
-        ensure!(told == Some(reason), "{stalled:?}");
+        let found: Resource = context.get(NAMESPACE, &[object])?;
+        ensure!(found.reason("Stalled") == Some(reason), "{}", found.summary());
         Ok(Some(()))
     })
 }

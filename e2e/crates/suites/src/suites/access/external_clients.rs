@@ -3,6 +3,7 @@
 use super::fixture::{CLUSTER, NAMESPACE, say};
 use crate::harness::Context;
 use crate::harness::client_pod::{BIN, Client, counted, numbered};
+use crate::harness::objects::Cluster;
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
@@ -26,18 +27,12 @@ pub fn rights() -> Value {
 
 /// `bootstrapServers` of a listener in the cluster's status.
 pub fn bootstrap(context: &Context, listener: &str) -> Result<String> {
-    let resource = context.kubectl_json(&["-n", NAMESPACE, "get", "pk", CLUSTER])?;
-    let all = resource
-        .pointer("/status/listeners")
-        .and_then(Value::as_array)
-        .cloned()
-        .unwrap_or_default();
-    let own = all
-        .iter()
-        .find(|one| one.get("name").is_some_and(|name| name == listener));
-    let servers = own.and_then(|one| one.get("bootstrapServers")).and_then(Value::as_str);
-    servers
-        .map(str::to_owned)
+    let resource: Cluster = context.get(NAMESPACE, &["pk", CLUSTER])?;
+    let all = resource.status.listeners;
+
+    all.iter()
+        .find(|one| one.name == listener)
+        .map(|own| own.bootstrap_servers.clone())
         .with_context(|| format!("listener {listener} in {all:?}"))
 }
 

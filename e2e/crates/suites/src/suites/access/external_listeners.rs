@@ -7,9 +7,10 @@ use super::external_clients::{APP, PASSWORD, PLAIN, bootstrap, refused, rights, 
 use super::fixture::{CLUSTER, NAMESPACE, listen, say, settled, user};
 use super::{authentication, gateway, identity_providers, mirror_logins};
 use crate::harness::client_pod::{BIN, Client, HURRY};
-use crate::harness::{Context, Report, diagnosis};
+use crate::harness::objects::{Cluster, Pod};
+use crate::harness::{Context, Report};
 use anyhow::{Result, bail, ensure};
-use serde_json::{Value, json};
+use serde_json::json;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -82,11 +83,8 @@ fn come(context: &Context) -> Result<()> {
     listen(context, listeners)?;
 
     context.wait_until("the status says what is waited for", Duration::from_mins(2), || {
-        let resource = context.kubectl_json(&["-n", NAMESPACE, "get", "pk", CLUSTER])?;
-        let next = resource
-            .pointer("/status/nextAction")
-            .and_then(Value::as_str)
-            .unwrap_or_default();
+        let resource: Cluster = context.get(NAMESPACE, &["pk", CLUSTER])?;
+        let next = resource.next_action().unwrap_or_default();
         if next.contains("waits until Kubernetes gives Service") {
             say(next);
             return Ok(Some(()));
@@ -182,12 +180,11 @@ fn reach(context: &Context, listener: &str) -> Result<()> {
 }
 
 fn pods(context: &Context) -> Result<BTreeMap<String, String>> {
-    let list = context.kubectl_json(&["-n", NAMESPACE, "get", "pods", "-l", "productionkafka.dev/node-id"])?;
-    let named = |pod: &Value| {
-        let text = |field: &str| pod.pointer(field).and_then(Value::as_str).map(str::to_owned);
-        Some((text("/metadata/name")?, text("/metadata/uid")?))
-    };
-    Ok(diagnosis::items(&list).iter().filter_map(named).collect())
+    let pods: Vec<Pod> = context.list(NAMESPACE, &["pods", "-l", "productionkafka.dev/node-id"])?;
+    Ok(pods
+        .into_iter()
+        .map(|pod| (pod.metadata.name, pod.metadata.uid))
+        .collect())
 }
 
 fn moved(context: &Context) -> Result<()> {

@@ -1,6 +1,7 @@
 //! What the tests in this folder share.
 
-use crate::harness::{Context, diagnosis, resources};
+use crate::harness::objects::Cluster;
+use crate::harness::{Context, resources};
 use anyhow::{Result, bail};
 use local_cluster::versions::DEFAULT_KAFKA;
 use serde_json::{Value, json};
@@ -78,15 +79,13 @@ pub fn user(context: &Context, name: &str, spec: &Value) -> Result<()> {
 
 /// Waits until the rolling restart is complete and the cluster is ready.
 pub fn settled(context: &Context) -> Result<()> {
-    let generation = |object: &Value, field: &str| object.pointer(field).and_then(Value::as_i64);
     context.wait_until("the roll is over", Duration::from_mins(8), || {
-        let resource = context.kubectl_json(&["-n", NAMESPACE, "get", "pk", CLUSTER])?;
-        let seen = generation(&resource, "/status/observedGeneration") == generation(&resource, "/metadata/generation");
-        let calm = resource.pointer("/status/rollout").is_none() && !diagnosis::holds(&resource, "Reconciling");
-        if seen && calm && diagnosis::holds(&resource, "Ready") {
+        let resource: Cluster = context.get(NAMESPACE, &["pk", CLUSTER])?;
+        let calm = resource.status.rollout.is_none() && !resource.holds("Reconciling");
+        if resource.is_current() && calm && resource.holds("Ready") {
             return Ok(Some(()));
         }
-        bail!("{}", diagnosis::summary(&resource))
+        bail!("{}", resource.summary())
     })?;
     resources::wait_ready(context, NAMESPACE, &format!("pk/{CLUSTER}"), READY).map(drop)
 }

@@ -5,8 +5,9 @@ use super::external_clients::{APP, PASSWORD, PLAIN, bootstrap};
 use super::fixture::{CLUSTER, NAMESPACE, say, user};
 use super::identity_providers::{AUTHORITY, SHOP, TOKENS};
 use crate::harness::client_pod::{BIN, Client};
+use crate::harness::objects::{Mirror, Secret};
 use crate::harness::{Context, Report};
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Result, ensure};
 use serde_json::{Value, json};
 use std::time::Duration;
 
@@ -38,7 +39,7 @@ fn logins(context: &Context) -> Result<[Login; 4]> {
             name: "by-certificate",
             listener: "mtls",
             kind: "Mtls",
-            keys: json!({"user.crt": text(&certificate, "user.crt")?, "user.key": text(&certificate, "user.key")?}),
+            keys: json!({"user.crt": certificate.text("user.crt")?, "user.key": certificate.text("user.key")?}),
         },
         Login {
             name: "by-password",
@@ -61,28 +62,16 @@ fn logins(context: &Context) -> Result<[Login; 4]> {
     ])
 }
 
-fn credentials(context: &Context, user: &str) -> Result<Value> {
+fn credentials(context: &Context, user: &str) -> Result<Secret> {
     let secret = format!("{user}-kafka-credentials");
-    context.kubectl_json(&["-n", NAMESPACE, "get", "secret", &secret])
-}
-
-/// A value of a Secret, as text.
-fn text(secret: &Value, key: &str) -> Result<String> {
-    use base64::Engine as _;
-    let value = secret
-        .get("data")
-        .and_then(|data| data.get(key))
-        .and_then(Value::as_str);
-    let value = value.with_context(|| format!("the Secret has no key {key}"))?;
-    let value = base64::engine::general_purpose::STANDARD.decode(value)?;
-    Ok(String::from_utf8(value)?)
+    context.get(NAMESPACE, &["secret", &secret])
 }
 
 fn log_in(context: &Context) -> Result<()> {
     user(context, CERTIFIED, &json!({"authentication": {"type": "Mtls"}}))?;
-    let provider = context.kubectl_json(&["-n", NAMESPACE, "get", "secret", AUTHORITY])?;
+    let provider: Secret = context.get(NAMESPACE, &["secret", AUTHORITY])?;
     // One file has the CA certificates of the brokers and of the OAuth provider.
-    let trusted = text(&credentials(context, APP)?, "ca.crt")? + &text(&provider, "ca.crt")?;
+    let trusted = credentials(context, APP)?.text("ca.crt")? + &provider.text("ca.crt")?;
 
     let logins = logins(context)?;
     for login in &logins {
@@ -91,15 +80,10 @@ fn log_in(context: &Context) -> Result<()> {
 
     for Login { name, .. } in &logins {
         context.wait_until(&format!("mirror {name} has tried to log in"), START, || {
-            let mirror = context.kubectl_json(&["-n", NAMESPACE, "get", "pkm", name])?;
-            let phase = mirror
-                .pointer("/status/phase")
-                .and_then(Value::as_str)
-                .unwrap_or_default();
-            let problems = mirror
-                .pointer("/status/problems")
-                .map(Value::to_string)
-                .unwrap_or_default();
+            let mirror: Mirror = context.get(NAMESPACE, &["pkm", name])?;
+            let phase = mirror.status.phase.unwrap_or_default();
+            let problems = mirror.status.problems.join("; ");
+
             let expected = match *name {
                 "rejected" => "SaslAuthenticationFailed",
                 _ => "is this cluster itself",

@@ -2,11 +2,9 @@
 //! there.
 
 use super::fixture::{NAMESPACE, say};
-use crate::harness::{Context, Report, diagnosis, install};
+use crate::harness::objects::Secret;
+use crate::harness::{Context, Report, install};
 use anyhow::{Result, ensure};
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
-use serde_json::Value;
 use std::collections::BTreeMap;
 
 /// Keys of Secrets whose values must stay secret.
@@ -84,21 +82,13 @@ fn logs(context: &Context, namespace: &str, places: &mut BTreeMap<String, String
 
 /// The values to search for, by Secret and key. For private keys, one line of the key is enough.
 fn secrets(context: &Context) -> Result<BTreeMap<String, String>> {
-    let list = context.kubectl_json(&["-n", NAMESPACE, "get", "secrets"])?;
+    let secrets: Vec<Secret> = context.list(NAMESPACE, &["secrets"])?;
     let mut all = BTreeMap::new();
 
-    for secret in diagnosis::items(&list) {
-        let name = secret
-            .pointer("/metadata/name")
-            .and_then(Value::as_str)
-            .unwrap_or_default();
+    for secret in &secrets {
+        let name = &secret.metadata.name;
         for key in TOLD_TO_NOBODY {
-            let value = secret
-                .get("data")
-                .and_then(|data| data.get(key))
-                .and_then(Value::as_str);
-            let bytes = value.and_then(|value| STANDARD.decode(value).ok()).unwrap_or_default();
-            let text = String::from_utf8(bytes).unwrap_or_default();
+            let text = secret.text(key).unwrap_or_default();
             if let Some(part) = telling(&text) {
                 all.insert(format!("{name}[{key}]"), part);
             }

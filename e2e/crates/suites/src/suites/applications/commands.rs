@@ -3,9 +3,11 @@
 use super::fixture::{OWNER, READY, TEAM};
 use super::greeters::resource;
 use crate::harness::client_pod::{BIN, Client};
+use crate::harness::objects::List;
 use crate::harness::plugin::Plugin;
 use crate::harness::resources;
 use anyhow::{Context as _, Result, ensure};
+use serde::Deserialize;
 use serde_json::{Value, json};
 
 /// The words of a command, with the team's kubeconfig and the user of one application.
@@ -13,7 +15,32 @@ fn as_user(application: &str, words: &str) -> String {
     format!("{words} --kubeconfig team --user greeter-{application}")
 }
 
-fn records(plugin: &Plugin<'_>, flags: &str) -> Result<Vec<Value>> {
+/// A key or value is a text, null, or an object with Base64.
+#[derive(Debug, Deserialize)]
+struct Record {
+    partition: i32,
+    key: Value,
+    value: Value,
+    headers: Vec<Header>,
+}
+
+#[derive(Debug, Deserialize)]
+struct Header {
+    value: Value,
+}
+
+#[derive(Debug, Deserialize)]
+struct Written {
+    partition: i32,
+    offset: i64,
+}
+
+#[derive(Debug, Deserialize)]
+struct Group {
+    members: Option<usize>,
+}
+
+fn records(plugin: &Plugin<'_>, flags: &str) -> Result<Vec<Record>> {
     let lines = plugin.expect(
         &as_user("spring", &format!("topic consume orders greetings -o json {flags}")),
         0,
@@ -22,7 +49,7 @@ fn records(plugin: &Plugin<'_>, flags: &str) -> Result<Vec<Value>> {
     Ok(lines.lines().map(serde_json::from_str).collect::<Result<_, _>>()?)
 }
 
-fn produce_line(plugin: &Plugin<'_>, line: &str, flags: &str) -> Result<Value> {
+fn produce_line(plugin: &Plugin<'_>, line: &str, flags: &str) -> Result<Written> {
     let command = as_user(
         "spring",
         &format!("topic produce orders greetings -n {TEAM} -o json {flags}"),
@@ -43,11 +70,9 @@ pub fn describe(plugin: &Plugin<'_>) -> Result<()> {
         println!("{}", plugin.eventually(&words, 0, &[kind, "Stable", " at 10."])?);
     }
 
-    let own = plugin.json(&as_user("spring", "groups orders"))?;
-    ensure!(
-        own.pointer("/items/0/members") == Some(&json!(1)) && own.pointer("/items/1").is_none(),
-        "{own}"
-    );
+    let own: List<Group> = serde_json::from_value(plugin.json(&as_user("spring", "groups orders"))?)?;
+    ensure!(matches!(own.items.as_slice(), [Group { members: Some(1) }]), "{own:?}");
+
     plugin.expect(&as_user("spring", "topics orders"), 0, &["greetings"])?;
     let topic = as_user("spring", "topic describe orders greetings");
     plugin.expect(
@@ -82,25 +107,23 @@ pub fn describe(plugin: &Plugin<'_>) -> Result<()> {
 }
 
 pub fn produce(plugin: &Plugin<'_>) -> Result<()> {
-    let of_java = records(plugin, "")?
-        .into_iter()
-        .filter(|record| record.get("key").is_some_and(Value::is_string));
-    let of_java: Vec<Value> = of_java.collect();
+    let mut of_java = records(plugin, "")?;
+    of_java.retain(|record| record.key.is_string());
     for record in of_java.iter().step_by(of_java.len().div_ceil(6).max(1)) {
-        let key = record.get("key").context("a key")?;
+        let key = &record.key;
         let written = produce_line(plugin, "again", &format!("-k {key}"))?;
         ensure!(
-            written.get("partition") == record.get("partition"),
-            "Java has chosen {record}, not {written}"
+            written.partition == record.partition,
+            "Java has chosen {record:?}, not {written:?}"
         );
     }
 
     let written = produce_line(plugin, r"a\033[2J\r\n", "-p 1 -H from:cli")?;
-    let place = format!("-p 1 --num 1 --offset {}", written.get("offset").context("an offset")?);
+    let place = format!("-p 1 --num 1 --offset {}", written.offset);
     let record = records(plugin, &place)?.pop().context("the record")?;
     ensure!(
-        record.get("value") == Some(&json!("a\u{1b}[2J")) && record.pointer("/headers/0/value") == Some(&json!("cli")),
-        "{record}"
+        record.value == "a\u{1b}[2J" && record.headers.first().is_some_and(|header| header.value == "cli"),
+        "{record:?}"
     );
     plugin.expect(
         &as_user("spring", &format!("topic consume orders greetings {place}")),

@@ -222,8 +222,7 @@ pub fn new_disk(cluster: &TestCluster<'_>) -> Result<()> {
 fn kill_operator(cluster: &TestCluster<'_>) -> Result<()> {
     let context = cluster.context;
     let pods = install::pods(context)?;
-    let name = pods.iter().find_map(|pod| pod.pointer("/metadata/name")?.as_str());
-    let name = name.context("the operator has a pod")?;
+    let name = &pods.first().context("the operator has a pod")?.metadata.name;
 
     Processes::of_operator(context, install::NAMESPACE, name)?.kill()?;
     context.kubectl(&["-n", install::NAMESPACE, "delete", "pod", name, "--grace-period=1"])?;

@@ -4,10 +4,10 @@
 use super::external_ca;
 use super::fixture::{CLUSTER, NAMESPACE, all_shown, ask, blameless, load, pods, reason, said, say, settled, texts};
 use crate::harness::client_pod::{BIN, Client};
+use crate::harness::objects::Cluster;
 use crate::harness::{Context, Report, resources};
 use crate::ledger::Authentication;
 use anyhow::{Context as _, Result, bail, ensure};
-use serde_json::Value;
 use std::time::{Duration, Instant};
 
 /// Number of rotations. This test needs `--full`.
@@ -40,7 +40,7 @@ fn stage(context: &Context, secret: &str, wanted: Option<&str>) -> Result<()> {
         if beside.map(String::as_str) == wanted {
             return Ok(Some(()));
         }
-        let resource = context.kubectl_json(&["-n", NAMESPACE, "get", "pk", CLUSTER])?;
+        let resource: Cluster = context.get(NAMESPACE, &["pk", CLUSTER])?;
         bail!("{keys:?}; {}", reason(&resource, "CertificatesValid"))
     })
 }
@@ -146,10 +146,8 @@ fn cluster(context: &Context, number: usize) -> Result<()> {
     blameless(scram)?;
     blameless(mtls)?;
     let resource = resources::wait_ready(context, NAMESPACE, &format!("pk/{CLUSTER}"), super::fixture::READY)?;
-    ensure!(
-        resource.pointer("/status/rollout").is_none_or(Value::is_null),
-        "a roll is left"
-    );
+    let cluster: Cluster = resource.into_kind()?;
+    ensure!(cluster.status.rollout.is_none(), "a roll is left");
     Ok(())
 }
 

@@ -3,6 +3,7 @@
 
 use super::external_ca;
 use super::fixture::{CLUSTER, NAMESPACE, PORTS, ask, blameless, load, pods, reason, said, say, settled, shown, texts};
+use crate::harness::objects::Cluster;
 use crate::harness::{Context, Report};
 use crate::ledger::Authentication;
 use anyhow::{Context as _, Result, bail, ensure};
@@ -216,7 +217,7 @@ fn issued(context: &Context) -> Result<()> {
     );
 
     ensure!(before == pods(context)?, "something was restarted");
-    let resource = context.kubectl_json(&["-n", NAMESPACE, "get", "pk", CLUSTER])?;
+    let resource: Cluster = context.get(NAMESPACE, &["pk", CLUSTER])?;
     ensure!(reason(&resource, "CertificatesValid") == "Current");
     blameless(scram)?;
     blameless(mtls)

@@ -1,10 +1,9 @@
 //! What the tests in this folder share.
 
-use crate::harness::{Context, diagnosis};
+use crate::harness::Context;
+use crate::harness::objects::{Cluster, Pod, Secret};
 use crate::ledger::{Authentication, Ledger, Load};
 use anyhow::{Context as _, Result, bail, ensure};
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -48,25 +47,18 @@ pub fn ask(context: &Context, what: &str) -> Result<()> {
 }
 
 pub fn texts(context: &Context, secret: &str) -> Result<BTreeMap<String, String>> {
-    let secret = context.kubectl_json(&["-n", NAMESPACE, "get", "secret", secret])?;
-    let data = secret.get("data").and_then(Value::as_object);
-    let decode = |(key, value): (&String, &Value)| {
-        let bytes = STANDARD.decode(value.as_str().unwrap_or_default())?;
-        Ok((key.clone(), String::from_utf8(bytes)?))
-    };
-    data.into_iter().flatten().map(decode).collect()
+    let secret: Secret = context.get(NAMESPACE, &["secret", secret])?;
+    secret.texts()
 }
 
 /// Pods of the Kafka nodes: name, uid with the number of restarts, and address.
 pub fn pods(context: &Context) -> Result<BTreeMap<String, (String, String)>> {
-    let list = context.kubectl_json(&["-n", NAMESPACE, "get", "pods", "-l", "productionkafka.dev/node-id"])?;
-    let named = |pod: &Value| {
-        let text = |field: &str| pod.pointer(field).and_then(Value::as_str).map(str::to_owned);
-        let restarts = pod.pointer("/status/containerStatuses/0/restartCount");
-        let process = format!("{} {}", text("/metadata/uid")?, restarts?);
-        Some((text("/metadata/name")?, (process, text("/status/podIP")?)))
+    let pods: Vec<Pod> = context.list(NAMESPACE, &["pods", "-l", "productionkafka.dev/node-id"])?;
+    let named = |pod: Pod| {
+        let process = format!("{} {}", pod.metadata.uid, pod.restart_count()?);
+        Some((pod.metadata.name, (process, pod.status.pod_ip?)))
     };
-    Ok(diagnosis::items(&list).iter().filter_map(named).collect())
+    Ok(pods.into_iter().filter_map(named).collect())
 }
 
 /// Output of `openssl x509` for the first certificate in a PEM text, which may also contain a key.
@@ -119,24 +111,19 @@ pub fn all_shown(context: &Context, other_than: &BTreeMap<String, String>) -> Re
 /// Waits until no change is in progress and the cluster is ready.
 pub fn settled(context: &Context) -> Result<()> {
     context.wait_until("everything runs what it should", Duration::from_mins(10), || {
-        let resource = context.kubectl_json(&["-n", NAMESPACE, "get", "pk", CLUSTER])?;
+        let resource: Cluster = context.get(NAMESPACE, &["pk", CLUSTER])?;
         let certificates = reason(&resource, "CertificatesValid");
-        let calm = resource.pointer("/status/rollout").is_none() && !diagnosis::holds(&resource, "Reconciling");
-        if calm && certificates == "Current" && diagnosis::holds(&resource, "Ready") {
+        let calm = resource.status.rollout.is_none() && !resource.holds("Reconciling");
+        if calm && certificates == "Current" && resource.holds("Ready") {
             return Ok(Some(()));
         }
-        bail!("certificates {certificates}; {}", diagnosis::summary(&resource))
+        bail!("certificates {certificates}; {}", resource.summary())
     })
 }
 
-pub fn reason(resource: &Value, kind: &str) -> String {
-    let conditions = resource.pointer("/status/conditions").and_then(Value::as_array);
-    let mut found = conditions
-        .into_iter()
-        .flatten()
-        .filter(|condition| condition["type"] == kind);
-    let reason = found.next().and_then(|condition| condition["reason"].as_str());
-    reason.unwrap_or_default().to_owned()
+pub fn reason(resource: &Cluster, kind: &str) -> String {
+    let condition = resource.last_condition(kind);
+    condition.map(|condition| condition.reason.clone()).unwrap_or_default()
 }
 
 /// Errors of clients that can't connect or authenticate.

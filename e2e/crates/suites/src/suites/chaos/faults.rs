@@ -84,8 +84,8 @@ impl<'c, 'a> Faults<'c, 'a> {
             Event::KillController => Processes::of(context, NAMESPACE, &[CONTROLLER])?.kill(),
             Event::KillOperator => {
                 let pods = install::pods(context)?;
-                let name = pods.iter().find_map(|pod| pod.pointer("/metadata/name")?.as_str());
-                Processes::of_operator(context, install::NAMESPACE, name.context("the operator has a pod")?)?.kill()
+                let operator = pods.first().context("the operator has a pod")?;
+                Processes::of_operator(context, install::NAMESPACE, &operator.metadata.name)?.kill()
             }
             Event::Freeze(broker) => {
                 let mut process = cluster.process(broker)?;

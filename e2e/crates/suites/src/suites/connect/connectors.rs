@@ -8,6 +8,7 @@ use anyhow::{Context as _, Result, ensure};
 use jiff::Timestamp;
 use local_cluster::build::operator;
 use local_cluster::exec;
+use serde::Deserialize;
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 
@@ -89,6 +90,11 @@ pub fn failure(it: &Pipeline<'_>) -> Result<()> {
     it.wait_for_readers("1")
 }
 
+#[derive(Deserialize)]
+struct Offsets {
+    offsets: Vec<Value>,
+}
+
 pub fn offsets(it: &Pipeline<'_>) -> Result<()> {
     let binary = operator::binary().display().to_string();
     let command = |words: &[&str], input: &str| -> Result<Value> {
@@ -113,8 +119,9 @@ pub fn offsets(it: &Pipeline<'_>) -> Result<()> {
         }
 
         let former = command(&["reset", name], "")?;
+        let had_offsets = !Offsets::deserialize(&former)?.offsets.is_empty();
         ensure!(
-            former.pointer("/offsets/0").is_some() && command(&["get", name], "")? == json!({"offsets": []}),
+            had_offsets && command(&["get", name], "")? == json!({"offsets": []}),
             "{former} wasn't reset"
         );
 

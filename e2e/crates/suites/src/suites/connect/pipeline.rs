@@ -1,11 +1,13 @@
 //! The resources of the example, and the rows that pass through them.
 
 use crate::harness::client_pod::{BIN, Client};
+use crate::harness::objects::Resource;
 use crate::harness::server_pod::{self, FILES, PASSWORD, POSTGRES};
 use crate::harness::{Context, resources};
 use crate::suites::rolling_updates::fixture::JVM;
 use anyhow::{Context as _, Result, ensure};
 use local_cluster::build::servers;
+use serde::Deserialize;
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 
@@ -17,6 +19,41 @@ pub struct Pipeline<'a> {
     pub context: &'a Context,
     pub namespace: &'a str,
     pub cluster: &'a str,
+}
+
+/// The metadata file of an Iceberg table.
+#[derive(Deserialize)]
+struct Table {
+    #[serde(default)]
+    snapshots: Vec<Snapshot>,
+}
+
+#[derive(Deserialize)]
+struct Snapshot {
+    summary: SnapshotSummary,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "kebab-case")]
+struct SnapshotSummary {
+    total_records: String,
+}
+
+/// A record that Debezium writes.
+#[derive(Deserialize)]
+struct ChangeEvent {
+    payload: Row,
+}
+
+#[derive(Deserialize)]
+struct Row {
+    id: i64,
+}
+
+/// The id of the row, if the line is a record of Debezium.
+pub fn row_id(line: &str) -> Option<i64> {
+    let event: ChangeEvent = serde_json::from_str(line).ok()?;
+    Some(event.payload.id)
 }
 
 /// The example's plugins, from the suite's own server and image.
@@ -122,11 +159,11 @@ impl Pipeline<'_> {
         self.kubectl(&["get", object, "-o", &format!("jsonpath={{{path}}}")])
     }
 
-    pub fn ready(&self, object: &str) -> Result<Value> {
+    pub fn ready(&self, object: &str) -> Result<Resource> {
         resources::wait_ready(self.context, self.namespace, object, READY)
     }
 
-    pub fn says(&self, object: &str, words: &[&str]) -> Result<Value> {
+    pub fn says(&self, object: &str, words: &[&str]) -> Result<Resource> {
         resources::wait_message(self.context, self.namespace, object, words)
     }
 
@@ -156,13 +193,7 @@ impl Pipeline<'_> {
 
         self.context
             .wait_until("the topic has each row once", Duration::from_mins(2), || {
-                let id = |line: &str| {
-                    serde_json::from_str::<Value>(line)
-                        .ok()?
-                        .pointer("/payload/id")?
-                        .as_i64()
-                };
-                let mut records: Vec<i64> = client.run(60, &read)?.lines().filter_map(id).collect();
+                let mut records: Vec<i64> = client.run(60, &read)?.lines().filter_map(row_id).collect();
                 records.sort_unstable();
                 ensure!(records == rows, "{} records for {} rows", records.len(), rows.len());
                 println!("          {} rows, each in the topic once", rows.len());
@@ -178,16 +209,11 @@ impl Pipeline<'_> {
                 "postgres",
                 &format!("{PSQL} lake -c 'select metadata_location from iceberg_tables'"),
             )?;
-            let table: Value =
+            let table: Table =
                 serde_json::from_str(&self.exec("s3", &format!("cat /data/{}", url.trim_start_matches("s3://")))?)?;
 
-            let last = table
-                .get("snapshots")
-                .and_then(Value::as_array)
-                .and_then(|all| all.last());
-            let records = last
-                .and_then(|last| last.pointer("/summary/total-records")?.as_str())
-                .context("no snapshot")?;
+            let last = table.snapshots.last().context("no snapshot")?;
+            let records = last.summary.total_records.as_str();
 
             ensure!(records == rows, "it has {records} records for {rows} rows");
             println!("          {records} records in the Iceberg table");

@@ -3,6 +3,7 @@
 //! - the addresses of the bucket, of the plugin's download and of the mirror's source are those of this cluster;
 //! - the nodes of the mirror's target request less CPU, and have the volume for heap dumps of `troubleshooting.md`.
 
+use crate::harness::objects::Secret;
 use crate::harness::plugin::Plugin;
 use crate::harness::server_pod::{self, PLUGINS, S3};
 use crate::harness::{Context, documented, install, resources};
@@ -152,10 +153,10 @@ pub fn mirror(plugin: &Plugin<'_>, namespace: &str) -> Result<()> {
     resources::wait_ready(context, namespace, &format!("pku/mirror-{TARGET}"), READY)?;
 
     let name = format!("mirror-{TARGET}-kafka-credentials");
-    let credentials = context.kubectl_json(&["-n", namespace, "get", "secret", &name])?;
+    let credentials: Secret = context.get(namespace, &["secret", &name])?;
     let secret = json!({
         "apiVersion": "v1", "kind": "Secret", "metadata": {"name": "east", "namespace": namespace},
-        "data": credentials.get("data"),
+        "data": credentials.data,
     });
     context.apply(&secret.to_string())?;
     context

@@ -8,6 +8,7 @@ pub(super) mod manifests;
 mod records;
 
 use super::networks;
+use crate::harness::objects::Resource;
 use crate::harness::plugin::Plugin;
 use crate::harness::suite::Suite;
 use crate::harness::{Context, Report, diagnosis, install, resources};
@@ -132,9 +133,9 @@ fn is_undisturbed(context: &Context, before: &[String]) -> Result<()> {
         ensure!(now.contains(pod) && !has_restarted, "{pod} is now one of {now:#?}");
     }
 
-    let all = context.kubectl_json(&["-n", NAMESPACE, "get", &diagnosis::kinds(context)?])?;
-    for resource in diagnosis::items(&all) {
-        ensure!(diagnosis::holds(resource, "Ready"), "{}", diagnosis::summary(resource));
+    let all: Vec<Resource> = context.list(NAMESPACE, &[&diagnosis::kinds(context)?])?;
+    for resource in &all {
+        ensure!(resource.holds("Ready"), "{}", resource.summary());
     }
     Ok(())
 }

@@ -7,9 +7,9 @@ use crate::harness::Context;
 use crate::harness::client_pod::{BIN, Client, numbered};
 use crate::harness::plugin::Plugin;
 use crate::harness::resources::{secret_text, wait_ready};
+use crate::suites::connect::pipeline::row_id;
 use anyhow::{Context as _, Result, ensure};
 use local_cluster::build::streams;
-use serde_json::Value;
 use std::collections::BTreeMap;
 use std::fs;
 
@@ -177,13 +177,11 @@ impl<'a> Applications<'a> {
         ensure!(rows.trim() == count.to_string(), "the table has {rows} rows");
 
         self.context.wait_until("the topic has each row once", READY, || {
-            let id = |line: &str| {
-                serde_json::from_str::<Value>(line)
-                    .ok()?
-                    .pointer("/payload/id")?
-                    .as_i64()
-            };
-            let mut ids: Vec<i64> = self.read("shop.public.orders", "")?.lines().filter_map(id).collect();
+            let mut ids: Vec<i64> = self
+                .read("shop.public.orders", "")?
+                .lines()
+                .filter_map(row_id)
+                .collect();
             ids.sort_unstable();
 
             ensure!(ids.iter().copied().eq(1..=count), "it has {} records", ids.len());

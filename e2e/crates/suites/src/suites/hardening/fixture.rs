@@ -1,5 +1,6 @@
 //! What the tests in this folder share.
 
+use crate::harness::objects::{Cluster, Exception};
 use crate::harness::plugin::Plugin;
 use anyhow::Result;
 use serde_json::Value;
@@ -19,7 +20,7 @@ pub fn edit_file(plugin: &Plugin<'_>, change: impl FnOnce(&mut Value)) -> Result
     Ok(std::fs::write(path, resource.to_string())?)
 }
 
-pub fn exceptions(plugin: &Plugin<'_>) -> Result<Value> {
-    let cluster = plugin.context.kubectl_json(&["-n", NAMESPACE, "get", CLUSTER])?;
-    Ok(cluster.pointer("/status/exceptions").cloned().unwrap_or_default())
+pub fn exceptions(plugin: &Plugin<'_>) -> Result<Option<Vec<Exception>>> {
+    let cluster: Cluster = plugin.context.get(NAMESPACE, &[CLUSTER])?;
+    Ok(cluster.status.exceptions)
 }

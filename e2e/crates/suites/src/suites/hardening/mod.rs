@@ -8,11 +8,12 @@ mod shop;
 
 use super::strimzi::{self, old_cluster};
 use crate::harness::client_pod::Client;
+use crate::harness::objects::Cluster;
 use crate::harness::plugin::Plugin;
 use crate::harness::resources;
 use crate::harness::suite::Suite;
 use crate::harness::{Context, Report, diagnosis, documented, install};
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 use fixture::{CLUSTER, NAMESPACE, READY, edit_file, exceptions};
 use serde_json::{Value, json};
 use shop::Shop;
@@ -177,20 +178,18 @@ fn without_exceptions(spec: &mut Value) {
 
 fn are_reported(plugin: &Plugin<'_>) -> Result<()> {
     let count = plugin.context.wait_until("the connections are counted", READY, || {
-        let count = exceptions(plugin)?.pointer("/0/connections").and_then(Value::as_i64);
+        let count = exceptions(plugin)?.and_then(|all| all.first()?.connections);
         Ok(count.filter(|count| *count >= 6))
     })?;
     println!("          {count} connections use the open listener");
 
-    ensure!(
-        exceptions(plugin)?.pointer("/0/lastUsed").is_some(),
-        "the last use is missing"
-    );
+    let last_used = exceptions(plugin)?.and_then(|all| all.into_iter().next()?.last_used);
+    ensure!(last_used.is_some(), "the last use is missing");
 
-    let cluster = plugin.context.kubectl_json(&["-n", NAMESPACE, "get", CLUSTER])?;
-    let secure = diagnosis::condition(&cluster, "Secure").cloned().unwrap_or_default();
+    let cluster: Cluster = plugin.context.get(NAMESPACE, &[CLUSTER])?;
+    let secure = cluster.condition("Secure").with_context(|| cluster.summary())?;
     ensure!(
-        secure.to_string().contains("listener plain has no TLS and no login"),
+        secure.message.contains("listener plain has no TLS and no login"),
         "{secure}"
     );
 
@@ -241,7 +240,7 @@ fn remove_exceptions(plugin: &Plugin<'_>, shop: &Shop<'_>) -> Result<()> {
     ensure!(!printed.contains("use listener plain"), "{printed}");
 
     plugin.context.wait_until("the brokers have restarted", READY * 2, || {
-        Ok(exceptions(plugin)?.is_null().then_some(()))
+        Ok(exceptions(plugin)?.is_none().then_some(()))
     })?;
     shop.work()?;
 

@@ -1,8 +1,9 @@
 //! A Kafka cluster whose brokers have bounded volumes, and the faults that can happen to it.
 
 use crate::harness::kafka_tools::Admin;
+use crate::harness::objects::Cluster;
 use crate::harness::plugin::Plugin;
-use crate::harness::{Context, Processes, diagnosis, resources};
+use crate::harness::{Context, Processes, resources};
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -109,8 +110,8 @@ impl<'a> TestCluster<'a> {
         self.kubectl(&["get", object, "-o", &format!("jsonpath={{{path}}}")])
     }
 
-    pub fn resource(&self) -> Result<Value> {
-        self.context.kubectl_json(&["-n", NAMESPACE, "get", "pk", CLUSTER])
+    pub fn resource(&self) -> Result<Cluster> {
+        self.context.get(NAMESPACE, &["pk", CLUSTER])
     }
 
     pub fn status(&self, path: &str) -> Result<String> {
@@ -160,9 +161,8 @@ impl<'a> TestCluster<'a> {
 
     pub fn ensure_settled(&self) -> Result<()> {
         let resource = self.resource()?;
-        let is_current = resource.pointer("/status/observedGeneration") == resource.pointer("/metadata/generation");
-        let is_settled = resource.pointer("/status/cause") == Some(&json!("Settled"));
-        ensure!(is_current && is_settled, "{}", diagnosis::summary(&resource));
+        let is_settled = resource.status.cause.as_deref() == Some("Settled");
+        ensure!(resource.is_current() && is_settled, "{}", resource.summary());
         Ok(())
     }
 

@@ -1,9 +1,9 @@
 //! What the tests in this folder share.
 
-use crate::harness::{Context, Processes, diagnosis};
+use crate::harness::objects::Pod;
+use crate::harness::{Context, Processes};
 use crate::ledger;
 use anyhow::{Context as _, Result, bail};
-use serde_json::Value;
 use std::time::Duration;
 
 pub const NAMESPACE: &str = "ledger";
@@ -19,12 +19,9 @@ pub fn brokers<'a>(context: &'a Context, nodes: &[i32]) -> Result<Processes<'a>>
     let mut names = Vec::new();
     for node in nodes {
         let selector = format!("productionkafka.dev/node-id={node}");
-        let list = context.kubectl_json(&["-n", NAMESPACE, "get", "pods", "-l", &selector])?;
-        let name = diagnosis::items(&list)
-            .first()
-            .and_then(|pod| pod.pointer("/metadata/name"))
-            .and_then(Value::as_str);
-        names.push(name.with_context(|| format!("broker {node} has a pod"))?.to_owned());
+        let pods: Vec<Pod> = context.list(NAMESPACE, &["pods", "-l", &selector])?;
+        let pod = pods.first().with_context(|| format!("broker {node} has a pod"))?;
+        names.push(pod.metadata.name.clone());
     }
     Processes::of(
         context,

@@ -36,7 +36,3 @@ pub fn write_input(plugin: &Plugin<'_>, resources: &[Value]) -> Result<()> {
 pub fn kubectl(plugin: &Plugin<'_>, words: &str) -> Result<String> {
     plugin.sh(&format!("kubectl -n {NAMESPACE} {words}"))
 }
-
-pub fn text<'a>(value: &'a Value, pointer: &str) -> &'a str {
-    value.pointer(pointer).and_then(Value::as_str).unwrap_or_default()
-}

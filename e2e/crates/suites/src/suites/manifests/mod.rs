@@ -5,11 +5,12 @@ mod fixture;
 mod random_edits;
 
 use crate::harness::kafka_tools::Admin;
+use crate::harness::objects::kind_of;
 use crate::harness::plugin::Plugin;
 use crate::harness::suite::Suite;
 use crate::harness::{Context, Report, install, resources};
 use anyhow::{Result, bail, ensure};
-use fixture::{NAMESPACE, TIMEOUT, dev, example, kubectl, renamed, stream, text, write_input};
+use fixture::{NAMESPACE, TIMEOUT, dev, example, kubectl, renamed, stream, write_input};
 use local_cluster::versions::DEFAULT_KAFKA;
 use serde_json::{Value, json};
 
@@ -205,12 +206,12 @@ fn reverts(plugin: &Plugin<'_>) -> Result<()> {
 
 fn wrong_references(plugin: &Plugin<'_>) -> Result<()> {
     let mut examples = random_edits::examples()?;
-    examples.retain(|resource| text(resource, "/kind") != "ProductionKafka");
+    examples.retain(|resource| kind_of(resource) != "ProductionKafka");
     examples.dedup_by_key(|resource| resource.get("kind").cloned());
     ensure!(examples.len() == 7);
 
     for mut resource in examples {
-        let object = format!("{}/lost", text(&resource, "/kind"));
+        let object = format!("{}/lost", kind_of(&resource));
         let field = if object.starts_with("KafkaConnector") {
             "connect"
         } else {

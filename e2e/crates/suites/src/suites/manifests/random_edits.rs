@@ -1,10 +1,12 @@
 //! Compares `validate` with the API server and the operator, on seeded edits of the examples.
 
-use super::fixture::{NAMESPACE, TIMEOUT, dev, kubectl, renamed, stream, text, write_input};
+use super::fixture::{NAMESPACE, TIMEOUT, dev, kubectl, renamed, stream, write_input};
+use crate::harness::objects::{Resource, kind_of, name_of};
 use crate::harness::plugin::Plugin;
-use crate::harness::{diagnosis, resources};
+use crate::harness::resources;
 use anyhow::{Context as _, Result, ensure};
 use local_cluster::{digest, paths};
+use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
@@ -20,11 +22,14 @@ pub fn examples() -> Result<Vec<Value>> {
     {
         all.extend(serde_saphyr::from_multiple::<Value>(&std::fs::read_to_string(file)?)?);
     }
-    all.retain(|resource| text(resource, "/apiVersion").starts_with("productionkafka.dev"));
-    all.sort_by_key(|resource| text(resource, "/kind").to_owned());
+    all.retain(|resource| {
+        let version = resource.get("apiVersion").and_then(Value::as_str);
+        version.is_some_and(|version| version.starts_with("productionkafka.dev"))
+    });
+    all.sort_by_key(|resource| kind_of(resource).to_owned());
 
     for resource in &mut all {
-        let spec = match text(resource, "/kind") {
+        let spec = match kind_of(resource) {
             "ProductionKafka" => json!({"maintenance": {"deletionProtection": null}}),
             "KafkaConnector" => json!({}),
             "KafkaTopic" => {
@@ -105,8 +110,17 @@ fn edited(examples: &[Value], seed: usize) -> Option<Value> {
     Some(renamed(resource, &format!("edit-{seed}")))
 }
 
-fn name(resource: &Value) -> &str {
-    text(resource, "/metadata/name")
+/// The output of `validate -o json`.
+#[derive(Deserialize)]
+struct Validation {
+    problems: Vec<Problem>,
+}
+
+#[derive(Deserialize)]
+struct Problem {
+    severity: String,
+    /// Kind, namespace and name.
+    resource: Option<String>,
 }
 
 pub fn compare(plugin: &Plugin<'_>) -> Result<()> {
@@ -116,15 +130,11 @@ pub fn compare(plugin: &Plugin<'_>) -> Result<()> {
         .collect::<Result<_>>()?;
     write_input(plugin, &[edits.as_slice(), &[dev("dev")?]].concat())?;
 
-    let report: Value = plugin.expect("validate -f input.yaml -o json", 3, &[])?.parse()?;
-    let problems = report
-        .get("problems")
-        .and_then(Value::as_array)
-        .context("the problems")?;
-    let names_with = |severity| -> BTreeSet<&str> {
-        let chosen = problems.iter().filter(|problem| text(problem, "/severity") == severity);
+    let report: Validation = serde_json::from_str(&plugin.expect("validate -f input.yaml -o json", 3, &[])?)?;
+    let names_with = |severity: &'static str| -> BTreeSet<&str> {
+        let chosen = report.problems.iter().filter(|problem| problem.severity == severity);
         chosen
-            .filter_map(|problem| text(problem, "/resource").rsplit('/').next())
+            .filter_map(|problem| problem.resource.as_deref()?.rsplit('/').next())
             .collect()
     };
     let invalid = names_with("Error");
@@ -135,22 +145,22 @@ pub fn compare(plugin: &Plugin<'_>) -> Result<()> {
     )?;
     let created: BTreeSet<&str> = created.lines().filter_map(|line| line.rsplit('/').next()).collect();
     let (mut accepted, mut rejected): (Vec<Value>, Vec<Value>) =
-        edits.into_iter().partition(|edit| created.contains(name(edit)));
+        edits.into_iter().partition(|edit| created.contains(name_of(edit)));
     println!(
         "          the API server rejects {}, and validate {}",
         rejected.len(),
         invalid.len()
     );
 
-    rejected.retain(|edit| !invalid.contains(name(edit)));
+    rejected.retain(|edit| !invalid.contains(name_of(edit)));
     ensure!(rejected.is_empty(), "only the API server rejects {}", stream(&rejected));
 
     // Valid resources of most kinds would start pods, and a connector is only checked while its workers run.
     let doubtful = names_with("Warning");
-    accepted.retain(|edit| match text(edit, "/kind") {
-        "KafkaTopic" | "KafkaUser" => !doubtful.contains(name(edit)),
+    accepted.retain(|edit| match kind_of(edit) {
+        "KafkaTopic" | "KafkaUser" => !doubtful.contains(name_of(edit)),
         "KafkaConnector" => false,
-        _ => invalid.contains(name(edit)),
+        _ => invalid.contains(name_of(edit)),
     });
     compare_with_operator(plugin, &accepted, &invalid)
 }
@@ -160,20 +170,18 @@ fn compare_with_operator(plugin: &Plugin<'_>, edits: &[Value], invalid: &BTreeSe
     kubectl(plugin, "create -f input.yaml")?;
 
     plugin.context.wait_until("the operator agrees", TIMEOUT / 2, || {
-        let all = plugin.context.kubectl_json(&["-n", NAMESPACE, "get", "pkafka"])?;
-        let differs = |resource: &&Value| {
-            let expected = if invalid.contains(name(resource)) {
+        let all: Vec<Resource> = plugin.context.list(NAMESPACE, &["pkafka"])?;
+        let differs = |resource: &&Resource| {
+            let expected = if invalid.contains(resource.metadata.name.as_str()) {
                 "Stalled"
             } else {
                 "Ready"
             };
-            !diagnosis::holds(resource, expected)
+            !resource.holds(expected)
         };
 
-        let differing = diagnosis::items(&all).iter().filter(differs);
-        let lines: String = differing
-            .map(|resource| format!("\n{}: {}", name(resource), diagnosis::summary(resource)))
-            .collect();
+        let differing = all.iter().filter(differs);
+        let lines: String = differing.map(|resource| format!("\n{}", resource.summary())).collect();
         ensure!(lines.is_empty(), "{lines}");
         Ok(Some(()))
     })?;

@@ -75,8 +75,8 @@ pub fn new_topic(sites: &Sites<'_>) -> Result<()> {
     );
 
     let mirror = sites::wait(sites.context, WEST, "Complete", Duration::from_mins(1))?;
-    let copied = mirror.pointer("/status/copied/partitions");
-    ensure!(copied == Some(&3.into()), "{copied:?} partitions are counted");
+    let copied = mirror.status.copied.map(|copied| copied.partitions);
+    ensure!(copied == Some(3), "{copied:?} partitions are counted");
     Ok(())
 }
 

@@ -4,10 +4,12 @@
 use super::fixture::evidence;
 use super::sites::{self, EAST, LOST, Sites, TOO_LARGE, WEST, connect, write};
 use crate::harness::client_pod::BIN;
+use crate::harness::objects::Mirror;
 use crate::harness::plugin::Plugin;
 use crate::harness::{Report, documented};
 use anyhow::{Context as _, Result, bail, ensure};
 use local_cluster::paths;
+use serde::Deserialize;
 use serde_json::Value;
 use std::fs;
 use std::time::{Duration, Instant};
@@ -70,14 +72,9 @@ fn fail_over(sites: &Sites<'_>) -> Result<()> {
     sites
         .context
         .wait_until("west sees that east is gone", Duration::from_mins(2), || {
-            let mirror = sites.context.kubectl_json(&["-n", WEST, "get", "pkm/east"])?;
-            let phase = mirror
-                .pointer("/status/phase")
-                .and_then(|phase| phase.as_str())
-                .unwrap_or_default();
-            let lost = mirror
-                .pointer("/status/ifPromotedNow/lostRecords")
-                .and_then(Value::as_i64);
+            let mirror: Mirror = sites.context.get(WEST, &["pkm/east"])?;
+            let phase = mirror.status.phase.unwrap_or_default();
+            let lost = mirror.status.if_promoted_now.map(|promotion| promotion.lost_records);
             if phase == "WaitingForSource" && lost == Some(LOST) {
                 return Ok(Some(()));
             }
@@ -117,16 +114,9 @@ fn come_back(sites: &Sites<'_>) -> Result<()> {
     sites
         .context
         .wait_until("east knows that it was replaced", Duration::from_mins(1), || {
-            let mirror = sites.context.kubectl_json(&["-n", EAST, "get", "pkm/west"])?;
-            let at = |path: &str| {
-                mirror
-                    .pointer(path)
-                    .and_then(|value| value.as_str())
-                    .unwrap_or_default()
-                    .to_owned()
-            };
-            let phase = at("/status/phase");
-            let writes = at("/status/writes");
+            let mirror: Mirror = sites.context.get(EAST, &["pkm/west"])?;
+            let phase = mirror.status.phase.unwrap_or_default();
+            let writes = mirror.status.writes.unwrap_or_default();
             if (phase.as_str(), writes.as_str()) == ("Replaced", "Denied") {
                 return Ok(Some(()));
             }
@@ -155,6 +145,11 @@ fn come_back(sites: &Sites<'_>) -> Result<()> {
     sites.same_records("payments", Duration::from_mins(1)).map(drop)
 }
 
+#[derive(Deserialize)]
+struct MirrorSpec {
+    acknowledge: Option<String>,
+}
+
 /// Accepts the loss on east, after which its status no longer lists it.
 fn acknowledge(sites: &Sites<'_>) -> Result<()> {
     with_json(
@@ -163,11 +158,10 @@ fn acknowledge(sites: &Sites<'_>) -> Result<()> {
         "writes",
         "Denied",
     )?;
+
     let mirror = sites::wait(sites.context, EAST, "Complete", Duration::from_mins(2))?;
-    ensure!(
-        mirror.pointer("/spec/acknowledge").is_some(),
-        "spec.acknowledge isn't set"
-    );
+    let spec: MirrorSpec = mirror.spec()?;
+    ensure!(spec.acknowledge.is_some(), "spec.acknowledge isn't set");
     Ok(())
 }
 

@@ -3,9 +3,10 @@
 
 use super::fixture::evidence;
 use super::sites::{self, Sites, WEST, write};
+use crate::harness::objects::Pod;
 use crate::harness::{Context, Report};
 use anyhow::{Result, ensure};
-use serde_json::{Value, json};
+use serde_json::json;
 use std::time::{Duration, Instant};
 
 const NODE: &str = "lost";
@@ -60,6 +61,6 @@ fn bind_to_lost_node(context: &Context) -> Result<()> {
 }
 
 fn node_of_pod(context: &Context) -> Result<Option<String>> {
-    let pod = context.kubectl_json(&["-n", WEST, "get", "pod", POD])?;
-    Ok(pod.pointer("/spec/nodeName").and_then(Value::as_str).map(str::to_owned))
+    let pod: Pod = context.get(WEST, &["pod", POD])?;
+    Ok(pod.spec.node_name)
 }

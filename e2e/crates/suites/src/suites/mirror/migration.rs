@@ -4,7 +4,8 @@
 use super::fixture::evidence;
 use super::sites::{self, EAST, MOVED, Sites, WEST, connect};
 use crate::harness::client_pod::{BIN, Client, numbered};
-use crate::harness::{Context, Report, diagnosis};
+use crate::harness::objects::Mirror;
+use crate::harness::{Context, Report};
 use anyhow::{Result, bail, ensure};
 use local_cluster::cluster::pki;
 use serde_json::{Value, json};
@@ -68,7 +69,7 @@ fn migrate(sites: &Sites<'_>) -> Result<()> {
     follow(context, &secure, true)?;
 
     role(context, "Primary", &secure)?;
-    wait(context, "applications may write here", "/status/writes", "Allowed")?;
+    wait_writes_allowed(context)?;
 
     let new = format!("{} --topic {MOVED}", connect());
     sites::wait_writable(context, &sites.west, MOVED, "new")?;
@@ -134,17 +135,17 @@ fn start(context: &Context) -> Result<Client<'_>> {
 /// Copies everything from this source, and checks the condition `Secure`.
 fn follow(context: &Context, source: &Value, is_secure: bool) -> Result<()> {
     role(context, "Standby", source)?;
+
     let mirror = context.wait_until("everything is copied", Duration::from_mins(2), || {
-        let mirror = context.kubectl_json(&["-n", WEST, "get", "pkm", OLD])?;
-        let is_current = mirror.pointer("/status/observedGeneration") == mirror.pointer("/metadata/generation");
-        let holds = |kind: &&str| diagnosis::holds(&mirror, kind);
-        let is_copied = ["Ready", "CaughtUp", "Complete"].iter().all(holds);
-        ensure!(is_current && is_copied, "{}", diagnosis::summary(&mirror));
+        let mirror: Mirror = context.get(WEST, &["pkm", OLD])?;
+        let is_copied = ["Ready", "CaughtUp", "Complete"].iter().all(|kind| mirror.holds(kind));
+        ensure!(mirror.is_current() && is_copied, "{}", mirror.summary());
         Ok(Some(mirror))
     })?;
-    let secure = diagnosis::condition(&mirror, "Secure").and_then(|condition| condition.get("status"));
-    let expected = json!(if is_secure { "True" } else { "False" });
-    ensure!(secure == Some(&expected), "Secure is {secure:?}");
+
+    let secure = mirror.condition("Secure").map(|condition| condition.status.as_str());
+    let expected = if is_secure { "True" } else { "False" };
+    ensure!(secure == Some(expected), "Secure is {secure:?}");
     Ok(())
 }
 
@@ -161,12 +162,12 @@ fn role(context: &Context, role: &str, source: &Value) -> Result<()> {
     context.apply(&mirror.to_string()).map(drop)
 }
 
-fn wait(context: &Context, what: &str, field: &str, wanted: &str) -> Result<()> {
-    context.wait_until(what, Duration::from_mins(2), || {
-        let mirror = context.kubectl_json(&["-n", WEST, "get", "pkm", OLD])?;
-        if mirror.pointer(field).and_then(Value::as_str) == Some(wanted) {
+fn wait_writes_allowed(context: &Context) -> Result<()> {
+    context.wait_until("applications may write here", Duration::from_mins(2), || {
+        let mirror: Mirror = context.get(WEST, &["pkm", OLD])?;
+        if mirror.status.writes.as_deref() == Some("Allowed") {
             return Ok(Some(()));
         }
-        bail!("{}", diagnosis::summary(&mirror))
+        bail!("{}", mirror.summary())
     })
 }

@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, bail, ensure};
-use serde_json::{Value, json};
+use anyhow::{Result, bail, ensure};
+use serde_json::json;
 
 use crate::harness::client_pod::{BIN, Client, HURRY};
-use crate::harness::{Context, diagnosis, install, resources};
+use crate::harness::objects::{Mirror, Secret};
+use crate::harness::{Context, install, resources};
 
 pub const EAST: &str = "east";
 pub const WEST: &str = "west";
@@ -130,9 +131,10 @@ pub fn start(context: &Context, jvm: &[&str]) -> Result<()> {
 /// Copies the credentials of the other side's user `mirror` into a Secret that the mirror may use.
 fn lend_credentials(context: &Context, namespace: &str) -> Result<()> {
     let other = other(namespace);
-    let words = ["-n", other, "get", "secret", "mirror-kafka-credentials"];
-    let secret = context.kubectl_json(&words)?;
-    let data = secret.pointer("/data").context("the Secret has data")?;
+    let secret: Secret = context.get(other, &["secret", "mirror-kafka-credentials"])?;
+    ensure!(!secret.data.is_empty(), "the Secret has no data");
+
+    let data = serde_json::to_string(&secret.data)?;
     context
         .apply(&format!(
             "apiVersion: v1\nkind: Secret\nmetadata:\n  name: {OTHER}\n  namespace: {namespace}\n  annotations: \
@@ -142,15 +144,14 @@ fn lend_credentials(context: &Context, namespace: &str) -> Result<()> {
 }
 
 /// Waits until a condition of the mirror in this namespace is true.
-pub fn wait(context: &Context, namespace: &str, condition: &str, limit: Duration) -> Result<Value> {
+pub fn wait(context: &Context, namespace: &str, condition: &str, limit: Duration) -> Result<Mirror> {
     let name = format!("pkm/{}", other(namespace));
     context.wait_until(&format!("{name} in {namespace} is {condition}"), limit, || {
-        let resource = context.kubectl_json(&["-n", namespace, "get", &name])?;
-        let is_current = resource.pointer("/status/observedGeneration") == resource.pointer("/metadata/generation");
-        if is_current && diagnosis::holds(&resource, condition) {
+        let resource: Mirror = context.get(namespace, &[&name])?;
+        if resource.holds(condition) {
             return Ok(Some(resource));
         }
-        bail!("{}", diagnosis::summary(&resource))
+        bail!("{}", resource.summary())
     })
 }
 
@@ -161,11 +162,10 @@ pub fn wait_problem(context: &Context, namespace: &str, words: &[&str]) -> Resul
         &format!("{name} in {namespace} says {words:?}"),
         Duration::from_mins(1),
         || {
-            let resource = context.kubectl_json(&["-n", namespace, "get", &name])?;
-            let problems = resource.pointer("/status/problems").and_then(Value::as_array);
-            let mut problems = problems.into_iter().flatten().filter_map(Value::as_str);
+            let resource: Mirror = context.get(namespace, &[&name])?;
+            let mut problems = resource.status.problems.iter().map(String::as_str);
             let Some(problem) = problems.find(|problem| words.iter().all(|word| problem.contains(word))) else {
-                bail!("{}", diagnosis::summary(&resource))
+                bail!("{}", resource.summary())
             };
             super::fixture::evidence(problem);
             Ok(Some(()))

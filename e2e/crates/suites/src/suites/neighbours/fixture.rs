@@ -1,11 +1,10 @@
 //! What the tests in this folder share. The topic `carts` has ten records, of which the group `carts` has committed four.
 
 use crate::harness::client_pod::Client;
+use crate::harness::objects::{Secret, kind_of, name_of};
 use crate::harness::plugin::Plugin;
 use crate::harness::{Context, documented};
 use anyhow::{Context as _, Result, bail, ensure};
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
 use local_cluster::build::neighbours;
 use local_cluster::paths;
 use serde_json::Value;
@@ -33,16 +32,11 @@ pub fn manifest(kind: &str, name: &str) -> Result<Value> {
 
     for document in blocks.iter().flat_map(|block| block.split("\n---\n")) {
         let resource: Value = serde_saphyr::from_str(document)?;
-        if text(&resource, "/kind") == kind && text(&resource, "/metadata/name") == name {
+        if kind_of(&resource) == kind && name_of(&resource) == name {
             return Ok(resource);
         }
     }
     bail!("the manual's page has no {kind} {name}")
-}
-
-/// Empty if there is no text at the pointer.
-pub fn text<'a>(value: &'a Value, pointer: &str) -> &'a str {
-    value.pointer(pointer).and_then(Value::as_str).unwrap_or_default()
 }
 
 pub fn patch(context: &Context, object: &str, change: &Value) -> Result<()> {
@@ -54,18 +48,9 @@ pub fn patch(context: &Context, object: &str, change: &Value) -> Result<()> {
 
 /// All keys of a user's Secret, from one request.
 pub fn credentials(context: &Context, user: &str) -> Result<BTreeMap<String, String>> {
-    let secret = context.kubectl_json(&["-n", NAMESPACE, "get", "secret", &format!("{user}-kafka-credentials")])?;
-    let data = secret
-        .get("data")
-        .and_then(Value::as_object)
-        .context("the Secret's data")?;
-
-    let mut keys = BTreeMap::new();
-    for (key, value) in data {
-        let bytes = STANDARD.decode(value.as_str().unwrap_or_default())?;
-        keys.insert(key.clone(), String::from_utf8(bytes)?);
-    }
-    Ok(keys)
+    let secret: Secret = context.get(NAMESPACE, &["secret", &format!("{user}-kafka-credentials")])?;
+    ensure!(!secret.data.is_empty(), "the Secret of {user} has no data");
+    secret.texts()
 }
 
 /// Writes a user's Secret into a folder of the user's name, below the working directory of the commands.

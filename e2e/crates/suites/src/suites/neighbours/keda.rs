@@ -1,17 +1,54 @@
 //! The manual's user, trigger and TriggerAuthentication for KEDA, with its client library. The mechanism never changes.
 
-use super::fixture::{self, NAMESPACE, SOON, text};
+use super::fixture::{self, NAMESPACE, SOON};
+use crate::harness::objects::User;
 use crate::harness::plugin::Plugin;
 use crate::harness::{Context, resources};
 use anyhow::{Context as _, Result, ensure};
 use local_cluster::build::neighbours;
 use local_cluster::exec;
+use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 const SECRET: &str = "keda-kafka-credentials";
 
 /// The metadata of the trigger, and the parameters from the Secret.
 type Trigger = Map<String, Value>;
+
+#[derive(Deserialize)]
+struct Manifest<S> {
+    spec: S,
+}
+
+#[derive(Deserialize)]
+struct ScaledObject {
+    triggers: Vec<ScaleTrigger>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct ScaleTrigger {
+    metadata: Trigger,
+    authentication_ref: AuthenticationRef,
+}
+
+#[derive(Deserialize)]
+struct AuthenticationRef {
+    name: String,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct TriggerAuthentication {
+    secret_target_ref: Vec<SecretRef>,
+}
+
+#[derive(Debug, Deserialize)]
+struct SecretRef {
+    parameter: String,
+    name: String,
+    key: String,
+}
 
 pub fn follows_a_rotation(plugin: &Plugin<'_>) -> Result<()> {
     let context = plugin.context;
@@ -33,8 +70,8 @@ pub fn follows_a_rotation(plugin: &Plugin<'_>) -> Result<()> {
     expect_lag(context, &renewed).context("as soon as the Secret has the new password")?;
 
     context.wait_until("the rotation has ended", SOON, || {
-        let user = context.kubectl_json(&["-n", NAMESPACE, "get", "pku/keda"])?;
-        Ok(user.pointer("/status/rotation").is_none().then_some(()))
+        let user: User = context.get(NAMESPACE, &["pku/keda"])?;
+        Ok(user.status.rotation.is_none().then_some(()))
     })?;
     expect_lag(context, &read_trigger(context)?).context("after the rotation")?;
 
@@ -50,25 +87,20 @@ fn rotate(context: &Context, overlap: &str) -> Result<()> {
 }
 
 fn read_trigger(context: &Context) -> Result<Trigger> {
-    let scaled_object = fixture::manifest("ScaledObject", "carts")?;
-    let metadata = scaled_object
-        .pointer("/spec/triggers/0/metadata")
-        .and_then(Value::as_object);
-    let mut trigger = metadata.cloned().context("the metadata of the trigger")?;
+    let scaled_object: Manifest<ScaledObject> = serde_json::from_value(fixture::manifest("ScaledObject", "carts")?)?;
+    let first = scaled_object.spec.triggers.into_iter().next().context("a trigger")?;
+    let mut trigger = first.metadata;
 
-    let name = text(&scaled_object, "/spec/triggers/0/authenticationRef/name");
-    let authentication = fixture::manifest("TriggerAuthentication", name)?;
-    let references = authentication
-        .pointer("/spec/secretTargetRef")
-        .and_then(Value::as_array);
+    let authentication = fixture::manifest("TriggerAuthentication", &first.authentication_ref.name)?;
+    let authentication: Manifest<TriggerAuthentication> = serde_json::from_value(authentication)?;
 
     let secret = fixture::credentials(context, "keda")?;
-    for reference in references.into_iter().flatten() {
-        ensure!(text(reference, "/name") == SECRET, "{reference} names another Secret");
+    for reference in authentication.spec.secret_target_ref {
+        ensure!(reference.name == SECRET, "{reference:?} names another Secret");
         let value = secret
-            .get(text(reference, "/key"))
-            .with_context(|| format!("the key of {reference}"))?;
-        trigger.insert(text(reference, "/parameter").to_owned(), json!(value));
+            .get(&reference.key)
+            .with_context(|| format!("the key of {reference:?}"))?;
+        trigger.insert(reference.parameter, json!(value));
     }
     Ok(trigger)
 }

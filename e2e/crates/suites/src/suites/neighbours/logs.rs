@@ -1,26 +1,37 @@
 //! The logs as a log shipper gets them: Kafka's with `logging.format: Json`, and the operator's.
 
-use super::fixture::{self, NAMESPACE, SOON, text};
+use super::fixture::{self, NAMESPACE, SOON};
 use crate::harness::plugin::Plugin;
 use crate::harness::{Context, RELEASE, install};
 use anyhow::{Context as _, Result, ensure};
-use serde_json::{Value, json};
+use serde::Deserialize;
+use serde_json::json;
 use std::process::Stdio;
 use std::thread::sleep;
 use std::time::Duration;
 
-const KEYS: [&str; 5] = ["timestamp", "level", "message", "logger", "thread"];
 /// At DEBUG, these loggers report each failed connection with its exception.
 const NETWORK: &str = "org.apache.kafka.common.network";
+
+/// A line of Kafka's log.
+#[derive(Debug, Deserialize)]
+struct Event {
+    timestamp: Option<jiff::Timestamp>,
+    level: Option<String>,
+    message: Option<String>,
+    logger: Option<String>,
+    thread: Option<String>,
+    exception: Option<String>,
+}
 
 pub fn each_line_is_an_event(plugin: &Plugin<'_>) -> Result<()> {
     let events = kafka_events(plugin.context)?;
 
     ensure!(events.len() > 50, "the log has only {} lines", events.len());
     for event in &events {
-        let has_keys = KEYS.iter().all(|key| event.get(*key).is_some_and(Value::is_string));
-        let has_time = text(event, "/timestamp").parse::<jiff::Timestamp>().is_ok();
-        ensure!(has_keys && has_time, "{event}");
+        let texts = [&event.level, &event.message, &event.logger, &event.thread];
+        let has_texts = texts.into_iter().all(Option::is_some);
+        ensure!(has_texts && event.timestamp.is_some(), "{event:?}");
     }
     Ok(())
 }
@@ -36,16 +47,17 @@ pub fn stack_trace_is_one_line(plugin: &Plugin<'_>) -> Result<()> {
     let plaintext = format!("bash -c 'echo this is not TLS > /dev/tcp/orders-scram-bootstrap.{NAMESPACE}.svc/9094'");
     let logged = context.wait_until("Kafka logs a failed connection", SOON, || {
         context.sh(&plaintext)?;
-        let is_failure =
-            |event: &Value| text(event, "/logger").starts_with(NETWORK) && event.get("exception").is_some();
+        let is_failure = |event: &Event| {
+            event.logger.as_ref().is_some_and(|logger| logger.starts_with(NETWORK)) && event.exception.is_some()
+        };
         Ok(kafka_events(context)?.into_iter().find(is_failure))
     });
     set_level(None)?;
 
     let event = logged?;
     ensure!(
-        text(&event, "/exception").contains("\n\tat "),
-        "no stack trace in {event}"
+        event.exception.as_ref().is_some_and(|trace| trace.contains("\n\tat ")),
+        "no stack trace in {event:?}"
     );
     Ok(())
 }
@@ -94,7 +106,7 @@ pub fn operator_has_no_debug_format(plugin: &Plugin<'_>) -> Result<()> {
 }
 
 /// Fails at the first line that isn't JSON.
-fn kafka_events(context: &Context) -> Result<Vec<Value>> {
+fn kafka_events(context: &Context) -> Result<Vec<Event>> {
     let pods = context.kubectl(&["-n", NAMESPACE, "get", "pods", "-o", "name"])?;
     let pod = pods
         .lines()
@@ -103,7 +115,7 @@ fn kafka_events(context: &Context) -> Result<Vec<Value>> {
     let log = context.kubectl(&["-n", NAMESPACE, "logs", pod, "-c", "kafka"])?;
 
     log.lines()
-        .map(|line| serde_json::from_str::<Value>(line).with_context(|| format!("parse the line `{line}`")))
+        .map(|line| serde_json::from_str::<Event>(line).with_context(|| format!("parse the line `{line}`")))
         .collect()
 }
 

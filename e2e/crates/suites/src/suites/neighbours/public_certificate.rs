@@ -2,12 +2,12 @@
 //!
 //! Only the clients of these tests know the names below `kafka.example.com`, from a hosts file of their own.
 
-use super::fixture::{self, JAVA, NAMESPACE, SOON, text};
+use super::fixture::{self, JAVA, NAMESPACE, SOON};
 use crate::harness::Context;
+use crate::harness::objects::{Cluster, Listener};
 use crate::harness::plugin::Plugin;
 use anyhow::{Context as _, Result, ensure};
 use local_cluster::build::{jdk, neighbours};
-use serde_json::Value;
 use std::fs;
 
 /// Two files of the Secret, and the output of `client-config`.
@@ -34,11 +34,8 @@ pub fn status(plugin: &Plugin<'_>) -> Result<()> {
         let public = listener(context, "public")?;
         let internal = listener(context, "scram")?;
 
-        ensure!(
-            public.get("certificateAuthority").and_then(Value::as_str) == Some(""),
-            "{public}"
-        );
-        ensure!(!text(&internal, "/certificateAuthority").is_empty(), "{internal}");
+        ensure!(public.certificate_authority.is_empty(), "{public:?}");
+        ensure!(!internal.certificate_authority.is_empty(), "{internal:?}");
         Ok(Some(()))
     })
 }
@@ -94,16 +91,12 @@ pub fn plugin_as_user(plugin: &Plugin<'_>) -> Result<()> {
     Ok(())
 }
 
-fn listener(context: &Context, name: &str) -> Result<Value> {
-    let cluster = context.kubectl_json(&["-n", NAMESPACE, "get", "pk/orders"])?;
-    let listeners = cluster.pointer("/status/listeners").and_then(Value::as_array);
+fn listener(context: &Context, name: &str) -> Result<Listener> {
+    let cluster: Cluster = context.get(NAMESPACE, &["pk/orders"])?;
+    let mut listeners = cluster.status.listeners.into_iter();
 
-    let found = listeners
-        .into_iter()
-        .flatten()
-        .find(|listener| text(listener, "/name") == name);
-    found
-        .cloned()
+    listeners
+        .find(|listener| listener.name == name)
         .with_context(|| format!("the status has no listener {name}"))
 }
 
@@ -119,9 +112,7 @@ fn prepare_partner(plugin: &Plugin<'_>) -> Result<()> {
     }
 
     let public = listener(context, "public")?;
-    let (host, _) = text(&public, "/bootstrapServers")
-        .split_once(':')
-        .context("the broker's name")?;
+    let (host, _) = public.bootstrap_servers.split_once(':').context("the broker's name")?;
     ensure!(
         host.ends_with(".kafka.example.com"),
         "the broker is advertised as {host}"

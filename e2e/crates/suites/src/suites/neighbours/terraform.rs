@@ -1,14 +1,31 @@
 //! The manual's `kubernetes_manifest`, with OpenTofu. The provider comes from a folder, so no registry is asked.
 
-use super::fixture::{self, NAMESPACE, SOON, text};
+use super::fixture::{self, NAMESPACE, SOON};
 use crate::harness::plugin::Plugin;
 use crate::harness::{documented, resources};
 use anyhow::{Context as _, Result, ensure};
 use local_cluster::build::neighbours;
+use serde::Deserialize;
 use serde_json::{Value, json};
 use std::fs;
 
 const APPLY: &str = "apply -auto-approve";
+
+#[derive(PartialEq, Deserialize)]
+struct TopicSpec {
+    config: Value,
+}
+
+#[derive(Deserialize)]
+struct UserSpec {
+    roles: Vec<Role>,
+}
+
+#[derive(Deserialize)]
+struct Role {
+    #[serde(rename = "type")]
+    kind: String,
+}
 
 pub fn needs_quotes(plugin: &Plugin<'_>) -> Result<()> {
     let module = Module::create(plugin, "topic")?;
@@ -27,10 +44,9 @@ pub fn needs_quotes(plugin: &Plugin<'_>) -> Result<()> {
 
     expect_error(&rejection, "maps must only contain one type of element")?;
     let topic = resources::wait_ready(plugin.context, NAMESPACE, "pkt/prices", SOON)?;
-    ensure!(
-        topic.pointer("/spec/config") == quoted.pointer("/spec/config"),
-        "{topic}"
-    );
+    let applied: TopicSpec = topic.spec()?;
+    let documented = TopicSpec::deserialize(quoted.get("spec").context("a spec")?)?;
+    ensure!(applied == documented, "{topic}");
     Ok(())
 }
 
@@ -46,8 +62,9 @@ pub fn removes_a_role(plugin: &Plugin<'_>) -> Result<()> {
     }
 
     let user = resources::wait_ready(plugin.context, NAMESPACE, "pku/app", SOON)?;
+    let spec: UserSpec = user.spec()?;
     ensure!(
-        text(&user, "/spec/roles/0/type") == "Producer" && user.pointer("/spec/roles/1").is_none(),
+        matches!(spec.roles.as_slice(), [role] if role.kind == "Producer"),
         "{user}"
     );
     Ok(())

@@ -3,9 +3,10 @@
 use super::failure_detection;
 use super::fixture::{CLUSTER, NAMESPACE, resource, say, start};
 use super::prometheus::{INTERVAL, Prometheus};
+use crate::harness::objects::Replication;
 use crate::harness::{Context, Figures, Measurement, Processes, resources};
 use anyhow::{Context as _, Result, ensure};
-use serde_json::{Value, json};
+use serde_json::json;
 use std::time::{Duration, Instant};
 
 const TIMES: usize = 3;
@@ -64,7 +65,7 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
 
 fn size(context: &Context, figures: &mut Figures, name: &str) -> Result<()> {
     let resource = resource(context)?;
-    let size = resource.get("status").context("a status")?.to_string().len();
+    let size = resource.json.get("status").context("a status")?.to_string().len();
     figures.add(name, f64::from(u32::try_from(size)?), "B");
     Ok(())
 }
@@ -85,22 +86,21 @@ fn many(context: &Context, figures: &mut Figures) -> Result<()> {
     }
     figures.add("many_partitions_ready_in", begun.elapsed().as_secs_f64(), "s");
 
-    counted(context, "/status/replication/partitions", PARTITIONS)?;
+    counted(context, |replication| replication.partitions >= PARTITIONS)?;
     size(context, figures, "status_size_at_10000_partitions")?;
 
     let mut broker = Processes::of(context, NAMESPACE, &[&format!("{CLUSTER}-brokers-100-0")])?;
     broker.stop()?;
-    counted(context, "/status/replication/offline", PARTITIONS / 4)?;
+    counted(context, |replication| replication.offline >= PARTITIONS / 4)?;
     size(context, figures, "status_size_at_a_third_of_them_offline")?;
     broker.go_on()
 }
 
-/// Waits until a number in the status is at least `least`.
-fn counted(context: &Context, pointer: &str, least: i64) -> Result<()> {
-    context.wait_until(pointer, Duration::from_mins(5), || {
-        let now = resource(context)?;
-        let count = now.pointer(pointer).and_then(Value::as_i64).unwrap_or_default();
-        ensure!(count >= least, "{count}");
+/// Waits until the status has the expected numbers of partitions.
+fn counted(context: &Context, is_expected: impl Fn(&Replication) -> bool) -> Result<()> {
+    context.wait_until("the partitions are counted", Duration::from_mins(5), || {
+        let replication = resource(context)?.status.replication.context("status.replication")?;
+        ensure!(is_expected(&replication), "{replication:?}");
         Ok(Some(()))
     })
 }

@@ -4,9 +4,9 @@
 use super::fixture::{CLUSTER, NAMESPACE, TOPIC, USER, client, command, manifest, resource, say};
 use crate::harness::client_pod::{BIN, numbered};
 use crate::harness::kafka_tools::Admin;
+use crate::harness::objects::Node;
 use crate::harness::{Context, Report, install};
-use anyhow::{Context as _, Result, ensure};
-use serde_json::Value;
+use anyhow::{Result, ensure};
 use std::time::Duration;
 
 const WRITTEN: usize = 500;
@@ -116,28 +116,21 @@ fn tuned(context: &Context) -> Result<()> {
 
 fn full(context: &Context) -> Result<()> {
     context.wait_until("the status says how full the volumes are", TOLD, || {
-        let resource = resource(context)?;
-        let nodes = resource
-            .pointer("/status/nodes")
-            .and_then(Value::as_array)
-            .context("nodes")?;
-        let brokers: Vec<&Value> = nodes
-            .iter()
-            .filter(|node| node.get("roles") == Some(&Value::from("Broker")))
-            .collect();
+        let status = resource(context)?.status;
+        let brokers: Vec<&Node> = status.nodes.iter().filter(|node| node.roles == "Broker").collect();
         ensure!(brokers.len() == 3, "{} brokers", brokers.len());
-        let told = |node: &&&Value| node.pointer("/volumes/0/usedPercent").and_then(Value::as_i64).is_some();
-        ensure!(brokers.iter().filter(told).count() == 3, "some say nothing");
-        let fullest = resource.pointer("/status/capacity/fullestPercent");
+
+        let usages = brokers.iter().filter_map(|broker| broker.volumes.first()?.used_percent);
+        ensure!(usages.count() == 3, "some say nothing");
+
+        let fullest = status.capacity.and_then(|capacity| capacity.fullest_percent);
         ensure!(fullest.is_some(), "the fullest isn't named");
         Ok(Some(()))
     })?;
 
     let resource = resource(context)?;
-    let conditions = resource.pointer("/status/conditions").and_then(Value::as_array);
-    let mut conditions = conditions.into_iter().flatten();
-    let capacity = conditions.find(|one| one.get("type") == Some(&Value::from("CapacitySufficient")));
-    let reason = capacity.and_then(|one| one.get("reason")).and_then(Value::as_str);
+    let capacity = resource.last_condition("CapacitySufficient");
+    let reason = capacity.map(|condition| condition.reason.as_str());
     // Whether the volumes are full also depends on other users of the machine's disk.
     ensure!(matches!(reason, Some("Sufficient" | "VolumeFull")), "{capacity:?}");
     Ok(())

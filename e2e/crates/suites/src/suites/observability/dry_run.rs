@@ -3,9 +3,11 @@
 
 use super::fixture::{CLUSTER, NAMESPACE, resource, say};
 use crate::harness::dry_run::{self, Planned};
-use crate::harness::{Context, Report, diagnosis};
+use crate::harness::objects::{Object, Pod};
+use crate::harness::{Context, Report};
 use anyhow::{Context as _, Result, bail, ensure};
-use local_cluster::exec;
+use jiff::Timestamp;
+use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -127,15 +129,18 @@ fn set(value: &mut Value, pointer: &str, new: Value) {
 
 /// Plans a change, makes it, and compares the result. Returns the number of restarted pods.
 fn happens(context: &Context, edit: fn(&mut Value)) -> Result<usize> {
-    let mut wanted = resource(context)?;
+    let mut wanted = resource(context)?.json;
     edit(wanted.get_mut("spec").context("a spec")?);
     let plan = dry_run::whole(context, wanted.clone())?;
     ensure!(plan.exit_code == 0 || plan.exit_code == 2, "{}", plan.text());
+
     let objects = objects(context)?;
     let pods = pods(context)?;
+
     let spec = json!([{"op": "replace", "path": "/spec", "value": wanted.get("spec")}]).to_string();
     context.kubectl(&["-n", NAMESPACE, "patch", "pk", CLUSTER, "--type=json", "-p", &spec])?;
     settled(context)?;
+
     same_restarts(&plan, &pods, &self::pods(context)?)?;
     same_objects(&plan, &objects, &self::objects(context)?)?;
     Ok(plan.pods.len())
@@ -145,34 +150,26 @@ fn happens(context: &Context, edit: fn(&mut Value)) -> Result<usize> {
 fn settled(context: &Context) -> Result<()> {
     context.wait_until("nothing is left to do", DONE, || {
         let now = resource(context)?;
-        let generation = now.pointer("/metadata/generation");
-        let judged = now.pointer("/status/observedGeneration") == generation;
-        if !judged || diagnosis::holds(&now, "Reconciling") || !diagnosis::holds(&now, "Ready") {
-            bail!("{}", diagnosis::summary(&now));
+        if !now.is_current() || now.holds("Reconciling") || !now.holds("Ready") {
+            bail!("{}", now.summary());
         }
-        let left = dry_run::whole(context, now)?;
+        let left = dry_run::whole(context, now.json)?;
         ensure!(left.exit_code == 0, "{}", left.text());
         Ok(Some(()))
     })
 }
 
 /// Uid and creation time of every Kafka pod, by name.
-type Pods = BTreeMap<String, (String, String)>;
+type Pods = BTreeMap<String, (String, Timestamp)>;
 
 fn pods(context: &Context) -> Result<Pods> {
-    let list = context.kubectl_json(&["-n", NAMESPACE, "get", "pods", "-l", "productionkafka.dev/node-id"])?;
-    let of = |pod: &Value| {
-        let text = |field: &str| Some(pod.pointer(field)?.as_str()?.to_owned());
-        Some((
-            text("/metadata/name")?,
-            (text("/metadata/uid")?, text("/metadata/creationTimestamp")?),
-        ))
-    };
-    Ok(diagnosis::items(&list).iter().filter_map(of).collect())
+    let pods: Vec<Pod> = context.list(NAMESPACE, &["pods", "-l", "productionkafka.dev/node-id"])?;
+    let named = |pod: Pod| (pod.metadata.name, (pod.metadata.uid, pod.metadata.creation_timestamp));
+    Ok(pods.into_iter().map(named).collect())
 }
 
 fn same_restarts(plan: &Planned, before: &Pods, after: &Pods) -> Result<()> {
-    let mut restarted: Vec<(&String, &String)> = after
+    let mut restarted: Vec<(&Timestamp, &String)> = after
         .iter()
         .filter(|(name, (uid, _))| before.get(*name).is_some_and(|(former, _)| former != uid))
         .map(|(name, (_, created))| (created, name))
@@ -192,50 +189,30 @@ fn same_restarts(plan: &Planned, before: &Pods, after: &Pods) -> Result<()> {
 type Objects = BTreeMap<String, String>;
 
 fn objects(context: &Context) -> Result<Objects> {
-    let words = [
-        "kubectl",
-        "-n",
+    let list: Vec<Value> = context.list(
         NAMESPACE,
-        "get",
-        KINDS,
-        "-l",
-        "app.kubernetes.io/managed-by=productionkafka",
-        "-o",
-        "json",
-    ];
-    let list: Value = serde_json::from_str(&exec::output(&mut context.command(&words)?)?)?;
+        &[KINDS, "-l", "app.kubernetes.io/managed-by=productionkafka"],
+    )?;
 
     let mut all = Objects::new();
-    let of_user = |object: &&Value| {
-        object
-            .pointer("/metadata/ownerReferences/0/kind")
-            .and_then(Value::as_str)
-            == Some("KafkaUser")
-    };
-    for object in diagnosis::items(&list).iter().filter(|object| !of_user(object)) {
-        let mut said = object.clone();
-        let text = |field: &str| {
-            object
-                .pointer(field)
-                .and_then(Value::as_str)
-                .unwrap_or_default()
-                .to_owned()
-        };
+    for mut said in list {
+        let object = Object::deserialize(&said)?;
+        if object.metadata.owner().is_some_and(|owner| owner.kind == "KafkaUser") {
+            continue;
+        }
+
         if let Some(fields) = said.as_object_mut() {
             fields.remove("status");
         }
         if let Some(metadata) = said.pointer_mut("/metadata").and_then(Value::as_object_mut) {
             metadata.retain(|field, _| matches!(field.as_str(), "labels" | "annotations" | "ownerReferences"));
         }
-        all.insert(
-            format!("{} {}", text("/kind"), text("/metadata/name")),
-            said.to_string(),
-        );
+        all.insert(format!("{} {}", object.kind, object.metadata.name), said.to_string());
     }
 
     // Only the finalizers of the `ProductionKafka` itself are compared.
-    let own = resource(context)?.pointer("/metadata/finalizers").map(Value::to_string);
-    all.insert(format!("ProductionKafka {CLUSTER}"), own.unwrap_or_default());
+    let finalizers = resource(context)?.metadata.finalizers;
+    all.insert(format!("ProductionKafka {CLUSTER}"), finalizers.join(" "));
     Ok(all)
 }
 
@@ -255,12 +232,11 @@ fn same_objects(plan: &Planned, before: &Objects, after: &Objects) -> Result<()>
             .map(|name| format!("Delete {name}")),
     );
 
-    let listed = plan.document.pointer("/objects").and_then(Value::as_array);
-    let planned = listed.into_iter().flatten().map(|one| {
-        let text = |field: &str| one.get(field).and_then(Value::as_str).unwrap_or_default();
-        format!("{} {} {}", text("action"), text("kind"), text("name"))
-    });
-    let mut planned: Vec<String> = planned.collect();
+    let mut planned: Vec<String> = plan
+        .objects
+        .iter()
+        .map(|change| format!("{} {} {}", change.action, change.kind, change.name))
+        .collect();
 
     planned.sort();
     happened.sort();

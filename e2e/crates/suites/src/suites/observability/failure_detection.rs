@@ -3,10 +3,10 @@
 
 use super::fixture::{CLUSTER, NAMESPACE, READY, resource, say};
 use super::prometheus::Prometheus;
+use crate::harness::objects::Cluster;
 use crate::harness::{Context, Processes, Report, install, resources};
 use anyhow::{Context as _, Result, ensure};
 use jiff::Timestamp;
-use serde_json::Value;
 use std::time::{Duration, Instant};
 
 /// The broker that is killed.
@@ -143,8 +143,8 @@ pub fn fenced(context: &Context) -> Result<(f64, f64)> {
 }
 
 /// Whether the status reports a missing broker.
-fn down(resource: &Value) -> bool {
-    resource.pointer("/status/brokers").and_then(Value::as_str) == Some("2/3")
+fn down(resource: &Cluster) -> bool {
+    resource.status.brokers.as_deref() == Some("2/3")
 }
 
 /// Waits until no alert fires. Alerts about volumes are ignored, because they depend on the machine's disk. So is the

@@ -1,6 +1,7 @@
 //! What the tests in this folder share.
 
 use crate::harness::client_pod::Client;
+use crate::harness::objects::Cluster;
 use crate::harness::{Context, resources};
 use anyhow::{Context as _, Result};
 use local_cluster::versions::DEFAULT_KAFKA;
@@ -73,8 +74,8 @@ pub fn client(context: &Context) -> Result<Client<'_>> {
 }
 
 /// The cluster's `ProductionKafka` resource.
-pub fn resource(context: &Context) -> Result<Value> {
-    context.kubectl_json(&["-n", NAMESPACE, "get", "pk", CLUSTER])
+pub fn resource(context: &Context) -> Result<Cluster> {
+    context.get(NAMESPACE, &["pk", CLUSTER])
 }
 
 /// Runs the operator's binary in its own pod, and returns its output.

@@ -3,10 +3,11 @@
 
 use super::fixture::{NAMESPACE, say};
 use super::prometheus::Prometheus;
-use crate::harness::{Context, Report, diagnosis, resources};
+use crate::harness::objects::{Cluster, PersistentVolume, Pvc};
+use crate::harness::{Context, Report, resources};
 use crate::ledger::{Ledger, Load};
 use anyhow::{Context as _, Result, bail, ensure};
-use serde_json::{Value, json};
+use serde_json::json;
 use std::time::Duration;
 
 const CLUSTER: &str = "filled";
@@ -101,48 +102,43 @@ fn told(context: &Context, prometheus: &Prometheus<'_>) -> Result<()> {
 
 fn down(context: &Context) -> Result<Option<()>> {
     let resource = resource(context)?;
-    if resource.pointer("/status/brokers").and_then(Value::as_str) == Some("0/3") {
+    if resource.status.brokers.as_deref() == Some("0/3") {
         return Ok(Some(()));
     }
-    bail!("{}", diagnosis::summary(&resource))
+    bail!("{}", resource.summary())
 }
 
 fn grown(context: &Context) -> Result<Option<()>> {
     for claim in claims(context)? {
-        let size = claim.pointer("/status/capacity/storage").and_then(Value::as_str);
+        let size = claim.capacity();
         ensure!(size == Some("2Gi"), "{size:?}; {}", summary(context)?);
     }
     Ok(Some(()))
 }
 
-fn resource(context: &Context) -> Result<Value> {
-    context.kubectl_json(&["-n", NAMESPACE, "get", "pk", CLUSTER])
+fn resource(context: &Context) -> Result<Cluster> {
+    context.get(NAMESPACE, &["pk", CLUSTER])
 }
 
 fn summary(context: &Context) -> Result<String> {
-    Ok(diagnosis::summary(&resource(context)?))
+    Ok(resource(context)?.summary())
 }
 
 /// PVCs of the brokers.
-fn claims(context: &Context) -> Result<Vec<Value>> {
-    let list = context.kubectl_json(&["-n", NAMESPACE, "get", "pvc"])?;
+fn claims(context: &Context) -> Result<Vec<Pvc>> {
     let begins = format!("data-0-{CLUSTER}-brokers-");
-    let ours = |claim: &&Value| {
-        let name = claim.pointer("/metadata/name").and_then(Value::as_str);
-        name.is_some_and(|name| name.starts_with(&begins))
-    };
-    let found: Vec<Value> = diagnosis::items(&list).iter().filter(ours).cloned().collect();
+    let mut found: Vec<Pvc> = context.list(NAMESPACE, &["pvc"])?;
+    found.retain(|claim| claim.metadata.name.starts_with(&begins));
+
     ensure!(found.len() == 3, "{} claims", found.len());
     Ok(found)
 }
 
 /// Folders of the brokers' volumes on this machine.
 fn volumes(context: &Context) -> Result<Vec<String>> {
-    let path = |claim: &Value| {
-        let name = claim.pointer("/spec/volumeName").and_then(Value::as_str);
-        let volume = context.kubectl_json(&["get", "pv", name.context("a bound claim")?])?;
-        let path = volume.pointer("/spec/local/path").and_then(Value::as_str);
-        path.map(str::to_owned).context("a directory")
+    let path = |claim: &Pvc| {
+        let volume: PersistentVolume = context.get_global(&["pv", claim.volume_name()?])?;
+        volume.spec.local.map(|directory| directory.path).context("a directory")
     };
     claims(context)?.iter().map(path).collect()
 }

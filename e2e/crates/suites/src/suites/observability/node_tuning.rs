@@ -3,7 +3,8 @@
 //! and reverts it.
 
 use super::fixture::say;
-use crate::harness::{Context, Report, diagnosis};
+use crate::harness::objects::{Object, Pod};
+use crate::harness::{Context, Report};
 use anyhow::{Context as _, Result, ensure};
 use serde_json::json;
 use std::time::Duration;
@@ -41,8 +42,8 @@ fn tuned(context: &Context, (limit, swappiness): (u64, u64)) -> Result<()> {
     })?;
     ensure!(number(context, "fs.nr_open")? == files, "a limit was lowered");
 
-    let nodes = diagnosis::items(&context.kubectl_json(&["get", "nodes"])?).len();
-    let pods = diagnosis::items(&context.kubectl_json(&["-n", CHART, "get", "pods"])?).len();
+    let nodes = context.list_global::<Object>(&["nodes"])?.len();
+    let pods = context.list::<Pod>(CHART, &["pods"])?.len();
     ensure!(pods == nodes, "{pods} pods on {nodes} nodes");
 
     let log = context.kubectl(&[

@@ -2,10 +2,12 @@
 //! PodMonitors would, and ends when it is dropped.
 
 use super::fixture::{CLUSTER, NAMESPACE};
-use crate::harness::{Context, diagnosis, install};
+use crate::harness::objects::Pod;
+use crate::harness::{Context, install};
 use anyhow::{Context as _, Result, ensure};
 use local_cluster::build::{debian, go};
 use local_cluster::exec;
+use serde::Deserialize;
 use serde_json::{Value, json};
 use std::fs;
 use std::path::PathBuf;
@@ -103,11 +105,8 @@ impl<'a> Prometheus<'a> {
     /// The current result of a query that returns a single number.
     pub fn value(&self, expression: &str) -> Result<f64> {
         let series = self.query(expression)?;
-        let value = series
-            .first()
-            .and_then(|one| one.pointer("/value/1"))
-            .and_then(Value::as_str);
-        let value = value.with_context(|| format!("{expression} gives nothing"))?;
+        let first = series.first().with_context(|| format!("{expression} gives nothing"))?;
+        let (_, value) = Sample::deserialize(first)?.value;
         value.parse().with_context(|| format!("{expression} gives {value}"))
     }
 }
@@ -122,26 +121,34 @@ impl Drop for Prometheus<'_> {
 /// Address and labels of a scrape target.
 type Target = (String, Value);
 
+#[derive(Deserialize)]
+struct Sample {
+    /// The time and the number.
+    value: (f64, String),
+}
+
 fn targets(context: &Context, namespace: &str) -> Result<Vec<Target>> {
-    let address = |pod: &Value, port: u16| {
-        let ip = pod.pointer("/status/podIP").and_then(Value::as_str);
+    let address = |pod: &Pod, port: u16| {
+        let ip = pod.status.pod_ip.as_deref();
         ip.map(|ip| format!("{ip}:{port}")).context("a pod without an address")
     };
+
     let mut all = Vec::new();
     for pod in install::pods(context)? {
         all.push((address(&pod, 8080)?, json!({"job": "operator"})));
     }
-    let nodes = context.kubectl_json(&["-n", namespace, "get", "pods", "-l", "productionkafka.dev/node-id"])?;
-    for pod in diagnosis::items(&nodes) {
-        let node = pod.pointer("/metadata/labels/productionkafka.dev~1node-id");
+
+    let nodes: Vec<Pod> = context.list(namespace, &["pods", "-l", "productionkafka.dev/node-id"])?;
+    for pod in &nodes {
+        let node = pod.metadata.label("productionkafka.dev/node-id");
         let labels = json!({"job": "kafka", "namespace": namespace, "name": CLUSTER, "node": node});
         all.push((address(pod, 9404)?, labels));
     }
 
-    let workers = context.kubectl_json(&["get", "pods", "--all-namespaces", "-l", "productionkafka.dev/connect"])?;
-    for pod in diagnosis::items(&workers) {
-        let connect = pod.pointer("/metadata/labels/productionkafka.dev~1connect");
-        let labels = json!({"job": "kafka", "namespace": pod.pointer("/metadata/namespace"), "connect": connect});
+    let workers: Vec<Pod> = context.list_global(&["pods", "--all-namespaces", "-l", "productionkafka.dev/connect"])?;
+    for pod in &workers {
+        let connect = pod.metadata.label("productionkafka.dev/connect");
+        let labels = json!({"job": "kafka", "namespace": pod.metadata.namespace, "connect": connect});
         all.push((address(pod, 9404)?, labels));
     }
     Ok(all)

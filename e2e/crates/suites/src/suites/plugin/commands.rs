@@ -1,9 +1,11 @@
 //! The commands, as a person on call uses them.
 
 use super::page::{NAMESPACE, StatusPage};
+use crate::harness::objects::List;
 use crate::harness::plugin::Plugin;
 use crate::harness::{Context, resources};
 use anyhow::{Result, ensure};
+use serde::Deserialize;
 use serde_json::{Value, json};
 use std::time::Duration;
 
@@ -88,6 +90,11 @@ fn report(plugin: &Plugin<'_>, namespace: &str) -> Result<()> {
     Ok(())
 }
 
+#[derive(Debug, Deserialize)]
+struct Group {
+    lag: Option<i64>,
+}
+
 pub fn shell_and_groups(plugin: &Plugin<'_>) -> Result<()> {
     let produce = format!("seq 100 | kafka-console-producer.sh {LOGIN} --topic payments");
     let reset = format!("kafka-consumer-groups.sh {LOGIN} --group billing --topic payments --reset-offsets --execute");
@@ -103,8 +110,11 @@ pub fn shell_and_groups(plugin: &Plugin<'_>) -> Result<()> {
         &["AuthorizationException"],
     )?;
 
-    let groups = plugin.json("groups orders --lagging")?;
-    ensure!(groups.pointer("/items/0/lag") == Some(&json!(100)), "{groups}");
+    let groups: List<Group> = serde_json::from_value(plugin.json("groups orders --lagging")?)?;
+    ensure!(
+        groups.items.first().and_then(|group| group.lag) == Some(100),
+        "{groups:?}"
+    );
     plugin.eventually(
         "status",
         3,

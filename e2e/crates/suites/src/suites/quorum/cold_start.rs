@@ -1,7 +1,7 @@
 //! Simulates a power failure: all Kafka nodes start at the same time, and cluster DNS answers only after 90 s.
 
 use super::fixture::voters;
-use crate::harness::{Context, Report, diagnosis};
+use crate::harness::{Context, Report};
 use crate::suites::rolling_updates;
 use crate::suites::rolling_updates::fixture::{NAMESPACE, generation, is_settled, say};
 use anyhow::{Result, ensure};
@@ -30,7 +30,7 @@ fn cold_start(context: &Context) -> Result<()> {
     sleep(WITHOUT_DNS);
 
     let resource = rolling_updates::fixture::resource(context)?;
-    let summary = diagnosis::summary(&resource);
+    let summary = resource.summary();
     ensure!(
         !is_settled(&resource, generation(&resource)),
         "it works without DNS: {summary}"

@@ -5,7 +5,8 @@
 use super::fixture::{MOVED, active, claim_of, leaderless, lose_claim, voters};
 use super::metadata_logs;
 use crate::harness::kafka_tools::Admin;
-use crate::harness::{Context, Processes, Report, diagnosis};
+use crate::harness::objects::Pod;
+use crate::harness::{Context, Processes, Report};
 use crate::suites::rolling_updates::fixture::{
     CLUSTER, NAMESPACE, generation, is_settled, resource, say, settled, under_load,
 };
@@ -137,11 +138,8 @@ fn blank(context: &Context) -> Result<()> {
             ];
             context.kubectl(&force)?;
             context.wait_until("the controller is back with an empty disk", MOVED, || {
-                let pod = context.kubectl_json(&["-n", NAMESPACE, "get", "pod", &second])?;
-                Ok(pod
-                    .pointer("/status/phase")
-                    .filter(|phase| *phase == "Running")
-                    .map(drop))
+                let pod: Pod = context.get(NAMESPACE, &["pod", &second])?;
+                Ok((pod.status.phase.as_deref() == Some("Running")).then_some(()))
             })
         });
 
@@ -193,8 +191,8 @@ fn stays_leaderless(context: &Context) -> Result<()> {
     let begun = Instant::now();
     while begun.elapsed() < ELECTION_TIME_LIMIT {
         let resource = resource(context)?;
-        let leader = resource.pointer("/status/quorum/leaderId");
-        ensure!(leader.is_none(), "somebody leads: {}", diagnosis::summary(&resource));
+        let leader = resource.status.active_controller();
+        ensure!(leader.is_none(), "somebody leads: {}", resource.summary());
         sleep(Duration::from_secs(1));
     }
     Ok(())
@@ -204,14 +202,11 @@ fn stays_leaderless(context: &Context) -> Result<()> {
 pub fn back(context: &Context, count: usize) -> Result<()> {
     context.wait_until("all vote again", MOVED, || {
         let resource = resource(context)?;
-        let voters = resource
-            .pointer("/status/quorum/voters")
-            .and_then(Value::as_array)
-            .map_or(0, Vec::len);
+        let voters = resource.status.voters().len();
         if voters == count && is_settled(&resource, generation(&resource)) {
             return Ok(Some(()));
         }
-        bail!("{}", diagnosis::summary(&resource))
+        bail!("{}", resource.summary())
     })
 }
 

@@ -1,7 +1,8 @@
 //! What the tests in this folder share.
 
+use crate::harness::Context;
 use crate::harness::kafka_tools::Admin;
-use crate::harness::{Context, diagnosis};
+use crate::harness::objects::Cluster;
 use crate::suites::rolling_updates::fixture::{
     CLUSTER, NAMESPACE, change, generation, is_settled, pools as asked_pools, resource, say, settled, under_load,
 };
@@ -57,9 +58,8 @@ pub fn scaled(context: &Context, count: usize) -> Result<()> {
 }
 
 /// Id of the active controller.
-pub fn active(resource: &Value) -> Result<i64> {
-    let leader = resource.pointer("/status/quorum/leaderId").and_then(Value::as_i64);
-    leader.context("somebody leads")
+pub fn active(resource: &Cluster) -> Result<i64> {
+    resource.status.active_controller().context("somebody leads")
 }
 
 pub fn set(pools: &mut [Value], field: &str, value: &Value) {
@@ -85,20 +85,12 @@ pub fn replaced(context: &Context, before: &Voters) -> Result<(i64, f64)> {
 
     context.wait_until("the other disk votes", MOVED, || {
         let resource = resource(context)?;
-        let voters = resource
-            .pointer("/status/quorum/voters")
-            .and_then(Value::as_array)
-            .cloned()
-            .unwrap_or_default();
-        let directory = voters
-            .iter()
-            .find(|voter| voter.get("id").and_then(Value::as_i64) == Some(id))
-            .and_then(|voter| voter.get("directoryId")?.as_str().map(str::to_owned));
-        let other = directory.is_some_and(|directory| before.get(&id) != Some(&directory));
+        let voter = resource.status.voters().iter().find(|voter| voter.id == id);
+        let other = voter.is_some_and(|voter| before.get(&id) != Some(&voter.directory_id));
         if other && is_settled(&resource, generation(&resource)) {
             return Ok(Some(()));
         }
-        bail!("{}", diagnosis::summary(&resource))
+        bail!("{}", resource.summary())
     })?;
     Ok((id, begun.elapsed().as_secs_f64()))
 }
@@ -122,16 +114,11 @@ pub fn claim_of(context: &Context, pod: &str) -> Result<String> {
 pub fn leaderless(context: &Context) -> Result<String> {
     context.wait_until("the status says that nobody leads", Duration::from_mins(3), || {
         let resource = resource(context)?;
-        let healthy = diagnosis::condition(&resource, "QuorumHealthy")
-            .cloned()
-            .unwrap_or_default();
-        let survivors = resource.pointer("/status/quorum/survivors").and_then(Value::as_array);
-        if healthy.get("reason").is_some_and(|reason| reason == "NoLeader")
-            && survivors.is_some_and(|all| !all.is_empty())
-        {
-            return Ok(Some(healthy.get("message").map(Value::to_string).unwrap_or_default()));
+        let has_survivors = !resource.status.survivors().is_empty();
+        match resource.condition("QuorumHealthy") {
+            Some(healthy) if healthy.reason == "NoLeader" && has_survivors => Ok(Some(healthy.message.clone())),
+            _ => bail!("{}", resource.summary()),
         }
-        bail!("{}", diagnosis::summary(&resource))
     })
 }
 

@@ -204,8 +204,7 @@ fn given_up(context: &Context) -> Result<()> {
         // The command rejects the request while a controller runs whose log is unknown.
         context.wait_until("all controllers report their logs", Duration::from_mins(3), || {
             let resource = resource(context)?;
-            let logs = resource.pointer("/status/quorum/survivors").and_then(Value::as_array);
-            Ok(logs.is_some_and(|logs| logs.len() == before.len()).then_some(()))
+            Ok((resource.status.survivors().len() == before.len()).then_some(()))
         })?;
 
         say(&explained(context, &[])?);

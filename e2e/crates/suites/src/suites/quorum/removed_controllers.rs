@@ -3,11 +3,13 @@
 
 use super::fixture::{active, scaled, voters};
 use crate::harness::kafka_tools::Admin;
+use crate::harness::objects::ConfigMap;
 use crate::harness::{Context, Report};
 use crate::suites::rolling_updates::fixture::{CLUSTER, NAMESPACE, resource, say, under_load};
 use crate::suites::rolling_updates::restarts;
-use anyhow::{Context as _, Result, bail, ensure};
-use serde_json::{Value, json};
+use anyhow::{Result, bail, ensure};
+use serde::Deserialize;
+use serde_json::json;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -18,6 +20,11 @@ pub fn run(context: &Context, report: &mut Report) {
         "controllers that have left hold no upgrade back, and 4.4 forgets them",
         || upgraded(context),
     );
+}
+
+#[derive(Deserialize)]
+struct Identity {
+    departed: Option<Vec<i64>>,
 }
 
 fn upgraded(context: &Context) -> Result<()> {
@@ -32,13 +39,12 @@ fn upgraded(context: &Context) -> Result<()> {
 
     under_load(context, "forgotten", |_| {
         context.wait_until("Kafka has forgotten those that have left", FORGOTTEN, || {
-            let map = context.kubectl_json(&["-n", NAMESPACE, "get", "cm", &format!("{CLUSTER}-identity")])?;
-            let text = map.pointer("/data/identity.json").and_then(Value::as_str);
-            let identity: Value = serde_json::from_str(text.context("the identity")?)?;
-            let Some(left) = identity.get("departed") else {
+            let map: ConfigMap = context.get(NAMESPACE, &["cm", &format!("{CLUSTER}-identity")])?;
+            let identity: Identity = serde_json::from_str(map.text("identity.json")?)?;
+            let Some(left) = identity.departed else {
                 return Ok(Some(()));
             };
-            bail!("left: {left}")
+            bail!("left: {left:?}")
         })
     })?;
 
@@ -51,13 +57,9 @@ fn upgraded(context: &Context) -> Result<()> {
 fn registered(context: &Context) -> Result<BTreeSet<i32>> {
     let resource = resource(context)?;
     let leader = active(&resource)?;
-    let nodes = resource.pointer("/status/nodes").and_then(Value::as_array);
-    let name = nodes
-        .into_iter()
-        .flatten()
-        .find(|node| node.get("id").and_then(Value::as_i64) == Some(leader))
-        .and_then(|node| node.get("pod")?.as_str());
+    let name = resource.status.node(leader).map(|node| node.pod.as_str());
     let pod = name.map_or_else(|| format!("{CLUSTER}-controllers-{leader}-0"), str::to_owned);
+
     let admin = Admin::start(context, NAMESPACE, CLUSTER, &format!("{CLUSTER}-brokers-100-0"))?;
     admin.controllers(&format!("{pod}.{CLUSTER}-nodes.{NAMESPACE}.svc:9090"))
 }

@@ -2,7 +2,8 @@
 //! dynamic one. The change happens under load.
 
 use super::fixture::{scaled, voters};
-use crate::harness::{Context, Report, diagnosis};
+use crate::harness::objects::ConfigMap;
+use crate::harness::{Context, Report};
 use crate::suites::rolling_updates::fixture::{
     CLUSTER, NAMESPACE, generation, resource, say, settled, start, under_load,
 };
@@ -38,8 +39,8 @@ fn formed(context: &Context) -> Result<()> {
     context.kubectl(&["-n", NAMESPACE, "delete", "pvc", "-l", &selector])?;
 
     let map = format!("{CLUSTER}-identity");
-    let held = context.kubectl_json(&["-n", NAMESPACE, "get", "cm", &map])?;
-    let text = held.pointer("/data/identity.json").and_then(Value::as_str);
+    let held: ConfigMap = context.get(NAMESPACE, &["cm", &map])?;
+    let text = held.text("identity.json");
     let mut identity: Value = serde_json::from_str(text.context("the identity outlives the resource")?)?;
     let identity_of = identity.as_object_mut().context("an object")?;
     // Remove what was recorded about the former controllers. The operator rejects a cluster whose controllers have
@@ -55,11 +56,9 @@ fn formed(context: &Context) -> Result<()> {
     start(context)?;
 
     let resource = resource(context)?;
-    let healthy = diagnosis::condition(&resource, "QuorumHealthy").map(Value::to_string);
+    let healthy = resource.condition("QuorumHealthy");
     ensure!(
-        healthy
-            .as_ref()
-            .is_some_and(|condition| condition.contains("kraft.version 0")),
+        healthy.is_some_and(|condition| condition.message.contains("kraft.version 0")),
         "{healthy:?}"
     );
     let voters = voters(context)?;
@@ -76,9 +75,9 @@ fn made_dynamic(context: &Context) -> Result<()> {
         context.kubectl(&["-n", NAMESPACE, "annotate", "pk", CLUSTER, ANNOTATION])?;
         context.wait_until("the voters' disks are known", GONE, || {
             let resource = resource(context)?;
-            let voters = resource.pointer("/status/quorum/voters").and_then(Value::as_array);
-            let known = |voter: &Value| voter.get("directoryId").is_some_and(|disk| disk != UNKNOWN);
-            Ok(voters.is_some_and(|voters| voters.iter().all(known)).then_some(()))
+            let voters = resource.status.voters();
+            let are_known = !voters.is_empty() && voters.iter().all(|voter| voter.directory_id != UNKNOWN);
+            Ok(are_known.then_some(()))
         })?;
         settled(context, generation(&resource(context)?))?;
         say(&format!(

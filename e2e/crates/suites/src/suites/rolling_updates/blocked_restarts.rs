@@ -7,10 +7,11 @@ use super::fixture::{
 use super::pod_history;
 use super::volumes::folder;
 use crate::harness::kafka_tools::Admin;
+use crate::harness::objects::Cluster;
 use crate::harness::{Context, Processes, Report};
 use anyhow::{Context as _, Result, ensure};
 use jiff::Timestamp;
-use serde_json::{Value, json};
+use serde_json::json;
 use std::thread::sleep;
 use std::time::Duration;
 
@@ -49,13 +50,12 @@ fn fill(admin: &Admin<'_>, topic: &str, records: u32) -> Result<()> {
 }
 
 /// Waits until the rolling restart is blocked for this reason.
-fn held(context: &Context, why: &str) -> Result<Value> {
+fn held(context: &Context, why: &str) -> Result<Cluster> {
     let held = wait(context, &format!("it waits: {why}"), SAID, |resource| {
-        let reasons = resource.pointer("/status/rollout/blockedBy").map(Value::to_string);
-        reasons.is_some_and(|reasons| reasons.contains(why))
+        let reasons = resource.status.rollout_blocked_by();
+        reasons.iter().any(|reason| reason.contains(why))
     })?;
-    let reasons = held.pointer("/status/rollout/blockedBy").unwrap_or(&Value::Null);
-    say(&format!("held: {reasons}"));
+    say(&format!("held: {:?}", held.status.rollout_blocked_by()));
     Ok(held)
 }
 
@@ -207,10 +207,8 @@ fn counted_down(context: &Context) -> Result<[u64; 2]> {
 }
 
 /// Parses the number in `broker 101 recovers its logs after an unclean stop, 42 to go`.
-fn logs_left(resource: &Value) -> Option<u64> {
-    let reasons = resource.pointer("/status/rollout/blockedBy")?.as_array()?;
-    let mut texts = reasons.iter().filter_map(Value::as_str);
-    texts.find_map(|text| {
+fn logs_left(resource: &Cluster) -> Option<u64> {
+    resource.status.rollout_blocked_by().iter().find_map(|text| {
         let left = text.strip_suffix(" to go")?.rsplit_once(' ')?.1;
         left.parse().ok()
     })

@@ -34,7 +34,7 @@ fn drained(context: &Context) -> Result<()> {
             if is_settled(&resource, generation(&resource)) {
                 return Ok(Some(()));
             }
-            bail!("{}", crate::harness::diagnosis::summary(&resource))
+            bail!("{}", resource.summary())
         })
     })?;
 

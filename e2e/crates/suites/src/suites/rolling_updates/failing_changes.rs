@@ -3,12 +3,18 @@
 
 use super::fixture::{JVM, change, resource, say, settled, under_load, wait};
 use super::pod_history;
-use crate::harness::{Context, Report, diagnosis};
-use anyhow::{Result, ensure};
+use crate::harness::{Context, Report};
+use anyhow::{Context as _, Result, ensure};
 use jiff::Timestamp;
+use serde::Deserialize;
 use serde_json::{Value, json};
 use std::thread::sleep;
 use std::time::Duration;
+
+#[derive(Deserialize)]
+struct Spec {
+    listeners: Vec<Value>,
+}
 
 pub fn run(context: &Context, report: &mut Report) {
     report.test(
@@ -59,8 +65,7 @@ pub fn run(context: &Context, report: &mut Report) {
     report.test(
         "an identity provider that isn't there: one pod fails, and the status quotes Kafka's error",
         || {
-            let listeners = resource(context)?.pointer("/spec/listeners").cloned();
-            let good = listeners.and_then(|all| all.as_array().cloned()).unwrap_or_default();
+            let good = resource(context)?.spec::<Spec>()?.listeners;
             let issuer = "https://nobody.safe-change.svc";
             let oauth = json!({"jwksEndpoint": format!("{issuer}/keys"), "issuer": issuer, "audience": ["kafka"]});
             let oauth = json!({"name": "oauth", "port": 9099, "authentication": {"type": "OAuth", "oauth": oauth}});
@@ -98,13 +103,11 @@ fn refused(context: &Context) -> Result<()> {
     under_load(context, "refused", |_| {
         change(context, &json!({"tuning": {"config": {KEY: "nobody"}}}))?;
         let says = wait(context, "Kafka refuses it", Duration::from_mins(1), |resource| {
-            reason(resource).as_deref() == Some("ConfigRefused")
+            resource.reason("Stalled") == Some("ConfigRefused")
         })?;
 
-        let message = diagnosis::condition(&says, "Stalled")
-            .map(Value::to_string)
-            .unwrap_or_default();
-        say(&message);
+        let message = &says.condition("Stalled").context("the condition Stalled")?.message;
+        say(message);
         ensure!(message.contains(KEY), "{message}");
         sleep(Duration::from_secs(10));
 
@@ -114,17 +117,8 @@ fn refused(context: &Context) -> Result<()> {
 
     let replaced = pod_history::replaced(&before, &pod_history::pods(context)?);
     ensure!(replaced.is_empty(), "replaced pods: {replaced:?}");
-    ensure!(
-        !diagnosis::holds(&resource(context)?, "Stalled"),
-        "the cluster is stalled still"
-    );
+    ensure!(!resource(context)?.holds("Stalled"), "the cluster is stalled still");
     Ok(())
-}
-
-/// Reason of the `Stalled` condition.
-fn reason(resource: &Value) -> Option<String> {
-    let stalled = diagnosis::condition(resource, "Stalled")?;
-    stalled.get("reason")?.as_str().map(str::to_owned)
 }
 
 /// A change that can't work.
@@ -144,10 +138,10 @@ fn broken(context: &Context, change: &Change) -> Result<()> {
     under_load(context, &format!("bad-{}", change.name), |_| {
         super::fixture::change(context, &change.bad)?;
         let halted = wait(context, "the roll is halted", Duration::from_mins(3), |resource| {
-            reason(resource).as_deref() == Some("RolloutHalted")
+            resource.reason("Stalled") == Some("RolloutHalted")
         })?;
 
-        let told = diagnosis::summary(&halted);
+        let told = halted.summary();
         say(&told);
         ensure!(told.contains(change.says), "{:?} isn't told", change.says);
         sleep(Duration::from_secs(15));
@@ -162,9 +156,6 @@ fn broken(context: &Context, change: &Change) -> Result<()> {
     ensure!(replaced.len() == 1, "replaced pods: {replaced:?}");
     let taken = pod_history::taken(context, since)?;
     ensure!(taken.values().sum::<usize>() == 2, "pods taken away: {taken:?}");
-    ensure!(
-        !diagnosis::holds(&resource(context)?, "Stalled"),
-        "the cluster is stalled still"
-    );
+    ensure!(!resource(context)?.holds("Stalled"), "the cluster is stalled still");
     Ok(())
 }

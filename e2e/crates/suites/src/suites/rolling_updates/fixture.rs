@@ -1,8 +1,10 @@
 //! What the tests in this folder share.
 
-use crate::harness::{Context, diagnosis, install, resources};
+use crate::harness::objects::Cluster;
+use crate::harness::{Context, install, resources};
 use crate::ledger::{self, Ledger, Load};
 use anyhow::{Context as _, Result, bail, ensure};
+use serde::Deserialize;
 use serde_json::Value;
 use std::time::Duration;
 
@@ -65,23 +67,18 @@ pub fn ask_for_restart(context: &Context) -> Result<i64> {
     Ok(generation(&resource(context)?))
 }
 
-pub fn generation(resource: &Value) -> i64 {
-    let generation = resource.pointer("/metadata/generation");
-    generation.and_then(Value::as_i64).unwrap_or_default()
+pub fn generation(resource: &Cluster) -> i64 {
+    resource.metadata.generation.unwrap_or_default()
 }
 
 /// Waits until `is` accepts the resource. On timeout, the error includes its conditions.
-pub fn wait(context: &Context, what: &str, timeout: Duration, is: impl Fn(&Value) -> bool) -> Result<Value> {
+pub fn wait(context: &Context, what: &str, timeout: Duration, is: impl Fn(&Cluster) -> bool) -> Result<Cluster> {
     context.wait_until(what, timeout, || {
         let resource = resource(context)?;
         if is(&resource) {
             return Ok(Some(resource));
         }
-        bail!(
-            "{}; rollout: {}",
-            diagnosis::summary(&resource),
-            resource.pointer("/status/rollout").unwrap_or(&Value::Null)
-        )
+        bail!("{}; rollout: {}", resource.summary(), resource.status_text("rollout"))
     })
 }
 
@@ -94,15 +91,19 @@ pub fn brokers(context: &Context, fields: &Value) -> Result<i64> {
     change(context, &serde_json::json!({"nodePools": pools}))
 }
 
-/// The node pools in the spec.
-pub fn pools(context: &Context) -> Result<Vec<Value>> {
-    let resource = resource(context)?;
-    let pools = resource.pointer("/spec/nodePools").and_then(Value::as_array);
-    pools.cloned().context("the pools")
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct Spec {
+    node_pools: Vec<Value>,
 }
 
-pub fn resource(context: &Context) -> Result<Value> {
-    context.kubectl_json(&["-n", NAMESPACE, "get", "pk", CLUSTER])
+/// The node pools in the spec.
+pub fn pools(context: &Context) -> Result<Vec<Value>> {
+    Ok(resource(context)?.spec::<Spec>()?.node_pools)
+}
+
+pub fn resource(context: &Context) -> Result<Cluster> {
+    context.get(NAMESPACE, &["pk", CLUSTER])
 }
 
 /// Merges fields into the spec. Returns the new generation.
@@ -113,16 +114,16 @@ pub fn change(context: &Context, spec: &Value) -> Result<i64> {
 }
 
 /// Whether the operator has applied this generation, and all nodes and replicas are ready.
-pub fn is_settled(resource: &Value, generation: i64) -> bool {
-    let observed = resource.pointer("/status/observedGeneration").and_then(Value::as_i64);
-    observed == Some(generation)
-        && resource.pointer("/status/rollout").is_none()
-        && diagnosis::holds(resource, "Ready")
-        && diagnosis::holds(resource, "FullyReplicated")
-        && !diagnosis::holds(resource, "Reconciling")
+pub fn is_settled(resource: &Cluster, generation: i64) -> bool {
+    resource.is_current()
+        && resource.metadata.generation == Some(generation)
+        && resource.status.rollout.is_none()
+        && resource.holds("Ready")
+        && resource.holds("FullyReplicated")
+        && !resource.holds("Reconciling")
 }
 
-pub fn settled(context: &Context, generation: i64) -> Result<Value> {
+pub fn settled(context: &Context, generation: i64) -> Result<Cluster> {
     wait(context, "the roll is over", ROLLED, |resource| {
         is_settled(resource, generation)
     })

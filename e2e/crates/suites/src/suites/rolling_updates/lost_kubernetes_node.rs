@@ -3,10 +3,10 @@
 
 use super::fixture::{NAMESPACE, ROLLED, ask_for_restart, say, under_load, wait};
 use super::pod_history::{self, all_new};
-use crate::harness::{Context, Report, diagnosis, install};
+use crate::harness::objects::Pod;
+use crate::harness::{Context, Report, install};
 use anyhow::{Context as _, Result, ensure};
 use jiff::Timestamp;
-use serde_json::Value;
 use std::time::Duration;
 
 /// Taint that tells Kubernetes that a node is shut down, so that it deletes the node's pods.
@@ -36,7 +36,7 @@ fn lost(context: &Context) -> Result<()> {
         machine.stop()?;
         let missed = format!("Kubernetes node {} doesn't answer", machine.name);
         wait(context, "the machine is missed", NOTICED, |resource| {
-            nodes(resource).contains(&missed)
+            resource.status.has_node_message(&missed)
         })?;
 
         let generation = ask_for_restart(context)?;
@@ -44,9 +44,9 @@ fn lost(context: &Context) -> Result<()> {
             context.kubectl(&["-n", NAMESPACE, "delete", "pod", pod, "--wait=false"])?;
         }
         let says = wait(context, "it says what a person can do", NOTICED, |resource| {
-            nodes(resource).contains(OUT_OF_SERVICE)
+            resource.status.has_node_message(OUT_OF_SERVICE)
         })?;
-        say(&diagnosis::summary(&says));
+        say(&says.summary());
 
         let replaced = pod_history::replaced(&before, &pod_history::pods(context)?);
         ensure!(replaced.is_empty(), "replaced pods: {replaced:?}");
@@ -73,13 +73,6 @@ fn lost(context: &Context) -> Result<()> {
     Ok(())
 }
 
-fn nodes(resource: &Value) -> String {
-    resource
-        .pointer("/status/nodes")
-        .map(Value::to_string)
-        .unwrap_or_default()
-}
-
 /// A Kubernetes node of the local cluster that can be switched off.
 struct Machine<'a> {
     context: &'a Context,
@@ -96,9 +89,8 @@ impl<'a> Machine<'a> {
         ];
         let mut taken = Vec::new();
         for (namespace, selector) in busy {
-            let list = context.kubectl_json(&["-n", namespace, "get", "pods", "-l", selector, RUNNING])?;
-            let name = |pod: &Value| pod.pointer("/spec/nodeName").and_then(Value::as_str).map(str::to_owned);
-            taken.extend(diagnosis::items(&list).iter().filter_map(name));
+            let pods: Vec<Pod> = context.list(namespace, &["pods", "-l", selector, RUNNING])?;
+            taken.extend(pods.into_iter().filter_map(|pod| pod.spec.node_name));
         }
 
         let name = (1..=3)
@@ -113,19 +105,9 @@ impl<'a> Machine<'a> {
 
     fn kafka_pods(&self) -> Result<Vec<String>> {
         let field = format!("spec.nodeName={}", self.name);
-        let words = [
-            "-n",
-            NAMESPACE,
-            "get",
-            "pods",
-            "-l",
-            "productionkafka.dev/node-id",
-            "--field-selector",
-            &field,
-        ];
-        let list = self.context.kubectl_json(&words)?;
-        let name = |pod: &Value| pod.pointer("/metadata/name").and_then(Value::as_str).map(str::to_owned);
-        Ok(diagnosis::items(&list).iter().filter_map(name).collect())
+        let words = ["pods", "-l", "productionkafka.dev/node-id", "--field-selector", &field];
+        let pods: Vec<Pod> = self.context.list(NAMESPACE, &words)?;
+        Ok(pods.into_iter().map(|pod| pod.metadata.name).collect())
     }
 
     /// Stops the kubelet, and kills all processes of its pods.

@@ -3,11 +3,12 @@
 
 use super::fixture::{CLUSTER, NAMESPACE, ask_for_restart, change, say, settled, under_load, wait};
 use super::pod_history::{self, all_new};
-use crate::harness::{Context, Report, diagnosis, install};
+use crate::harness::objects::Pod;
+use crate::harness::{Context, Report, install};
 use crate::ledger::{Ledger, Load};
 use anyhow::{Context as _, Result, ensure};
 use jiff::Timestamp;
-use serde_json::{Value, json};
+use serde_json::json;
 use std::thread::sleep;
 use std::time::Duration;
 
@@ -128,22 +129,13 @@ fn kill_others(context: &Context, before: &pod_history::Pods) -> Result<Vec<Away
         context.kubectl(&["-n", NAMESPACE, "delete", "pod", pod, "--force", "--grace-period=0"])?;
 
         let to = context.wait_until("the killed broker is back", Duration::from_mins(3), || {
-            let pod = context.kubectl_json(&["-n", NAMESPACE, "get", "pod", pod])?;
-            Ok(ready_since(&pod).filter(|since| *since > from))
+            let pod: Pod = context.get(NAMESPACE, &["pod", pod])?;
+            Ok(pod.ready_since().filter(|since| *since > from))
         })?;
         let pod = pod.clone();
         killed.push(Away { pod, from, to });
     }
     Ok(killed)
-}
-
-fn ready_since(pod: &Value) -> Option<Timestamp> {
-    let conditions = pod.pointer("/status/conditions")?.as_array()?;
-    let ready = conditions
-        .iter()
-        .find(|one| one.get("type").is_some_and(|kind| kind == "Ready"))?;
-    let since = ready.get("lastTransitionTime")?.as_str()?;
-    (ready.get("status")? == "True").then(|| since.parse().ok())?
 }
 
 /// Name of the leading operator pod. Waits until there is one that isn't being deleted.
@@ -196,8 +188,8 @@ fn cut_off(context: &Context) -> Result<()> {
         "the status says that Kafka is out of reach",
         Duration::from_mins(2),
         |resource| {
-            let blocked = resource.pointer("/status/rollout/blockedBy").map(Value::to_string);
-            blocked.is_some_and(|text| text.contains("reached"))
+            let reasons = resource.status.rollout_blocked_by();
+            reasons.iter().any(|reason| reason.contains("reached"))
         },
     )?;
 
@@ -205,7 +197,7 @@ fn cut_off(context: &Context) -> Result<()> {
     let replaced = pod_history::replaced(&before, &pod_history::pods(context)?);
     ensure!(replaced.is_empty(), "replaced while cut off: {replaced:?}");
     ensure!(pod_history::taken(context, since)?.is_empty(), "pods were taken away");
-    say(&diagnosis::summary(&says));
+    say(&says.summary());
 
     wall.fall()?;
     settled(context, generation)?;

@@ -1,10 +1,10 @@
 //! Records which Kafka pods were replaced or evicted. Pods are compared by uid, so that every restart is noticed.
 
 use super::fixture::{NAMESPACE, is_settled, resource};
-use crate::harness::{Context, diagnosis};
+use crate::harness::Context;
+use crate::harness::objects::Pod;
 use anyhow::{Context as _, Result};
 use jiff::Timestamp;
-use serde_json::Value;
 use std::collections::BTreeMap;
 
 /// Uids of the Kafka pods by name.
@@ -14,12 +14,11 @@ const NODES: &str = "productionkafka.dev/node-id";
 
 /// The current Kafka pods.
 pub fn pods(context: &Context) -> Result<Pods> {
-    let list = context.kubectl_json(&["-n", NAMESPACE, "get", "pods", "-l", NODES])?;
-    let named = |pod: &Value| {
-        let text = |field: &str| pod.pointer(field).and_then(Value::as_str).map(str::to_owned);
-        Some((text("/metadata/name")?, text("/metadata/uid")?))
-    };
-    Ok(diagnosis::items(&list).iter().filter_map(named).collect())
+    let pods: Vec<Pod> = context.list(NAMESPACE, &["pods", "-l", NODES])?;
+    Ok(pods
+        .into_iter()
+        .map(|pod| (pod.metadata.name, pod.metadata.uid))
+        .collect())
 }
 
 /// Names of the pods that were replaced or deleted.

@@ -5,11 +5,13 @@ use super::fixture::{
     CLUSTER, NAMESPACE, READY, ROLLED, change, generation, is_settled, resource, say, settled, under_load, wait,
 };
 use super::pod_history;
-use crate::harness::{Context, Report, diagnosis, install, resources};
+use crate::harness::objects::{Pod, Pvc, Secret};
+use crate::harness::{Context, Report, install, resources};
 use anyhow::{Context as _, Result, ensure};
 use jiff::Timestamp;
 use local_cluster::build::operator::Purpose;
 use local_cluster::build::released;
+use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -51,13 +53,10 @@ fn reserve_principals(context: &Context) -> Result<()> {
         context.kubectl(&["-n", NAMESPACE, "annotate", "pk", CLUSTER, request])?;
         let generation = generation(&resource(context)?);
         wait(context, "every node goes by its new name", 2 * ROLLED, |resource| {
-            let pods = context.kubectl_json(&["-n", NAMESPACE, "get", "pods", "-l", OURS]);
-            let name = |pod: &Value| {
-                pod.pointer("/metadata/annotations/productionkafka.dev~1principals")
-                    .cloned()
-            };
-            let nodes = pods.iter().flat_map(diagnosis::items).filter_map(name);
-            nodes.filter(|name| name == "Reserved").count() == 6 && is_settled(resource, generation)
+            let pods: Vec<Pod> = context.list(NAMESPACE, &["pods", "-l", OURS]).unwrap_or_default();
+            let is_reserved =
+                |pod: &&Pod| pod.metadata.annotation("productionkafka.dev/principals") == Some("Reserved");
+            pods.iter().filter(is_reserved).count() == 6 && is_settled(resource, generation)
         })
         .map(drop)
     })?;
@@ -75,40 +74,24 @@ type Kept = BTreeMap<String, String>;
 
 fn kept(context: &Context) -> Result<Kept> {
     let mut kept = Kept::new();
-    let id = resource(context)?.pointer("/status/clusterId").cloned();
-    kept.insert(
-        "the cluster id".into(),
-        id.context("the status has a cluster id")?.to_string(),
-    );
+    let id = resource(context)?.status.cluster_id;
+    kept.insert("the cluster id".into(), id.context("the status has a cluster id")?);
 
-    for secret in owned(context, "secrets")? {
-        let data = secret.get("data").and_then(Value::as_object).into_iter().flatten();
+    for secret in context.list::<Secret>(NAMESPACE, &["secrets", "-l", OURS])? {
+        let data = secret.data.into_iter();
         // Client settings may change between versions. The credentials are in other keys. The certificate of client
         // listeners is issued again with more names.
         for (key, value) in
             data.filter(|(key, _)| !["librdkafka.conf", "kcat.conf", "server.pem"].contains(&key.as_str()))
         {
-            kept.insert(format!("key {key} of Secret {}", name(&secret)), value.to_string());
+            kept.insert(format!("key {key} of Secret {}", secret.metadata.name), value);
         }
     }
 
-    for claim in owned(context, "persistentvolumeclaims")? {
-        let uid = claim.pointer("/metadata/uid").map(Value::to_string).unwrap_or_default();
-        kept.insert(format!("claim {}", name(&claim)), uid);
+    for claim in context.list::<Pvc>(NAMESPACE, &["pvc", "-l", OURS])? {
+        kept.insert(format!("claim {}", claim.metadata.name), claim.metadata.uid);
     }
     Ok(kept)
-}
-
-fn owned(context: &Context, kind: &str) -> Result<Vec<Value>> {
-    let list = context.kubectl_json(&["-n", NAMESPACE, "get", kind, "-l", OURS])?;
-    Ok(diagnosis::items(&list).to_vec())
-}
-
-fn name(object: &Value) -> &str {
-    object
-        .pointer("/metadata/name")
-        .and_then(Value::as_str)
-        .unwrap_or_default()
 }
 
 pub fn upgrade(context: &Context) -> Result<()> {
@@ -147,17 +130,17 @@ pub fn replace_operator(context: &Context, soak: &str, replace: impl Fn() -> Res
     Ok(())
 }
 
+#[derive(Deserialize)]
+struct Event {
+    note: Option<String>,
+}
+
 /// Reasons in the operator's restart events, for example `restart node 100, the first one: ConfigChanged` or
 /// `restart node 101, 102: ConfigChanged`.
 fn reasons(context: &Context) -> Result<Vec<String>> {
-    let events = context.kubectl_json(&["-n", NAMESPACE, "get", "events.events.k8s.io"])?;
-    let notes = diagnosis::items(&events)
-        .iter()
-        .filter_map(|event| event.get("note")?.as_str());
-    Ok(notes
-        .filter(|note| note.starts_with("restart node "))
-        .map(str::to_owned)
-        .collect())
+    let events: Vec<Event> = context.list(NAMESPACE, &["events.events.k8s.io"])?;
+    let notes = events.into_iter().filter_map(|event| event.note);
+    Ok(notes.filter(|note| note.starts_with("restart node ")).collect())
 }
 
 fn is_about(reason: &str, node: &str) -> bool {

@@ -45,6 +45,7 @@ pub(in crate::suites) fn upgrade(context: &Context, spec: &Value, level: i64) ->
     let before = pod_history::pods(context)?;
     let since = Timestamp::now();
     let planned = dry_run::merged(context, (NAMESPACE, CLUSTER), spec)?;
+
     under_load(context, &format!("upgrade-{level}"), |_| {
         let begun = Instant::now();
         let generation = change(context, spec)?;
@@ -54,10 +55,11 @@ pub(in crate::suites) fn upgrade(context: &Context, spec: &Value, level: i64) ->
             context,
             "the feature levels are raised",
             Duration::from_mins(2),
-            |resource| resource.pointer("/status/metadataVersion") == Some(&json!(level)),
+            |resource| resource.status.metadata_version == Some(level),
         )
         .map(drop)
     })?;
+
     let after = pod_history::pods(context)?;
     let replaced = pod_history::replaced(&before, &after);
     let taken = pod_history::taken(context, since)?;
@@ -100,8 +102,8 @@ fn setting(context: &Context) -> Result<()> {
     under_load(context, "setting", |_| {
         change(context, &later)?;
         wait(context, "it waits for its window", Duration::from_mins(1), |resource| {
-            let blocked = resource.pointer("/status/rollout/blockedBy/0");
-            blocked.is_some_and(|why| why.to_string().contains("maintenance window"))
+            let blocked = resource.status.rollout_blocked_by().first();
+            blocked.is_some_and(|why| why.contains("maintenance window"))
         })?;
         let early = pod_history::replaced(&before, &pod_history::pods(context)?);
         ensure!(early.is_empty(), "replaced before the window opened: {early:?}");

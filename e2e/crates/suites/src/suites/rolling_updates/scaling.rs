@@ -5,10 +5,11 @@
 use super::fixture::{CLUSTER, NAMESPACE, brokers, change, resource, say, settled, under_load, wait};
 use super::pod_history;
 use crate::harness::kafka_tools::Admin;
+use crate::harness::objects::{Cluster, Node};
 use crate::harness::{Context, Report};
 use anyhow::{Result, ensure};
 use jiff::{SignedDuration, Timestamp};
-use serde_json::{Value, json};
+use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
@@ -42,12 +43,12 @@ fn grown(context: &Context) -> Result<()> {
         let begun = Instant::now();
         ask_for_balance(context)?;
         let done = wait(context, "replicas are spread", MOVED, |resource| {
-            resource.pointer("/status/rebalance/phase") == Some(&json!("Finished"))
+            resource.status.finished_rebalance().is_some()
         })?;
         say(&format!(
             "spread in {:.1} s: {}",
             begun.elapsed().as_secs_f64(),
-            done.pointer("/status/rebalance").unwrap_or(&Value::Null)
+            done.status_text("rebalance")
         ));
 
         let counts = counts(&admin)?;
@@ -102,25 +103,23 @@ fn together(context: &Context) -> Result<()> {
 }
 
 /// Rack of each pod, according to the status.
-fn racks(resource: &Value) -> BTreeMap<String, String> {
-    let nodes = resource.pointer("/status/nodes").and_then(Value::as_array);
-    let text = |node: &Value, field: &str| node.get(field).and_then(Value::as_str).map(str::to_owned);
-    let rack = |node: &Value| Some((text(node, "pod")?, text(node, "rack")?));
-    nodes.into_iter().flatten().filter_map(rack).collect()
+fn racks(resource: &Cluster) -> BTreeMap<String, String> {
+    let rack = |node: &Node| Some((node.pod.clone(), node.rack.clone()?));
+    resource.status.nodes.iter().filter_map(rack).collect()
 }
 
 /// Removing broker 101 and scaling to three brokers would leave no broker in zone b, which has 101 and 104.
 fn refused(context: &Context) -> Result<()> {
     let admin = admin(context)?;
     let before = (pod_history::pods(context)?, admin.replicas()?);
+
     pool(context, 3, &[101])?;
     let says = wait(context, "the removal is held", Duration::from_mins(1), |resource| {
-        resource
-            .pointer("/status/rebalance/blockedBy/0")
-            .is_some_and(|reason| reason.to_string().contains("rack"))
+        let reasons = resource.status.rebalance_blocked_by();
+        reasons.first().is_some_and(|reason| reason.contains("rack"))
     })?;
-    let reasons = says.pointer("/status/rebalance/blockedBy").unwrap_or(&Value::Null);
-    say(&format!("held: {reasons}"));
+    say(&format!("held: {:?}", says.status.rebalance_blocked_by()));
+
     std::thread::sleep(Duration::from_secs(15));
     ensure!(
         before == (pod_history::pods(context)?, admin.replicas()?),
@@ -137,8 +136,8 @@ fn left(context: &Context) -> Result<()> {
         let generation = pool(context, 3, &[101, 103])?;
         settled(context, generation)?;
         wait(context, "the brokers are gone", MOVED, |resource| {
-            resource.pointer("/status/rebalance/phase") == Some(&json!("Finished"))
-                && resource.pointer("/status/rebalance/leaving").is_none()
+            let finished = resource.status.finished_rebalance();
+            finished.is_some_and(|rebalance| rebalance.leaving.is_none())
         })?;
         say(&format!("two brokers left in {:.1} s", begun.elapsed().as_secs_f64()));
 

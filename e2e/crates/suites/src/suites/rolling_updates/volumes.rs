@@ -4,8 +4,10 @@
 use super::fixture::{CLUSTER, NAMESPACE, brokers, generation, resource, say, settled, under_load, wait};
 use super::pod_history;
 use crate::harness::kafka_tools::Admin;
-use crate::harness::{Context, Report, diagnosis, install};
+use crate::harness::objects::{PersistentVolume, Pvc};
+use crate::harness::{Context, Report, install};
 use anyhow::{Context as _, Result, bail, ensure};
+use serde::Deserialize;
 use serde_json::{Value, json};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
@@ -32,29 +34,26 @@ pub fn run(context: &Context, report: &mut Report) {
 
 fn grown(context: &Context) -> Result<()> {
     let before = pod_history::pods(context)?;
+
     let generation = brokers(context, &json!({"storage": {"volumes": [{"size": "2Gi"}]}}))?;
     context.wait_until("the volumes have grown", Duration::from_mins(2), || {
-        let sizes = of_claims(context, "/status/capacity/storage")?;
-        if sizes.len() == 3 && sizes.iter().all(|size| size == "2Gi") {
+        let claims = broker_claims(context)?;
+        let sizes: Vec<Option<&str>> = claims.iter().map(Pvc::capacity).collect();
+        if sizes == [Some("2Gi"); 3] {
             return Ok(Some(()));
         }
         bail!("capacities: {sizes:?}")
     })?;
     settled(context, generation)?;
+
     let replaced = pod_history::replaced(&before, &pod_history::pods(context)?);
     ensure!(replaced.is_empty(), "replaced pods: {replaced:?}");
     Ok(())
 }
 
-/// A field of each of the brokers' PVCs.
-fn of_claims(context: &Context, pointer: &str) -> Result<Vec<String>> {
+fn broker_claims(context: &Context) -> Result<Vec<Pvc>> {
     let selector = format!("productionkafka.dev/cluster={CLUSTER},productionkafka.dev/pool=brokers");
-    let list = context.kubectl_json(&["-n", NAMESPACE, "get", "pvc", "-l", &selector])?;
-    let word = |claim: &Value| {
-        let word = claim.pointer(pointer).and_then(Value::as_str);
-        word.unwrap_or_default().to_owned()
-    };
-    Ok(diagnosis::items(&list).iter().map(word).collect())
+    context.list(NAMESPACE, &["pvc", "-l", &selector])
 }
 
 /// Changes the volumes of all brokers under load. Each broker must restart exactly once.
@@ -104,30 +103,38 @@ fn less(context: &Context) -> Result<()> {
     Ok(())
 }
 
+/// The output of `kafka-log-dirs.sh --describe`.
+#[derive(Deserialize)]
+struct LogDirs {
+    brokers: Vec<BrokerLogDirs>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct BrokerLogDirs {
+    broker: i32,
+    log_dirs: Vec<LogDir>,
+}
+
+#[derive(Deserialize)]
+struct LogDir {
+    error: Option<String>,
+}
+
 /// Checks the number of log directories of each broker with Kafka's own tool, and that none has failed.
 fn directories(context: &Context, count: usize) -> Result<()> {
     let admin = Admin::start(context, NAMESPACE, CLUSTER, &format!("{CLUSTER}-brokers-100-0"))?;
     let said = admin.tool("kafka-log-dirs.sh", "--describe")?;
     let line = said.lines().find(|line| line.starts_with('{')).unwrap_or_default();
-    let said: Value = serde_json::from_str(line)?;
+    let described: LogDirs = serde_json::from_str(line)?;
 
-    let brokers = said
-        .pointer("/brokers")
-        .and_then(Value::as_array)
-        .cloned()
-        .unwrap_or_default();
-    ensure!(brokers.len() == 3, "brokers that answer: {said}");
-
-    for broker in brokers {
-        let folders = broker
-            .pointer("/logDirs")
-            .and_then(Value::as_array)
-            .cloned()
-            .unwrap_or_default();
-        let well = folders
-            .iter()
-            .all(|folder| folder.get("error").is_none_or(Value::is_null));
-        ensure!(folders.len() == count && well, "log directories of {broker}");
+    ensure!(described.brokers.len() == 3, "brokers that answer: {line}");
+    for BrokerLogDirs { broker, log_dirs } in described.brokers {
+        let well = log_dirs.iter().all(|folder| folder.error.is_none());
+        ensure!(
+            log_dirs.len() == count && well,
+            "log directories of broker {broker}: {line}"
+        );
     }
     Ok(())
 }
@@ -153,16 +160,10 @@ fn failed(context: &Context) -> Result<()> {
             context,
             "the failed disk is named",
             Duration::from_mins(2),
-            |resource| {
-                let nodes = resource
-                    .pointer("/status/nodes")
-                    .map(Value::to_string)
-                    .unwrap_or_default();
-                nodes.contains("Kafka has taken") && nodes.contains(&claim)
-            },
+            |resource| resource.status.has_node_message("Kafka has taken") && resource.status.has_node_message(&claim),
         );
         let after = said.and_then(|said| {
-            say(&diagnosis::summary(&said));
+            say(&said.summary());
             sleep(Duration::from_secs(20));
             pod_history::pods(context)
         });
@@ -185,15 +186,11 @@ fn failed(context: &Context) -> Result<()> {
 
 /// Folder of a volume on this machine.
 pub(in crate::suites) fn folder(context: &Context, claim: &str) -> Result<String> {
-    let claim = context.kubectl_json(&["-n", NAMESPACE, "get", "pvc", claim])?;
-    let volume = claim
-        .pointer("/spec/volumeName")
-        .and_then(Value::as_str)
-        .unwrap_or_default();
-    let volume = context.kubectl_json(&["get", "pv", volume])?;
-    let path = ["/spec/local/path", "/spec/hostPath/path"];
-    let path = path.iter().find_map(|at| volume.pointer(at).and_then(Value::as_str));
-    Ok(path.context("the volume is a folder")?.to_owned())
+    let claim: Pvc = context.get(NAMESPACE, &["pvc", claim])?;
+    let volume: PersistentVolume = context.get_global(&["pv", claim.volume_name()?])?;
+
+    let directory = volume.spec.local.or(volume.spec.host_path);
+    Ok(directory.context("the volume is a folder")?.path)
 }
 
 fn other_class(context: &Context) -> Result<()> {
@@ -227,7 +224,8 @@ fn other_class(context: &Context) -> Result<()> {
 
 /// Names of the brokers' PVCs.
 fn claims(context: &Context) -> Result<Vec<String>> {
-    of_claims(context, "/metadata/name")
+    let claims = broker_claims(context)?;
+    Ok(claims.into_iter().map(|claim| claim.metadata.name).collect())
 }
 
 /// A PVC that is being deleted exists as long as its pod. So a requested restart must wait, and report why.
@@ -236,8 +234,7 @@ fn kept(context: &Context, pod: &str) -> Result<()> {
     let says = |word: &str| {
         context.wait_until(&format!("the status says {word:?}"), Duration::from_mins(1), || {
             let resource = resource(context)?;
-            let next = resource.pointer("/status/nextAction").and_then(Value::as_str);
-            let next = next.unwrap_or_default();
+            let next = resource.next_action().unwrap_or_default();
             if next.contains(word) && next.contains("is being deleted") {
                 return Ok(Some(()));
             }

@@ -1,9 +1,10 @@
 //! Replaces a broker while no Kubernetes node in its zone takes new pods, as during the drain of that zone's only node.
 
 use super::fixture::{NAMESPACE, READY, brokers, resource, settled, wait};
+use crate::harness::objects::Cluster;
 use crate::harness::{Context, Report};
 use anyhow::{Context as _, Result, ensure};
-use serde_json::{Value, json};
+use serde_json::json;
 
 const REPLACED: i64 = 102;
 
@@ -15,14 +16,14 @@ pub fn run(context: &Context, report: &mut Report) {
 
 fn replace(context: &Context) -> Result<()> {
     let before = resource(context)?;
-    let old = node(&before, REPLACED).context("the status has the broker")?;
-    let pod = old.get("pod").and_then(Value::as_str).context("it has a pod")?;
+    let old = before.status.node(REPLACED).context("the status has the broker")?;
+    let pod = old.pod.as_str();
     let worker_node = context.kubectl(&["-n", NAMESPACE, "get", "pod", pod, "-o", "jsonpath={.spec.nodeName}"])?;
 
     // Earlier tests may have excluded other brokers.
-    let new_id = (REPLACED + 1..200).rfind(|id| node(&before, id - 1).is_some());
+    let new_id = (REPLACED + 1..200).rfind(|id| before.status.node(id - 1).is_some());
     let new_id = new_id.context("the pool has a free id")?;
-    let mut excluded: Vec<i64> = (100..new_id).filter(|id| node(&before, *id).is_none()).collect();
+    let mut excluded: Vec<i64> = (100..new_id).filter(|id| before.status.node(*id).is_none()).collect();
     excluded.push(REPLACED);
 
     context.kubectl(&["cordon", &worker_node])?;
@@ -37,20 +38,15 @@ fn replace(context: &Context) -> Result<()> {
     let new_zone = zone(&assigned, new_id);
     ensure!(
         new_zone == zone(&before, REPLACED),
-        "a broker in zone {new_zone:?} replaces {old}"
+        "a broker in zone {new_zone:?} replaces {old:?}"
     );
 
     wait(context, "the old broker is decommissioned", READY, |resource| {
-        node(resource, REPLACED).is_none()
+        resource.status.node(REPLACED).is_none()
     })?;
     settled(context, generation).map(drop)
 }
 
-fn node(resource: &Value, id: i64) -> Option<&Value> {
-    let nodes = resource.pointer("/status/nodes")?.as_array()?;
-    nodes.iter().find(|node| node.get("id") == Some(&json!(id)))
-}
-
-fn zone(resource: &Value, id: i64) -> Option<&str> {
-    node(resource, id)?.get("rack")?.as_str()
+fn zone(resource: &Cluster, id: i64) -> Option<&str> {
+    resource.status.node(id)?.rack.as_deref()
 }

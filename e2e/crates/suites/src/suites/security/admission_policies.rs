@@ -4,10 +4,12 @@
 mod attempts;
 
 use super::deletion_protection::FINALIZER;
-use crate::harness::{Context, Report, diagnosis, install};
+use crate::harness::objects::Metadata;
+use crate::harness::{Context, Report, install};
 use crate::suites::certificates::fixture::{CLUSTER, NAMESPACE, merge, say};
 use anyhow::{Context as _, Result, bail, ensure};
 use attempts::{LABELS, OPEN, harmless_pod, job, object, tries, with};
+use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -187,18 +189,34 @@ pub fn holds(context: &Context, wanted: bool) -> Result<()> {
     )
 }
 
+#[derive(Deserialize)]
+struct Policy {
+    metadata: Metadata,
+    status: Option<PolicyStatus>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct PolicyStatus {
+    type_checking: Option<TypeChecking>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct TypeChecking {
+    expression_warnings: Option<Vec<Value>>,
+}
+
 /// Checks that the API server reports no type errors in the chart's policies.
 fn checked(context: &Context) -> Result<()> {
-    let list = context.kubectl_json(&["get", "validatingadmissionpolicy", "-l", install::SELECTOR])?;
-    let policies = diagnosis::items(&list);
+    let policies: Vec<Policy> = context.list_global(&["validatingadmissionpolicy", "-l", install::SELECTOR])?;
+
     ensure!(policies.len() >= 5, "{} policies", policies.len());
     for policy in policies {
-        let warnings = policy.pointer("/status/typeChecking/expressionWarnings");
-        ensure!(
-            warnings.is_none(),
-            "{:?}: {warnings:?}",
-            policy.pointer("/metadata/name")
-        );
+        let warnings = policy
+            .status
+            .and_then(|status| status.type_checking?.expression_warnings);
+        ensure!(warnings.is_none(), "{}: {warnings:?}", policy.metadata.name);
     }
     Ok(())
 }

@@ -3,11 +3,13 @@
 //!
 //! Except for the suite's own cluster, the clusters here have no running pods. Only their objects matter.
 
-use crate::harness::{Context, RELEASE, Report, diagnosis, install};
+use crate::harness::objects::{Cluster, Condition, Object};
+use crate::harness::{Context, RELEASE, Report, install};
 use crate::suites::certificates::fixture::{CLUSTER, NAMESPACE, say};
 use crate::suites::certificates::{fixture, setup};
 use anyhow::{Context as _, Result, ensure};
 use local_cluster::exec;
+use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -70,14 +72,14 @@ fn start(context: &Context, names: &[&str]) -> Result<()> {
             || {
                 let resource = resource(context, name)?.context("no resource")?;
                 let owned = owned(context, name, "statefulsets")?.len() == 4 && owned(context, name, "pvc")?.len() == 4;
-                Ok((owned && has(&resource, FINALIZER)).then_some(()))
+                Ok((owned && resource.metadata.has_finalizer(FINALIZER)).then_some(()))
             },
         )?;
     }
     Ok(())
 }
 
-fn resource(context: &Context, name: &str) -> Result<Option<Value>> {
+fn resource(context: &Context, name: &str) -> Result<Option<Cluster>> {
     let text = context.kubectl(&["-n", NAME, "get", "pk", name, "--ignore-not-found", "-o", "json"])?;
     if text.trim().is_empty() {
         return Ok(None);
@@ -85,19 +87,12 @@ fn resource(context: &Context, name: &str) -> Result<Option<Value>> {
     Ok(Some(serde_json::from_str(&text)?))
 }
 
-fn has(resource: &Value, finalizer: &str) -> bool {
-    let all = resource.pointer("/metadata/finalizers").and_then(Value::as_array);
-    all.is_some_and(|all| all.iter().any(|one| one == finalizer))
-}
-
 /// Uids of the cluster's objects of a kind, without those that are being deleted.
 fn owned(context: &Context, name: &str, kind: &str) -> Result<Vec<String>> {
     let selector = format!("productionkafka.dev/cluster={name}");
-    let list = context.kubectl_json(&["-n", NAME, "get", kind, "-l", &selector])?;
-    let text = |object: &Value, field: &str| object.pointer(field).and_then(Value::as_str).map(str::to_owned);
-    let all = diagnosis::items(&list).iter();
-    let stays = all.filter(|object| text(object, "/metadata/deletionTimestamp").is_none());
-    Ok(stays.filter_map(|object| text(object, "/metadata/uid")).collect())
+    let all: Vec<Object> = context.list(NAME, &[kind, "-l", &selector])?;
+    let stays = all.into_iter().filter(|object| !object.metadata.is_being_deleted());
+    Ok(stays.map(|object| object.metadata.uid).collect())
 }
 
 /// Runs `act` without the policy that rejects the deletion of protected clusters.
@@ -140,7 +135,7 @@ fn held(context: &Context) -> Result<()> {
     for name in CLUSTERS {
         context.wait_until(&format!("{name} is held, with all that it has"), TIME_LIMIT, || {
             let resource = resource(context, name)?.context("it's gone")?;
-            let said = diagnosis::holds(&resource, "DeletionHeld") && !has(&resource, "foregroundDeletion");
+            let said = resource.holds("DeletionHeld") && !resource.metadata.has_finalizer("foregroundDeletion");
             let whole = owned(context, name, "statefulsets")?.len() == 4;
             Ok((said && whole).then_some(()))
         })?;
@@ -195,9 +190,8 @@ fn uninstalled(context: &Context) -> Result<()> {
     let kept = || -> Result<_> {
         let selector = format!("productionkafka.dev/cluster={CLUSTER}");
         let kinds = "pods,pvc,statefulsets,secrets,configmaps,services";
-        let list = context.kubectl_json(&["-n", NAMESPACE, "get", kinds, "-l", &selector])?;
-        let uid = |object: &Value| object.pointer("/metadata/uid").map(Value::to_string);
-        let uids: BTreeSet<String> = diagnosis::items(&list).iter().filter_map(uid).collect();
+        let all: Vec<Object> = context.list(NAMESPACE, &[kinds, "-l", &selector])?;
+        let uids: BTreeSet<String> = all.into_iter().map(|object| object.metadata.uid).collect();
         Ok((fixture::pods(context)?, uids))
     };
     let before = kept()?;
@@ -222,14 +216,23 @@ fn uninstalled(context: &Context) -> Result<()> {
     by_hand(context)
 }
 
+#[derive(Deserialize)]
+struct Namespace {
+    status: NamespaceStatus,
+}
+
+#[derive(Deserialize)]
+struct NamespaceStatus {
+    #[serde(default)]
+    conditions: Vec<Condition>,
+}
+
 fn by_hand(context: &Context) -> Result<()> {
     context.kubectl(&["delete", "namespace", NAME, "--wait=false"])?;
     context.wait_until("the namespace says what it waits for", TIME_LIMIT, || {
-        let namespace = context.kubectl_json(&["get", "namespace", NAME])?;
-        let conditions = namespace.pointer("/status/conditions").map(Value::to_string);
-        Ok(conditions
-            .is_some_and(|conditions| conditions.contains(FINALIZER))
-            .then_some(()))
+        let namespace: Namespace = context.get_global(&["namespace", NAME])?;
+        let names_it = |condition: &Condition| condition.message.contains(FINALIZER);
+        Ok(namespace.status.conditions.iter().any(names_it).then_some(()))
     })?;
     release(context, NAME, "orders")?;
     context.delete_namespace(NAME)

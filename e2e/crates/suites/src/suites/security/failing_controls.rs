@@ -3,10 +3,12 @@
 //! its own control.
 
 use super::verify_pod::judged;
+use crate::harness::objects::{ConfigMap, Object, Pod};
 use crate::harness::{Context, install};
 use crate::suites::certificates::fixture::{CLUSTER, NAMESPACE, merge, say, settled};
 use anyhow::{Context as _, Result, ensure};
 use local_cluster::exec;
+use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
@@ -153,30 +155,23 @@ fn broker(context: &Context) -> Result<Value> {
 
 /// Copies a broker's configuration with [`PROPERTIES`] changed.
 fn configuration(context: &Context) -> Result<()> {
-    let name = configured_by(&broker(context)?).context("the broker has a configuration")?;
-    let map = context.kubectl_json(&["-n", NAMESPACE, "get", "configmap", &name])?;
-    let lines = map
-        .pointer("/data/server.properties")
-        .and_then(Value::as_str)
-        .context("server.properties")?;
+    let pod: Pod = serde_json::from_value(broker(context)?)?;
+    let mounted = pod.spec.volumes.into_iter().find_map(|volume| volume.config_map);
+    let name = mounted.context("the broker has a configuration")?.name;
+    let map: ConfigMap = context.get(NAMESPACE, &["configmap", &name])?;
+
+    let lines = map.text("server.properties")?;
     let is_kept = |line: &&str| !PROPERTIES.iter().any(|(key, _)| line.starts_with(&format!("{key}=")));
     let kept = lines.lines().filter(is_kept).map(str::to_owned);
     let added = PROPERTIES.iter().filter(|(key, _)| *key != "max.connections.per.ip");
     let text: Vec<String> = kept.chain(added.map(|(key, value)| format!("{key}={value}"))).collect();
+
     let copy = json!({
         "apiVersion": "v1", "kind": "ConfigMap",
-        "metadata": {"name": CONFIGURATION, "namespace": NAMESPACE, "labels": map.pointer("/metadata/labels")},
+        "metadata": {"name": CONFIGURATION, "namespace": NAMESPACE, "labels": map.metadata.labels},
         "data": {"server.properties": text.join("\n")},
     });
     create(context, &copy)
-}
-
-fn configured_by(pod: &Value) -> Option<String> {
-    let volumes = pod.pointer("/spec/volumes").and_then(Value::as_array)?;
-    let mut names = volumes
-        .iter()
-        .filter_map(|volume| volume.pointer("/configMap/name")?.as_str());
-    names.next().map(str::to_owned)
 }
 
 /// A copy of a broker's pod that violates many controls. It mounts the same keys.
@@ -216,9 +211,10 @@ fn intruder(broker: &Value) -> Result<Value> {
     ]);
     container.insert("env".into(), environment);
 
+    let labels = Object::deserialize(broker)?.metadata.labels;
     Ok(json!({
         "apiVersion": "v1", "kind": "Pod",
-        "metadata": {"name": INTRUDER, "namespace": NAMESPACE, "labels": broker.pointer("/metadata/labels")},
+        "metadata": {"name": INTRUDER, "namespace": NAMESPACE, "labels": labels},
         "spec": spec,
     }))
 }

@@ -35,10 +35,11 @@ pub fn run(context: &Context, report: &mut Report) {
 fn fenced(context: &Context) -> Result<()> {
     let leader = context.wait_until("one of two operators leads", TAKEN_OVER, || leading(context, ""))?;
     let pods = install::pods(context)?;
-    let mut names = pods.iter().filter_map(|pod| pod.pointer("/metadata/name")?.as_str());
+    let mut names = pods.iter().map(|pod| pod.metadata.name.as_str());
     let standby = names.find(|name| *name != leader).context("a second operator")?;
     let of_leader = token(context, &leader)?;
     let of_standby = token(context, standby)?;
+
     // Delete and restore the binding, as after reinstalling the chart. The API server then stops watching the kind of the
     // policy's parameters, and resumes that only for kinds that it needs itself, such as ServiceAccount.
     without(context, BINDING, || {

@@ -2,6 +2,7 @@
 //! the exit code must match.
 
 use super::verify_pod::judged;
+use crate::harness::objects::Cluster;
 use crate::harness::{Context, Report};
 use crate::suites::certificates::fixture;
 use crate::suites::certificates::fixture::{CLUSTER, NAMESPACE};
@@ -72,7 +73,7 @@ fn verified(context: &Context) -> Result<()> {
     // The operator reads StorageClasses when the cluster's resource changes.
     super::admission_policies::protect(context, true)?;
     context.wait_until("the class is seen", Duration::from_mins(1), || {
-        let resource = context.kubectl_json(&["-n", NAMESPACE, "get", "pk", CLUSTER])?;
+        let resource: Cluster = context.get(NAMESPACE, &["pk", CLUSTER])?;
         Ok((fixture::reason(&resource, "EncryptedAtRest") == "ShownByStorageClass").then_some(()))
     })?;
 

@@ -4,11 +4,11 @@
 
 use super::admission_policies::{holds, protect, protected};
 use super::deletion_protection::{delete, keep, release, without_policy};
-use crate::harness::{Context, Report, diagnosis, install};
+use crate::harness::objects::{Cluster, Object};
+use crate::harness::{Context, Report, install};
 use crate::suites::certificates::fixture;
 use crate::suites::certificates::fixture::{CLUSTER, NAMESPACE, say};
 use anyhow::{Result, ensure};
-use serde_json::Value;
 use std::time::Duration;
 
 const CHART: &str = "productionkafka-crds";
@@ -32,9 +32,9 @@ pub fn run(context: &Context, report: &mut Report) {
 
 /// Number of clusters outside of this suite.
 fn others(context: &Context) -> Result<usize> {
-    let all = context.kubectl_json(&["get", "pk", "-A"])?;
-    let foreign = |one: &&Value| one.pointer("/metadata/namespace").is_none_or(|name| name != NAMESPACE);
-    Ok(diagnosis::items(&all).iter().filter(foreign).count())
+    let all: Vec<Object> = context.list_global(&["pk", "-A"])?;
+    let foreign = |one: &&Object| one.metadata.namespace.as_deref() != Some(NAMESPACE);
+    Ok(all.iter().filter(foreign).count())
 }
 
 fn definition(context: &Context) -> Result<()> {
@@ -47,8 +47,8 @@ fn definition(context: &Context) -> Result<()> {
 
     // Longer than the interval of the operator's checks.
     std::thread::sleep(Duration::from_secs(8));
-    let cluster = context.kubectl_json(&["-n", NAMESPACE, "get", "pk", CLUSTER])?;
-    ensure!(diagnosis::holds(&cluster, "Ready"), "{}", diagnosis::summary(&cluster));
+    let cluster: Cluster = context.get(NAMESPACE, &["pk", CLUSTER])?;
+    ensure!(cluster.holds("Ready"), "{}", cluster.summary());
     ensure!(fixture::pods(context)? == before, "pods restarted: {before:?} before");
 
     taken_back(context, || {
@@ -65,25 +65,26 @@ fn definition(context: &Context) -> Result<()> {
 
 fn is_held(context: &Context) -> Result<()> {
     context.wait_until("the cluster is held", TIME_LIMIT, || {
-        let resource = context.kubectl_json(&["-n", NAMESPACE, "get", "pk", CLUSTER])?;
-        Ok(diagnosis::holds(&resource, "DeletionHeld").then_some(()))
+        let resource: Cluster = context.get(NAMESPACE, &["pk", CLUSTER])?;
+        Ok(resource.holds("DeletionHeld").then_some(()))
     })
 }
 
 /// Follows the documented steps, including the policies. `definitions` restores the CRD in between.
 fn taken_back(context: &Context, definitions: impl FnOnce() -> Result<()>) -> Result<()> {
     let before = fixture::pods(context)?;
-    let mut saved = context.kubectl_json(&["-n", NAMESPACE, "get", "pk", CLUSTER])?;
-    let uid = saved.pointer("/metadata/uid").cloned();
+    let resource: Cluster = context.get(NAMESPACE, &["pk", CLUSTER])?;
+    let uid = resource.metadata.uid;
+    let mut saved = resource.json;
     keep(&mut saved, &["name", "namespace"]);
 
     install::scale(context, 0)?;
     protect(context, false)?;
     delete(context, (NAMESPACE, CLUSTER), "orphan")?;
     context.wait_until("what the cluster owns is left behind", TIME_LIMIT, || {
-        let list = context.kubectl_json(&["-n", NAMESPACE, "get", "statefulsets,services,configmaps,secrets"])?;
-        let owned = |object: &Value| object.pointer("/metadata/ownerReferences/0/uid") == uid.as_ref();
-        Ok((!diagnosis::items(&list).iter().any(owned)).then_some(()))
+        let all: Vec<Object> = context.list(NAMESPACE, &["statefulsets,services,configmaps,secrets"])?;
+        let is_owned = |object: &Object| object.metadata.owner().is_some_and(|owner| owner.uid == uid);
+        Ok((!all.iter().any(is_owned)).then_some(()))
     })?;
 
     let cluster = format!("pk/{CLUSTER}");

@@ -1,14 +1,29 @@
 //! Runs `productionkafka verify` in a pod.
 
 use crate::harness::Context;
+use crate::harness::objects::Pod;
 use crate::suites::certificates::fixture::{CLUSTER, NAMESPACE, say};
 use anyhow::{Context as _, Result, bail, ensure};
 use local_cluster::build::operator;
+use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 pub const POD: &str = "verify";
+
+/// The JSON output of `verify`.
+#[derive(Deserialize)]
+struct Verification {
+    controls: Vec<Control>,
+}
+
+#[derive(Deserialize)]
+struct Control {
+    id: u64,
+    verdict: String,
+    evidence: Option<String>,
+}
 
 /// Runs the command. Returns its exit code, the failed controls, and those that weren't checked.
 pub fn judged(context: &Context, except: &str) -> Result<(i64, BTreeSet<u64>, BTreeSet<u64>)> {
@@ -24,31 +39,28 @@ pub fn judged(context: &Context, except: &str) -> Result<(i64, BTreeSet<u64>, BT
 
     context.apply(&pod(except).to_string())?;
     let code = context.wait_until("the command has ended", Duration::from_mins(1), || {
-        let pod = context.kubectl_json(&["-n", NAMESPACE, "get", "pod", POD])?;
-        let code = pod
-            .pointer("/status/containerStatuses/0/state/terminated/exitCode")
-            .and_then(Value::as_i64);
-        match code {
+        let pod: Pod = context.get(NAMESPACE, &["pod", POD])?;
+        match pod.exit_code() {
             Some(code) => Ok(Some(code)),
-            None => bail!("{:?}", pod.pointer("/status/phase")),
+            None => bail!("{:?}", pod.status.phase),
         }
     })?;
 
     let text = context.kubectl(&["-n", NAMESPACE, "logs", POD])?;
-    let output: Value = serde_json::from_str(&text).with_context(|| text.clone())?;
-    let controls = output.get("controls").and_then(Value::as_array).context("controls")?;
+    let output: Verification = serde_json::from_str(&text).with_context(|| text.clone())?;
+    let controls = output.controls;
     ensure!(controls.len() == 52, "{} controls", controls.len());
 
     let of = |verdict: &str| -> BTreeSet<u64> {
-        let all = controls.iter().filter(|control| control["verdict"] == verdict);
-        all.filter_map(|control| control["id"].as_u64()).collect()
+        let all = controls.iter().filter(|control| control.verdict == verdict);
+        all.map(|control| control.id).collect()
     };
-    let shown = |control: &&Value| control["verdict"] == "FAIL" || control["verdict"] == "not checked";
+    let shown = |control: &&Control| control.verdict == "FAIL" || control.verdict == "not checked";
     for control in controls.iter().filter(shown) {
         say(&format!(
             "{} {}",
-            control["id"],
-            control["evidence"].as_str().unwrap_or_default()
+            control.id,
+            control.evidence.as_deref().unwrap_or_default()
         ));
     }
     Ok((code, of("FAIL"), of("not checked")))

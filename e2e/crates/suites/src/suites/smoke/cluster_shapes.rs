@@ -3,10 +3,10 @@
 
 use super::fixture::evidence;
 use crate::harness::kafka_tools::Admin;
+use crate::harness::objects::{Cluster, Pod};
 use crate::harness::{Context, Report, diagnosis, install, resources};
 use anyhow::{Context as _, Result, ensure};
 use local_cluster::paths;
-use serde_json::Value;
 use std::time::{Duration, Instant};
 
 pub const NAMESPACE: &str = crate::suites::smoke::fixture::SHAPES_NAMESPACE;
@@ -88,11 +88,9 @@ fn runs(context: &Context, shape: &Shape) -> Result<()> {
     let resource = resources::wait_ready(context, NAMESPACE, &format!("pk/{}", shape.cluster), READY)?;
     let seconds = applied.elapsed().as_secs_f64();
 
-    ensure!(
-        resource.pointer("/status/kafkaVersion").and_then(Value::as_str) == Some(shape.version),
-        "status.kafkaVersion: {:?}",
-        resource.pointer("/status/kafkaVersion")
-    );
+    let cluster: Cluster = resource.into_kind()?;
+    let version = cluster.status.kafka_version.as_deref();
+    ensure!(version == Some(shape.version), "status.kafkaVersion: {version:?}");
 
     context.apply(&topic(shape))?;
     resources::wait_ready(context, NAMESPACE, "pkt/used", READY)?;
@@ -116,11 +114,8 @@ fn settings(context: &Context, shape: &Shape) -> Result<usize> {
     let refused = include_str!("../../../../../../src/api/forbidden_settings.rs");
     let synonyms = include_str!("../../../../../../src/model/config_values.rs");
 
-    let nodes = context.kubectl_json(&["-n", NAMESPACE, "get", "pods", "-l", NODES])?;
-    let pod = diagnosis::items(&nodes)
-        .first()
-        .and_then(|pod| pod.pointer("/metadata/name"));
-    let pod = pod.and_then(Value::as_str).context("a pod")?;
+    let nodes: Vec<Pod> = context.list(NAMESPACE, &["pods", "-l", NODES])?;
+    let pod = nodes.first().context("a pod")?.metadata.name.as_str();
     let id = pod.rsplit('-').nth(1).context("an id")?;
     let admin = Admin::start(context, NAMESPACE, shape.cluster, pod)?;
     let all = format!("--describe --all --entity-type brokers --entity-name {id}");
@@ -167,13 +162,10 @@ fn settings(context: &Context, shape: &Shape) -> Result<usize> {
 /// Checks that every volume of every node has replicas of the topic. Kafka puts new replicas on the volume with the
 /// fewest.
 fn replicas_per_disk(context: &Context, shape: &Shape) -> Result<Vec<Vec<usize>>> {
-    let list = context.kubectl_json(&["-n", NAMESPACE, "get", "pods", "-l", NODES])?;
+    let pods: Vec<Pod> = context.list(NAMESPACE, &["pods", "-l", NODES])?;
     let mut all = Vec::new();
-    for pod in diagnosis::items(&list) {
-        let name = pod
-            .pointer("/metadata/name")
-            .and_then(Value::as_str)
-            .context("a name")?;
+    for pod in &pods {
+        let name = pod.metadata.name.as_str();
         let mut of_node = Vec::new();
         for disk in 0..shape.disks {
             let line = format!("ls -d /var/lib/kafka/data-{disk}/kafka-log/used-* | wc -l");
@@ -193,10 +185,11 @@ fn replicas_per_disk(context: &Context, shape: &Shape) -> Result<Vec<Vec<usize>>
 
 /// The images of all Kafka pods.
 fn processes(context: &Context) -> Result<String> {
-    let list = context.kubectl_json(&["-n", NAMESPACE, "get", "pods", "-l", NODES])?;
-    let images: std::collections::BTreeSet<&str> = diagnosis::items(&list)
+    let pods: Vec<Pod> = context.list(NAMESPACE, &["pods", "-l", NODES])?;
+    let images: std::collections::BTreeSet<&str> = pods
         .iter()
-        .filter_map(|pod| pod.pointer("/spec/containers/0/image").and_then(Value::as_str))
+        .filter_map(|pod| pod.spec.containers.first())
+        .map(|container| container.image.as_str())
         .collect();
     Ok(images.into_iter().collect::<Vec<_>>().join(", "))
 }

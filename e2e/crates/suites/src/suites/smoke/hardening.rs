@@ -3,9 +3,9 @@
 //! are checked separately.
 
 use super::fixture::{NAMESPACE, evidence};
-use crate::harness::{Context, Report, diagnosis, install};
+use crate::harness::objects::{Object, Pod, Volume};
+use crate::harness::{Context, Report, install};
 use anyhow::{Context as _, Result, bail, ensure};
-use serde_json::Value;
 
 pub fn run(context: &Context, report: &mut Report) {
     report.test("every namespace with our pods enforces the restricted profile", || {
@@ -19,9 +19,10 @@ pub fn run(context: &Context, report: &mut Report) {
 
 fn enforced(context: &Context) -> Result<()> {
     for namespace in [NAMESPACE, install::NAMESPACE] {
-        let found = context.kubectl_json(&["get", "namespace", namespace])?;
-        let level = found.pointer("/metadata/labels/pod-security.kubernetes.io~1enforce");
-        ensure!(level == Some(&"restricted".into()), "{namespace} enforces {level:?}");
+        let found: Object = context.get_global(&["namespace", namespace])?;
+        let level = found.metadata.label("pod-security.kubernetes.io/enforce");
+        ensure!(level == Some("restricted"), "{namespace} enforces {level:?}");
+
         let warnings = [
             "-n",
             namespace,
@@ -52,28 +53,23 @@ fn kafka_pods(context: &Context) -> Result<()> {
     let pods = super::objects::pods(context)?;
     ensure!(pods.len() == 6, "{} pods of Kafka nodes, expected 6", pods.len());
     for pod in &pods {
-        let name = text(pod, "/metadata/name");
+        let name = &pod.metadata.name;
         ensure!(
-            pod.pointer("/spec/automountServiceAccountToken") == Some(&false.into()),
+            pod.spec.automount_service_account_token == Some(false),
             "{name} asks for a token"
         );
-        let volumes = pod
-            .pointer("/spec/volumes")
-            .and_then(Value::as_array)
-            .context("volumes")?;
-        let token = volumes
-            .iter()
-            .any(|volume| volume.to_string().contains("serviceAccountToken"));
+        ensure!(!pod.spec.volumes.is_empty(), "{name} has no volumes");
+        let token = pod.spec.volumes.iter().any(Volume::has_service_account_token);
         ensure!(!token, "{name} has a service account token");
         read_only(pod)?;
     }
 
-    let first = text(pods.first().context("a pod")?, "/metadata/name");
+    let first = pods.first().context("a pod")?.metadata.name.as_str();
     let write = [
         "-n",
         NAMESPACE,
         "exec",
-        &first,
+        first,
         "-c",
         "kafka",
         "--",
@@ -93,31 +89,20 @@ fn kafka_pods(context: &Context) -> Result<()> {
 }
 
 fn operator_pods(context: &Context) -> Result<()> {
-    let list = context.kubectl_json(&["-n", install::NAMESPACE, "get", "pods"])?;
-    ensure!(!diagnosis::items(&list).is_empty(), "no pod in {}", install::NAMESPACE);
-    diagnosis::items(&list).iter().try_for_each(read_only)
+    let pods: Vec<Pod> = context.list(install::NAMESPACE, &["pods"])?;
+    ensure!(!pods.is_empty(), "no pod in {}", install::NAMESPACE);
+    pods.iter().try_for_each(read_only)
 }
 
 /// Checks all containers, including init containers.
-fn read_only(pod: &Value) -> Result<()> {
-    for kind in ["/spec/initContainers", "/spec/containers"] {
-        for container in pod.pointer(kind).and_then(Value::as_array).into_iter().flatten() {
-            let read_only = container.pointer("/securityContext/readOnlyRootFilesystem") == Some(&true.into());
-            ensure!(
-                read_only,
-                "{} {}: root is writable",
-                text(pod, "/metadata/name"),
-                text(container, "/name")
-            );
-        }
+fn read_only(pod: &Pod) -> Result<()> {
+    for container in pod.spec.init_containers.iter().chain(&pod.spec.containers) {
+        ensure!(
+            container.has_read_only_root(),
+            "{} {}: root is writable",
+            pod.metadata.name,
+            container.name
+        );
     }
     Ok(())
-}
-
-fn text(value: &Value, pointer: &str) -> String {
-    value
-        .pointer(pointer)
-        .and_then(Value::as_str)
-        .unwrap_or_default()
-        .to_owned()
 }

@@ -4,8 +4,7 @@ use super::clients::Clients;
 use super::fixture::{CLUSTER, NAMESPACE, evidence};
 use super::{objects, recreate, setup};
 use crate::harness::{Context, Report};
-use anyhow::{Context as _, Result, bail, ensure};
-use serde_json::Value;
+use anyhow::{Result, bail, ensure};
 use std::time::Duration;
 
 const RECORDS: usize = 200;
@@ -70,11 +69,9 @@ fn without_pods(context: &Context) -> Result<()> {
 fn reason(context: &Context, wanted: &str) -> Result<()> {
     context.wait_until("the cluster reports its state", Duration::from_mins(1), || {
         let resource = setup::resource(context)?;
-        let conditions = resource.pointer("/status/conditions").and_then(Value::as_array);
-        let mut conditions = conditions.context("there are conditions")?.iter();
-        let ready = conditions.find(|condition| condition["type"] == "Ready");
+        let ready = resource.last_condition("Ready");
         match ready {
-            Some(ready) if ready["status"] == "True" && ready["reason"] == wanted => Ok(Some(())),
+            Some(ready) if ready.is_true() && ready.reason == wanted => Ok(Some(())),
             _ => bail!("Ready is {ready:?}"),
         }
     })

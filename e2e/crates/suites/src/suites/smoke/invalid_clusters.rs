@@ -4,7 +4,8 @@
 use super::fixture::evidence;
 use super::invalid_clusters_table::{By, CASES, Case};
 use super::invalid_users_and_topics::{TOPICS, USERS};
-use crate::harness::{Context, Report, diagnosis};
+use crate::harness::objects::Cluster;
+use crate::harness::{Context, Report};
 use anyhow::{Context as _, Result, bail, ensure};
 use local_cluster::exec;
 use serde_json::{Value, json};
@@ -156,17 +157,13 @@ fn refused(result: Result<String>, case: &Case) -> Result<()> {
 
 fn stalled(context: &Context, case: &Case) -> Result<()> {
     let message = context.wait_until("it is Stalled", Duration::from_secs(30), || {
-        let resource = context.kubectl_json(&["-n", NAMESPACE, "get", "pk", case.name])?;
-        let stalled = diagnosis::condition(&resource, "Stalled").filter(|_| diagnosis::holds(&resource, "Stalled"));
+        let resource: Cluster = context.get(NAMESPACE, &["pk", case.name])?;
+        let stalled = resource.condition("Stalled").filter(|stalled| stalled.is_true());
         // `Waiting` also counts: the resource refers to an object that doesn't exist yet but may still be created.
-        let waits = |ready: &&Value| ready.get("reason").and_then(Value::as_str) == Some("Waiting");
-        let condition = stalled.or_else(|| diagnosis::condition(&resource, "Ready").filter(waits));
-        let message = condition
-            .and_then(|condition| condition.get("message"))
-            .and_then(Value::as_str);
-        match message {
-            Some(message) => Ok(Some(message.to_owned())),
-            None => bail!("{}", diagnosis::summary(&resource)),
+        let waiting = resource.condition("Ready").filter(|ready| ready.reason == "Waiting");
+        match stalled.or(waiting) {
+            Some(condition) => Ok(Some(condition.message.clone())),
+            None => bail!("{}", resource.summary()),
         }
     })?;
     says(&message, case.says)

@@ -3,8 +3,7 @@
 use super::fixture::NAMESPACE;
 use super::objects;
 use crate::harness::Context;
-use anyhow::{Context as _, Result};
-use serde_json::Value;
+use anyhow::Result;
 
 /// Number of requests of each type that all Kafka nodes have received since they started.
 pub fn kafka_requests<'a>(context: &Context, requests: &[&'a str]) -> Result<Vec<(&'a str, f64)>> {
@@ -21,10 +20,7 @@ pub fn kafka_requests<'a>(context: &Context, requests: &[&'a str]) -> Result<Vec
 fn texts(context: &Context) -> Result<Vec<String>> {
     let mut texts = Vec::new();
     for pod in objects::pods(context)? {
-        let name = pod
-            .pointer("/metadata/name")
-            .and_then(Value::as_str)
-            .context("a pod has a name")?;
+        let name = pod.metadata.name;
         let path = format!("/api/v1/namespaces/{NAMESPACE}/pods/{name}:9404/proxy/metrics");
         texts.push(context.kubectl(&["get", "--raw", &path])?);
     }

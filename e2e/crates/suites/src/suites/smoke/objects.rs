@@ -1,9 +1,9 @@
 //! Lists the objects that the operator manages for the example cluster.
 
 use super::fixture::{CLUSTER, NAMESPACE};
-use crate::harness::{Context, diagnosis};
+use crate::harness::Context;
+use crate::harness::objects::{Metadata, Object, Pod};
 use anyhow::Result;
-use serde_json::Value;
 
 /// Objects that outlive the resource. Tests must not delete them, because the cluster would lose its identity.
 const SURVIVING: [(&str, &str); 3] = [
@@ -24,19 +24,18 @@ pub struct Child {
 /// ACL Jobs, which are temporary.
 pub fn children(context: &Context) -> Result<Vec<Child>> {
     let kinds = "configmap,secret,service,networkpolicy,poddisruptionbudget,statefulset";
-    let list = context.kubectl_json(&["-n", NAMESPACE, "get", kinds, "-l", &label()])?;
-    let children = diagnosis::items(&list)
+    let all: Vec<Object> = context.list(NAMESPACE, &[kinds, "-l", &label()])?;
+    let children = all
         .iter()
         .filter(|item| !is_of_a_job(item))
-        .map(child);
+        .map(|item| child(&item.kind, &item.metadata));
     Ok(children.filter(|child| !survives(child)).collect())
 }
 
 /// The pods of all Kafka nodes.
-pub fn pods(context: &Context) -> Result<Vec<Value>> {
+pub fn pods(context: &Context) -> Result<Vec<Pod>> {
     let selector = format!("{},productionkafka.dev/node-id", label());
-    let list = context.kubectl_json(&["-n", NAMESPACE, "get", "pods", "-l", &selector])?;
-    Ok(diagnosis::items(&list).to_vec())
+    context.list(NAMESPACE, &["pods", "-l", &selector])
 }
 
 /// Identity and number of container restarts of every Kafka pod. The result changes if any of them restarts.
@@ -44,10 +43,9 @@ pub fn pod_lives(context: &Context) -> Result<Vec<(Child, i64)>> {
     let mut lives: Vec<(Child, i64)> = pods(context)?
         .iter()
         .map(|pod| {
-            let statuses = pod.pointer("/status/containerStatuses").and_then(Value::as_array);
-            let restarts = statuses.into_iter().flatten();
-            let restarts = restarts.filter_map(|status| status.get("restartCount").and_then(Value::as_i64));
-            (child(pod), restarts.sum())
+            let statuses = pod.status.container_statuses.iter();
+            let restarts = statuses.map(|status| i64::from(status.restart_count));
+            (child("Pod", &pod.metadata), restarts.sum())
         })
         .collect();
     lives.sort();
@@ -58,17 +56,11 @@ pub fn label() -> String {
     format!("productionkafka.dev/cluster={CLUSTER}")
 }
 
-fn child(item: &Value) -> Child {
-    let text = |pointer: &str| {
-        item.pointer(pointer)
-            .and_then(Value::as_str)
-            .unwrap_or_default()
-            .to_owned()
-    };
+fn child(kind: &str, metadata: &Metadata) -> Child {
     Child {
-        kind: text("/kind"),
-        name: text("/metadata/name"),
-        uid: text("/metadata/uid"),
+        kind: kind.to_owned(),
+        name: metadata.name.clone(),
+        uid: metadata.uid.clone(),
     }
 }
 
@@ -76,6 +68,6 @@ fn survives(child: &Child) -> bool {
     SURVIVING.contains(&(child.kind.as_str(), child.name.as_str()))
 }
 
-fn is_of_a_job(item: &Value) -> bool {
-    item.pointer("/metadata/labels/app.kubernetes.io~1component") == Some(&"acl-sync".into())
+fn is_of_a_job(item: &Object) -> bool {
+    item.metadata.label("app.kubernetes.io/component") == Some("acl-sync")
 }

@@ -2,8 +2,10 @@
 
 use super::clients::Clients;
 use super::fixture::{NAMESPACE, evidence};
+use crate::harness::objects::ConfigMap;
 use crate::harness::{Context, Report};
 use anyhow::{Context as _, Result, ensure};
+use serde::Deserialize;
 use serde_json::Value;
 use std::collections::BTreeMap;
 
@@ -53,16 +55,17 @@ pub fn run(context: &Context, clients: &Clients<'_>, report: &mut Report) {
     );
 }
 
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct Identity {
+    directory_ids: BTreeMap<String, String>,
+}
+
 /// Directory id of each controller in the ConfigMap `orders-identity`.
 fn identity(context: &Context) -> Result<BTreeMap<String, String>> {
-    let map = context.kubectl_json(&["-n", NAMESPACE, "get", "configmap", "orders-identity"])?;
-    let text = map
-        .pointer("/data/identity.json")
-        .and_then(Value::as_str)
-        .context("key identity.json")?;
-    let identity: Value = serde_json::from_str(text).context("parse identity.json")?;
-    let ids = identity.pointer("/directoryIds").context("directoryIds")?;
-    serde_json::from_value(ids.clone()).context("directoryIds by node id")
+    let map: ConfigMap = context.get(NAMESPACE, &["configmap", "orders-identity"])?;
+    let identity: Identity = serde_json::from_str(map.text("identity.json")?).context("parse identity.json")?;
+    Ok(identity.directory_ids)
 }
 
 /// Parses `CurrentVoters:  [{"id": 0, "directoryId": "…", "endpoints": […]}, …]`.

@@ -4,9 +4,9 @@
 use super::clients::Clients;
 use super::fixture::{CLUSTER, NAMESPACE, evidence};
 use super::{objects, setup};
-use crate::harness::{Context, Report, diagnosis};
+use crate::harness::objects::{Pvc, Secret};
+use crate::harness::{Context, Report};
 use anyhow::{Context as _, Result, bail, ensure};
-use serde_json::Value;
 use std::time::Duration;
 
 const RECORDS: usize = 300;
@@ -66,16 +66,11 @@ fn delete_and_return(context: &Context, clients: &Clients<'_>, report: &mut Repo
 }
 
 pub fn lasting(context: &Context) -> Result<Lasting> {
-    let text = |value: &Value, pointer: &str| {
-        let found = value.pointer(pointer).and_then(Value::as_str).map(str::to_owned);
-        found.with_context(|| format!("{pointer} is there"))
-    };
-    let certificate = |name: &str| {
-        let secret = context.kubectl_json(&["-n", NAMESPACE, "get", "secret", name])?;
-        text(&secret, "/data/ca.crt")
-    };
+    let status = setup::resource(context)?.status;
+    let certificate = |name: &str| context.get::<Secret>(NAMESPACE, &["secret", name])?.text("ca.crt");
+
     Ok(Lasting {
-        cluster_id: text(&setup::resource(context)?, "/status/clusterId")?,
+        cluster_id: status.cluster_id.context("the status has a cluster id")?,
         cluster_ca: certificate("orders-cluster-ca")?,
         clients_ca: certificate("orders-clients-ca")?,
         volumes: volumes(context)?,
@@ -84,13 +79,13 @@ pub fn lasting(context: &Context) -> Result<Lasting> {
 
 /// Names and uids of the cluster's PVCs. A PVC with the same name but another uid has another volume.
 fn volumes(context: &Context) -> Result<Vec<String>> {
-    let list = context.kubectl_json(&["-n", NAMESPACE, "get", "persistentvolumeclaims"])?;
-    let of_cluster = diagnosis::items(&list).iter().filter_map(|claim| {
-        let name = claim.pointer("/metadata/name").and_then(Value::as_str)?;
-        let uid = claim.pointer("/metadata/uid").and_then(Value::as_str)?;
-        name.starts_with("data-0-orders-").then(|| format!("{name} {uid}"))
-    });
-    let volumes: Vec<String> = of_cluster.collect();
+    let claims: Vec<Pvc> = context.list(NAMESPACE, &["persistentvolumeclaims"])?;
+    let volumes: Vec<String> = claims
+        .iter()
+        .filter(|claim| claim.metadata.name.starts_with("data-0-orders-"))
+        .map(|claim| format!("{} {}", claim.metadata.name, claim.metadata.uid))
+        .collect();
+
     ensure!(volumes.len() == 6, "{} claims: {volumes:?}", volumes.len());
     Ok(volumes)
 }

@@ -1,10 +1,10 @@
 //! Removes leftovers of earlier runs, and sets up the example cluster with its topic and users.
 
 use super::fixture::{CLUSTER, NAMESPACE, NAMESPACES, evidence};
-use crate::harness::{Context, diagnosis, install, resources};
+use crate::harness::objects::{Cluster, Resource};
+use crate::harness::{Context, install, resources};
 use anyhow::{Context as _, Result, bail};
 use local_cluster::paths;
-use serde_json::Value;
 use std::time::{Duration, Instant};
 
 /// Time limit for a cluster of this size to become ready.
@@ -46,8 +46,8 @@ pub fn example() -> Result<String> {
 }
 
 /// The current `ProductionKafka` resource.
-pub fn resource(context: &Context) -> Result<Value> {
-    context.kubectl_json(&["-n", NAMESPACE, "get", "pk", CLUSTER])
+pub fn resource(context: &Context) -> Result<Cluster> {
+    context.get(NAMESPACE, &["pk", CLUSTER])
 }
 
 /// Uses `kubectl wait`, which takes less CPU time than polling. It doesn't check the generation, so that is done
@@ -65,20 +65,19 @@ pub fn wait_ready(context: &Context) -> Result<()> {
     context.wait_until("the ProductionKafka is Ready", READY, || {
         let watched = context.kubectl(&watch);
         let resource = resource(context)?;
-        if watched.is_ok() && diagnosis::holds(&resource, "Ready") {
+        if watched.is_ok() && resource.holds("Ready") {
             return Ok(Some(()));
         }
-        bail!("{}", diagnosis::summary(&resource))
+        bail!("{}", resource.summary())
     })
 }
 
 /// Waits until all topics and users are ready.
 pub fn wait_topics_and_users(context: &Context) -> Result<()> {
     context.wait_until("topics and users are Ready", Duration::from_mins(2), || {
-        let list = context.kubectl_json(&["-n", NAMESPACE, "get", "pkt,pku"])?;
-        let mut waiting = diagnosis::items(&list).iter();
-        match waiting.find(|item| !diagnosis::holds(item, "Ready")) {
-            Some(item) => bail!("{}", diagnosis::summary(item)),
+        let all: Vec<Resource> = context.list(NAMESPACE, &["pkt,pku"])?;
+        match all.iter().find(|item| !item.holds("Ready")) {
+            Some(item) => bail!("{}", item.summary()),
             None => Ok(Some(())),
         }
     })

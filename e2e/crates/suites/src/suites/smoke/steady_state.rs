@@ -5,6 +5,7 @@ use super::clients::Clients;
 use super::fixture::evidence;
 use super::{metrics, setup};
 use crate::harness::audit::Entry;
+use crate::harness::objects::Cluster;
 use crate::harness::{Context, Report, install};
 use anyhow::{Result, ensure};
 use jiff::Timestamp;
@@ -117,8 +118,8 @@ fn unchanged(context: &Context, window: Duration) -> Result<()> {
 }
 
 /// Fields of the status that differ, with both values.
-fn changed(before: &Value, after: &Value) -> String {
-    let fields = |resource: &Value| resource.pointer("/status").and_then(Value::as_object).cloned();
+fn changed(before: &Cluster, after: &Cluster) -> String {
+    let fields = |resource: &Cluster| resource.json.get("status").and_then(Value::as_object).cloned();
     let [before, after] = [before, after].map(|resource| fields(resource).unwrap_or_default());
     let names: BTreeSet<&String> = before.keys().chain(after.keys()).collect();
     let differ = names.into_iter().filter(|name| before.get(*name) != after.get(*name));

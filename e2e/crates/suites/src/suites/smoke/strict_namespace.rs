@@ -3,11 +3,12 @@
 //! must restart a node. With `--full` it's upgraded, which restarts all of them.
 
 use super::fixture::evidence;
-use crate::harness::{Context, Report, diagnosis, resources};
+use crate::harness::objects::{Cluster, Pod};
+use crate::harness::{Context, Report, resources};
 use crate::suites::rolling_updates::fixture::{generation, is_settled};
 use anyhow::{Result, bail, ensure};
 use local_cluster::versions::DEFAULT_KAFKA;
-use serde_json::{Value, json};
+use serde_json::json;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -68,10 +69,12 @@ fn lives(context: &Context) -> Result<()> {
 
 fn upgrade(context: &Context) -> Result<()> {
     let before = pods(context)?;
+
     let patch = json!({"spec": {"version": DEFAULT_KAFKA}}).to_string();
     context.kubectl(&["-n", NAMESPACE, "patch", "pk", "strict", "--type=merge", "-p", &patch])?;
     let resource = settled(context, &before)?;
-    let version = resource.pointer("/status/kafkaVersion").and_then(Value::as_str);
+
+    let version = resource.status.kafka_version.as_deref();
     ensure!(version == Some(DEFAULT_KAFKA), "status.kafkaVersion: {version:?}");
     evidence(format!("upgraded to Kafka {DEFAULT_KAFKA}"));
     Ok(())
@@ -80,20 +83,19 @@ fn upgrade(context: &Context) -> Result<()> {
 /// Uids of the Kafka pods.
 fn pods(context: &Context) -> Result<BTreeSet<String>> {
     let selector = "productionkafka.dev/component=node";
-    let list = context.kubectl_json(&["-n", NAMESPACE, "get", "pods", "-l", selector])?;
-    let uid = |pod: &Value| pod.pointer("/metadata/uid")?.as_str().map(str::to_owned);
-    Ok(diagnosis::items(&list).iter().filter_map(uid).collect())
+    let pods: Vec<Pod> = context.list(NAMESPACE, &["pods", "-l", selector])?;
+    Ok(pods.into_iter().map(|pod| pod.metadata.uid).collect())
 }
 
 /// Waits until the pods with these uids are replaced and the cluster has settled.
-fn settled(context: &Context, before: &BTreeSet<String>) -> Result<Value> {
+fn settled(context: &Context, before: &BTreeSet<String>) -> Result<Cluster> {
     context.wait_until("the pods are replaced", ROLLED, || {
-        let resource = context.kubectl_json(&["-n", NAMESPACE, "get", "pk", "strict"])?;
+        let resource: Cluster = context.get(NAMESPACE, &["pk", "strict"])?;
         let pods = pods(context)?;
         if pods.len() == 3 && pods.is_disjoint(before) && is_settled(&resource, generation(&resource)) {
             return Ok(Some(resource));
         }
-        bail!("{}", diagnosis::summary(&resource))
+        bail!("{}", resource.summary())
     })
 }
 

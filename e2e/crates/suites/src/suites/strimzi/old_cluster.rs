@@ -7,6 +7,7 @@ use crate::harness::server::Server;
 use anyhow::Result;
 use local_cluster::cluster::containerd;
 use local_cluster::paths;
+use serde::Deserialize;
 use serde_json::{Value, json};
 
 pub const NAMESPACE: &str = "kafka";
@@ -171,9 +172,39 @@ pub fn run_kafka(pod: &Client<'_>, settings: &str, user: &str) -> Result<()> {
     .map(drop)
 }
 
+#[derive(Deserialize)]
+struct StrimziUser {
+    spec: UserSpec,
+}
+
+#[derive(Deserialize)]
+struct UserSpec {
+    authorization: Authorization,
+}
+
+#[derive(Deserialize)]
+struct Authorization {
+    acls: Vec<Acl>,
+}
+
+#[derive(Deserialize)]
+struct Acl {
+    resource: AclResource,
+    operations: Vec<String>,
+}
+
+#[derive(Deserialize)]
+struct AclResource {
+    #[serde(rename = "type")]
+    kind: String,
+    /// The cluster has no name.
+    #[serde(default)]
+    name: String,
+}
+
 /// Does what Strimzi does for the mirror's KafkaUser. It gets exactly the ACLs of that resource.
 pub fn create_user(context: &Context, pod: &Client<'_>) -> Result<()> {
-    let user = context.kubectl_json(&["-n", NAMESPACE, "get", &definition("KafkaUser"), MIRROR])?;
+    let user: StrimziUser = context.get(NAMESPACE, &[&definition("KafkaUser"), MIRROR])?;
     let status = json!({"status": {"secret": MIRROR}}).to_string();
     context.kubectl(&[
         "-n",
@@ -186,18 +217,20 @@ pub fn create_user(context: &Context, pod: &Client<'_>) -> Result<()> {
         &status,
     ])?;
 
-    let list = |value: Option<&Value>| value.and_then(Value::as_array).cloned().unwrap_or_default();
-    for acl in list(user.pointer("/spec/authorization/acls")) {
-        let [kind, name] = ["/resource/type", "/resource/name"].map(|path| acl.pointer(path).unwrap_or_default());
-        let operations: String = list(acl.get("operations"))
+    for acl in user.spec.authorization.acls {
+        let kind = acl.resource.kind;
+        let name = acl.resource.name;
+        let operations: String = acl
+            .operations
             .iter()
             .map(|operation| format!(" --operation {operation}"))
             .collect();
         pod.run(
             60,
-            &format!("{BIN}/kafka-acls.sh {LOCAL} --add --allow-principal User:{MIRROR} --{kind} {name}{operations}"),
+            &format!("{BIN}/kafka-acls.sh {LOCAL} --add --allow-principal User:{MIRROR} --{kind} '{name}'{operations}"),
         )?;
     }
+
     pod.run(60, &format!("{BIN}/kafka-configs.sh {LOCAL} --alter --user {MIRROR} --add-config 'SCRAM-SHA-512=[password=of-the-mirror]'"))?;
     context
         .kubectl(&[

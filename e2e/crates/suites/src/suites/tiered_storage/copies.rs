@@ -3,8 +3,9 @@
 use super::fixture::{FIRST_KAFKA, RESTART_TIMEOUT, SEGMENT_BYTES, TieredCluster, client, install_client, tuning};
 use super::storage_plugin::KEYS;
 use crate::harness::kafka_tools::Admin;
+use crate::harness::objects::{Resource, Secret};
+use crate::harness::resources;
 use crate::harness::server_pod::S3;
-use crate::harness::{diagnosis, resources};
 use crate::suites::incidents::fixture::{self as source, CLUSTER, TIMEOUT, broker_pool};
 use anyhow::{Result, ensure};
 use local_cluster::build::tiered_storage::IMAGE;
@@ -27,12 +28,8 @@ fn wait_condition(cluster: &TieredCluster<'_>, namespace: &str, object: &str, co
     cluster
         .context
         .wait_until(&format!("{object} is {condition}"), RESTART_TIMEOUT, || {
-            let resource = cluster.context.kubectl_json(&["-n", namespace, "get", object])?;
-            ensure!(
-                diagnosis::holds(&resource, condition),
-                "{}",
-                diagnosis::summary(&resource)
-            );
+            let resource: Resource = cluster.context.get(namespace, &[object])?;
+            ensure!(resource.holds(condition), "{}", resource.summary());
             Ok(Some(()))
         })
 }
@@ -72,12 +69,11 @@ fn mirror(cluster: &TieredCluster<'_>) -> Result<()> {
     apply(cluster, source::NAMESPACE, "KafkaUser", "mirror", &user)?;
     resources::wait_ready(context, source::NAMESPACE, "kafkauser/mirror", TIMEOUT)?;
 
-    let credentials = context.kubectl_json(&["-n", source::NAMESPACE, "get", "secret", "mirror-kafka-credentials"])?;
+    let credentials: Secret = context.get(source::NAMESPACE, &["secret", "mirror-kafka-credentials"])?;
     let metadata =
         json!({"name": "east", "namespace": NAMESPACE, "annotations": {"productionkafka.dev/credentials-of": "east"}});
     context.apply(
-        &json!({"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "data": credentials.get("data")})
-            .to_string(),
+        &json!({"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "data": credentials.data}).to_string(),
     )?;
 
     let servers = resources::secret_text(context, NAMESPACE, "east", "bootstrap.servers")?;

@@ -2,6 +2,7 @@
 
 use super::storage_plugin::StoragePlugin;
 use crate::harness::kafka_tools::Admin;
+use crate::harness::objects::Cluster;
 use crate::harness::server_pod::S3_WITH_TLS;
 use crate::harness::{Context, resources};
 use crate::suites::incidents::fixture::{CLUSTER, NAMESPACE, TIMEOUT, TestCluster, pod};
@@ -216,9 +217,9 @@ impl<'a> TieredCluster<'a> {
     pub fn wait_ready(&self) -> Result<()> {
         self.context.wait_until("the cluster has settled", RESTART_TIMEOUT, || {
             let resource = resources::wait_ready(self.context, NAMESPACE, "pk/orders", Duration::ZERO)?;
-            let is_current = resource.pointer("/status/observedGeneration") == resource.pointer("/metadata/generation");
-            let is_done = resource.pointer("/status/rollout").is_none();
-            ensure!(is_current && is_done, "{}", self.kafka.status("nextAction")?);
+            let cluster: Cluster = resource.into_kind()?;
+            let is_done = cluster.status.rollout.is_none();
+            ensure!(cluster.is_current() && is_done, "{}", self.kafka.status("nextAction")?);
             Ok(Some(()))
         })
     }

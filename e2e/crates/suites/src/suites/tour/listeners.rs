@@ -2,7 +2,7 @@
 //! Secret and with the one that they read before.
 
 use super::application::Application;
-use crate::harness::{Context, diagnosis};
+use crate::harness::Context;
 use crate::suites::rolling_updates::fixture::{ROLLED, change, is_settled, resource, say, wait};
 use anyhow::{Result, ensure};
 use serde_json::json;
@@ -17,7 +17,7 @@ pub fn other_port(context: &Context, application: &Application<'_>) -> Result<()
         &json!({"maintenance": {"paused": true}, "listeners": listeners}),
     )?;
     wait(context, "the restarts are paused", Duration::from_mins(1), |resource| {
-        resource.pointer("/status/rollout/phase") == Some(&json!("Paused"))
+        resource.status.rollout_phase() == Some("Paused")
     })?;
     ensure!(
         application.address()? == former,
@@ -39,7 +39,7 @@ pub fn other_port(context: &Context, application: &Application<'_>) -> Result<()
             ));
             return application.connect(&address);
         }
-        ensure!(begun.elapsed() < ROLLED, "{}", diagnosis::summary(&resource));
+        ensure!(begun.elapsed() < ROLLED, "{}", resource.summary());
         sleep(Duration::from_secs(2));
     }
 }

@@ -12,8 +12,9 @@ use super::certificates::external_ca;
 use super::rolling_updates::fixture::{CLUSTER, NAMESPACE, resource_to_apply, settled};
 use super::rolling_updates::{self, pod_history, released_operator, volumes};
 use super::{connect, disaster, mirror};
+use crate::harness::objects::Cluster;
 use crate::harness::suite::Suite;
-use crate::harness::{Context, Report, diagnosis, resources};
+use crate::harness::{Context, Report, resources};
 use anyhow::{Context as _, Result, ensure};
 use application::Application;
 use local_cluster::versions::{DEFAULT_KAFKA, LAST_RELEASE, SECOND_RELEASE, THIRD_RELEASE};
@@ -197,16 +198,16 @@ fn manifest(name: &str, has_stacked_cas: bool) -> Result<Value> {
 
 fn stacked_cas(context: &Context) -> Result<()> {
     let running = rolling_updates::fixture::resource(context)?;
-    let reason = diagnosis::condition(&running, "Secure").and_then(|secure| secure.get("reason"));
+    let reason = running.reason("Secure");
     ensure!(
-        reason == Some(&json!("StackedCertificateAuthorities")) && diagnosis::holds(&running, "Ready"),
+        reason == Some("StackedCertificateAuthorities") && running.holds("Ready"),
         "{}",
-        diagnosis::summary(&running)
+        running.summary()
     );
 
     context.apply(&manifest("second", true)?.to_string())?;
     context.wait_until("the new cluster is rejected", Duration::from_mins(1), || {
-        let second = context.kubectl_json(&["-n", NAMESPACE, "get", "pk", "second"])?;
+        let second: Cluster = context.get(NAMESPACE, &["pk", "second"])?;
         Ok(second.to_string().contains("isn't independent").then_some(()))
     })?;
 
@@ -245,10 +246,6 @@ fn decommission(context: &Context) -> Result<()> {
     context.wait_ready_pods(NAMESPACE, "productionkafka.dev/broker=true", 3, Duration::from_mins(2))?;
 
     let resource = rolling_updates::fixture::resource(context)?;
-    ensure!(
-        diagnosis::holds(&resource, "FullyReplicated"),
-        "{}",
-        diagnosis::summary(&resource)
-    );
+    ensure!(resource.holds("FullyReplicated"), "{}", resource.summary());
     Ok(())
 }

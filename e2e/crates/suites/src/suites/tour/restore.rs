@@ -3,7 +3,8 @@
 //! volume that has the records.
 
 use super::application::Application;
-use crate::harness::{Context, diagnosis};
+use crate::harness::Context;
+use crate::harness::objects::Pvc;
 use crate::suites::rolling_updates::fixture::{
     CLUSTER, NAMESPACE, ROLLED, change, generation, resource, settled, wait,
 };
@@ -17,7 +18,7 @@ pub fn unbound_claims(context: &Context, application: &Application<'_>) -> Resul
     let claims = claims_in_use(context)?;
     change(context, &json!({"maintenance": {"hibernated": true}}))?;
     let stopped = wait(context, "the cluster is hibernated", ROLLED, |resource| {
-        diagnosis::condition(resource, "Ready").and_then(|ready| ready.get("reason")) == Some(&json!("Hibernated"))
+        resource.reason("Ready") == Some("Hibernated")
     })?;
     context.kubectl(&["-n", NAMESPACE, "delete", "pk", CLUSTER, "--cascade=foreground"])?;
 
@@ -29,7 +30,7 @@ pub fn unbound_claims(context: &Context, application: &Application<'_>) -> Resul
     context.apply(&class.to_string())?;
     claims.iter().try_for_each(|claim| restore(context, claim))?;
 
-    let mut spec = stopped.get("spec").cloned().context("a spec")?;
+    let mut spec: Value = stopped.spec()?;
     *spec.pointer_mut("/maintenance/hibernated").context("hibernated")? = json!(false);
     let storage = spec
         .pointer_mut("/nodePools/1/storage/volumes")
@@ -38,6 +39,7 @@ pub fn unbound_claims(context: &Context, application: &Application<'_>) -> Resul
     let metadata = json!({"name": CLUSTER, "namespace": NAMESPACE});
     context.apply(&json!({"apiVersion": "productionkafka.dev/v1alpha1", "kind": "ProductionKafka", "metadata": metadata, "spec": spec}).to_string())?;
     settled(context, generation(&resource(context)?))?;
+
     let now = claims_in_use(context)?;
     ensure!(now == claims, "the brokers run on {now:?}, not on {claims:?}");
     application.has_its_records()
@@ -51,11 +53,8 @@ fn claims_in_use(context: &Context) -> Result<Vec<String>> {
 
 /// Replaces a PVC by an unbound one that selects the same volume.
 fn restore(context: &Context, name: &str) -> Result<()> {
-    let claim = context.kubectl_json(&["-n", NAMESPACE, "get", "pvc", name])?;
-    let volume = claim
-        .pointer("/spec/volumeName")
-        .and_then(Value::as_str)
-        .context("the PVC is bound")?;
+    let claim: Pvc = context.get(NAMESPACE, &["pvc", name])?;
+    let volume = claim.volume_name()?;
 
     let patch = |patch: Value| context.kubectl(&["patch", "pv", volume, "--type=merge", "-p", &patch.to_string()]);
     patch(json!({"metadata": {"labels": {"restores": name}}, "spec": {"persistentVolumeReclaimPolicy": "Retain"}}))?;
@@ -64,9 +63,9 @@ fn restore(context: &Context, name: &str) -> Result<()> {
 
     let restored = json!({
         "apiVersion": "v1", "kind": "PersistentVolumeClaim",
-        "metadata": {"name": name, "namespace": NAMESPACE, "labels": claim.pointer("/metadata/labels")},
+        "metadata": {"name": name, "namespace": NAMESPACE, "labels": claim.metadata.labels},
         "spec": {
-            "accessModes": ["ReadWriteOnce"], "storageClassName": CLASS, "resources": claim.pointer("/spec/resources"),
+            "accessModes": ["ReadWriteOnce"], "storageClassName": CLASS, "resources": claim.spec.resources,
             "selector": {"matchLabels": {"restores": name}},
         },
     });

@@ -1,6 +1,7 @@
 //! The well-behaved team: it repeatedly creates a topic, changes a password and restarts all nodes. Each step has a
 //! time limit.
 
+use crate::harness::objects::User;
 use crate::harness::{Context, resources};
 use crate::suites::certificates::fixture::{CLUSTER, NAMESPACE, ask, pods, say, settled, texts};
 use crate::suites::security::teams::object;
@@ -68,13 +69,15 @@ fn topic(context: &Context, round: usize) -> Result<()> {
 fn password(context: &Context) -> Result<()> {
     let secret = format!("{USER}-kafka-credentials");
     let before = texts(context, &secret)?;
+
     let rotation = json!({"request": jiff::Timestamp::now().to_string(), "overlap": "5s"});
     let spec = json!({"authentication": {"type": "ScramSha512", "rotation": rotation}});
     context.apply(&resource("KafkaUser", USER, &spec))?;
+
     context.wait_until("the password is another one", PASSWORD, || {
         let changed = texts(context, &secret)?.get("password") != before.get("password");
-        let user = context.kubectl_json(&["-n", NAMESPACE, "get", "pku", USER])?;
-        Ok((changed && user.pointer("/status/rotation").is_none()).then_some(()))
+        let user: User = context.get(NAMESPACE, &["pku", USER])?;
+        Ok((changed && user.status.rotation.is_none()).then_some(()))
     })
 }
 

@@ -10,7 +10,6 @@ mod inputs;
 use crate::harness::{Context, Report, install};
 use crate::suites::certificates::fixture::say;
 use anyhow::{Context as _, Result, anyhow, ensure};
-use serde_json::Value;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -71,8 +70,7 @@ impl Operator {
             return Err(anyhow!("{} pods of the operator", pods.len()));
         };
 
-        let uid = pod.pointer("/metadata/uid").and_then(Value::as_str).context("a uid")?;
-        let restarts = pod.pointer("/status/containerStatuses/0/restartCount");
+        let uid = pod.metadata.uid.as_str();
         let memory = |names: [&str; 2]| -> Result<u64> {
             let [unified, first] = names.map(|name| format!("-path '*/pod{uid}/{name}'"));
             let line = format!("cat $(find /sys/fs/cgroup {unified} -o {first})");
@@ -82,7 +80,7 @@ impl Operator {
 
         Ok(Self {
             uid: uid.to_owned(),
-            restarts: restarts.and_then(Value::as_u64).context("a number of restarts")?,
+            restarts: pod.restart_count().map(u64::from).context("a number of restarts")?,
             peak_mib: memory(["memory.peak", "memory.max_usage_in_bytes"])?,
             limit_mib: memory(["memory.max", "memory.limit_in_bytes"])?,
         })

@@ -2,6 +2,7 @@
 //! Kafka is ready.
 
 use super::{object_creation, process};
+use crate::harness::objects::Cluster;
 use crate::harness::{Context, Figures, RELEASE, install};
 use crate::suites::smoke::fixture::CLUSTER;
 use crate::suites::smoke::{objects, setup};
@@ -66,15 +67,18 @@ pub fn cluster(context: &Context, figures: &mut Figures) -> Result<()> {
 /// Divides the time into parts: pod creation and formatting, the start of Kafka, and the remaining time, which the
 /// operator takes. The pods' timestamps are exact to one second.
 fn parts(context: &Context, figures: &mut Figures, ready: f64) -> Result<()> {
-    let resource = context.kubectl_json(&["-n", super::super::fixture::NAMESPACE, "get", "pk", CLUSTER])?;
-    let asked = time(&resource, "/metadata/creationTimestamp")?;
+    let resource: Cluster = context.get(super::super::fixture::NAMESPACE, &["pk", CLUSTER])?;
+    let asked = resource.metadata.creation_timestamp;
     let mut created = Vec::new();
     let mut started = Vec::new();
     let mut served = Vec::new();
     for pod in objects::pods(context)? {
-        created.push(time(&pod, "/metadata/creationTimestamp")?);
-        started.push(time(&pod, "/status/containerStatuses/0/state/running/startedAt")?);
-        served.push(ready_since(&pod)?);
+        created.push(pod.metadata.creation_timestamp);
+        started.push(pod.running_since().context("a pod's container runs")?);
+        let since = pod
+            .condition("Ready")
+            .and_then(|condition| condition.last_transition_time);
+        served.push(since.context("a pod has the condition Ready")?);
     }
 
     let first_created = created.into_iter().min().context("a pod")?;
@@ -99,21 +103,4 @@ fn parts(context: &Context, figures: &mut Figures, ready: f64) -> Result<()> {
         "s",
     );
     Ok(())
-}
-
-fn ready_since(pod: &Value) -> Result<Timestamp> {
-    let conditions = pod.pointer("/status/conditions").and_then(Value::as_array);
-    let ready = conditions
-        .into_iter()
-        .flatten()
-        .find(|condition| condition.get("type") == Some(&"Ready".into()));
-    time(ready.context("a pod has the condition Ready")?, "/lastTransitionTime")
-}
-
-fn time(value: &Value, pointer: &str) -> Result<Timestamp> {
-    let text = value
-        .pointer(pointer)
-        .and_then(Value::as_str)
-        .with_context(|| format!("{pointer} is there"))?;
-    text.parse().with_context(|| format!("read the time {text}"))
 }
