@@ -3,6 +3,7 @@
 //!
 //! It calls kubectl, because a Kubernetes client library would add minutes of compiling to the first start.
 
+mod objects;
 mod plan;
 
 use std::io::{BufRead as _, BufReader};
@@ -19,6 +20,7 @@ use serde_json::{Value, json};
 use super::kubeconfig::kubectl_as;
 use super::spec::Spec;
 use crate::{build, exec};
+use objects::Object;
 use plan::{Action, Directory};
 
 const RETRY_INTERVAL: Duration = Duration::from_secs(2);
@@ -73,7 +75,7 @@ fn watch(command: &mut Command, sender: &SyncSender<()>) -> Result<()> {
 fn reconcile(spec: &Spec) -> Result<()> {
     #[derive(Deserialize)]
     struct List {
-        items: Vec<Value>,
+        items: Vec<Object>,
     }
 
     let listed = exec::output(kubectl(spec)?.args(["get", "pvc,pv,sc", "--all-namespaces", "--output=json"]))?;

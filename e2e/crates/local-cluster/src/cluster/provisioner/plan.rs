@@ -5,6 +5,8 @@ use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
 
+use super::objects::{Claim, Class, Object, Volume};
+
 const PROVISIONER: &str = "productionkafka.dev/directory";
 const PROVISIONED_BY: &str = "pv.kubernetes.io/provisioned-by";
 const REQUESTED_PROVISIONER: &str = "volume.kubernetes.io/storage-provisioner";
@@ -40,35 +42,35 @@ pub struct Directory<'a> {
 }
 
 /// `objects` are all PVCs, PersistentVolumes and StorageClasses. `folder` contains the directories.
-pub fn actions<'a>(objects: &'a [Value], folder: &Path) -> Vec<Action<'a>> {
+pub fn actions<'a>(objects: &'a [Object], folder: &Path) -> Vec<Action<'a>> {
     objects
         .iter()
-        .filter(|object| object.pointer("/metadata/deletionTimestamp").is_none())
-        .filter_map(|object| match text(object, "/kind")? {
-            "PersistentVolume" => deletion(object, folder),
-            "PersistentVolumeClaim" => match text(object, "/spec/volumeName") {
-                Some(volume) => expansion(object, find(objects, "PersistentVolume", volume)?, folder),
-                None => creation(object, objects, folder),
+        .filter_map(|object| match object {
+            Object::PersistentVolume(volume) if !volume.metadata.is_being_deleted() => deletion(volume, folder),
+            Object::PersistentVolumeClaim(claim) if !claim.metadata.is_being_deleted() => match &claim.spec.volume_name
+            {
+                Some(name) => expansion(claim, find_volume(objects, name)?, folder),
+                None => creation(claim, objects, folder),
             },
             _ => None,
         })
         .collect()
 }
 
-fn creation<'a>(claim: &'a Value, objects: &[Value], folder: &Path) -> Option<Action<'a>> {
-    let uid = text(claim, "/metadata/uid")?;
+fn creation<'a>(claim: &'a Claim, objects: &[Object], folder: &Path) -> Option<Action<'a>> {
+    let uid = claim.metadata.uid.as_deref()?;
     let name = format!("pvc-{uid}");
-    if annotation(claim, REQUESTED_PROVISIONER)? != PROVISIONER || find(objects, "PersistentVolume", &name).is_some() {
+    if claim.metadata.annotation(REQUESTED_PROVISIONER)? != PROVISIONER || find_volume(objects, &name).is_some() {
         return None;
     }
 
-    let node = annotation(claim, SELECTED_NODE)?;
-    let class_name = text(claim, "/spec/storageClassName")?;
-    let class = find(objects, "StorageClass", class_name)?;
+    let node = claim.metadata.annotation(SELECTED_NODE)?;
+    let class_name = claim.spec.storage_class_name.as_deref()?;
+    let class = find_class(objects, class_name)?;
     let directory = Directory {
         path: folder.join(&name),
-        size: text(claim, "/spec/resources/requests/storage")?,
-        is_bounded: text(class, "/parameters/bounded") == Some("true"),
+        size: claim.spec.resources.requests.storage.as_deref()?,
+        is_bounded: class.parameters.get("bounded").is_some_and(|value| value == "true"),
     };
 
     let on_node = json!({"key": "kubernetes.io/hostname", "operator": "In", "values": [node]});
@@ -81,9 +83,9 @@ fn creation<'a>(claim: &'a Value, objects: &[Value], folder: &Path) -> Option<Ac
         },
         "spec": {
             "storageClassName": class_name,
-            "persistentVolumeReclaimPolicy": class.get("reclaimPolicy"),
-            "accessModes": claim.pointer("/spec/accessModes"),
-            "volumeMode": claim.pointer("/spec/volumeMode"),
+            "persistentVolumeReclaimPolicy": class.reclaim_policy,
+            "accessModes": claim.spec.access_modes,
+            "volumeMode": claim.spec.volume_mode,
             "capacity": {"storage": directory.size},
             // The kubelet applies fsGroup to `local` volumes, but not to `hostPath`.
             "local": {"path": directory.path},
@@ -91,8 +93,8 @@ fn creation<'a>(claim: &'a Value, objects: &[Value], folder: &Path) -> Option<Ac
             "claimRef": {
                 "apiVersion": "v1",
                 "kind": "PersistentVolumeClaim",
-                "namespace": claim.pointer("/metadata/namespace"),
-                "name": claim.pointer("/metadata/name"),
+                "namespace": claim.metadata.namespace,
+                "name": claim.metadata.name,
                 "uid": uid,
             },
         },
@@ -100,10 +102,10 @@ fn creation<'a>(claim: &'a Value, objects: &[Value], folder: &Path) -> Option<Ac
     Some(Action::Create { directory, volume })
 }
 
-fn expansion<'a>(claim: &'a Value, volume: &'a Value, folder: &Path) -> Option<Action<'a>> {
-    let requested = text(claim, "/spec/resources/requests/storage")?;
-    let capacity = text(claim, "/status/capacity/storage")?;
-    if bytes(requested)? <= bytes(capacity)? || annotation(claim, REFUSE_EXPANSION).is_some() {
+fn expansion<'a>(claim: &'a Claim, volume: &'a Volume, folder: &Path) -> Option<Action<'a>> {
+    let requested = claim.spec.resources.requests.storage.as_deref()?;
+    let capacity = claim.status.capacity.storage.as_deref()?;
+    if bytes(requested)? <= bytes(capacity)? || claim.metadata.annotation(REFUSE_EXPANSION).is_some() {
         return None;
     }
 
@@ -111,30 +113,30 @@ fn expansion<'a>(claim: &'a Value, volume: &'a Value, folder: &Path) -> Option<A
         directory: Directory {
             path: provisioned_path(volume, folder)?,
             size: requested,
-            is_bounded: annotation(volume, BOUNDED) == Some("true"),
+            is_bounded: volume.metadata.annotation(BOUNDED) == Some("true"),
         },
-        volume: text(volume, "/metadata/name")?,
-        namespace: text(claim, "/metadata/namespace")?,
-        claim: text(claim, "/metadata/name")?,
+        volume: &volume.metadata.name,
+        namespace: claim.metadata.namespace.as_deref()?,
+        claim: &claim.metadata.name,
     })
 }
 
-fn deletion<'a>(volume: &'a Value, folder: &Path) -> Option<Action<'a>> {
-    let is_released = text(volume, "/status/phase")? == "Released";
-    if !is_released || text(volume, "/spec/persistentVolumeReclaimPolicy")? != "Delete" {
+fn deletion<'a>(volume: &'a Volume, folder: &Path) -> Option<Action<'a>> {
+    let is_released = volume.status.phase == "Released";
+    if !is_released || volume.spec.persistent_volume_reclaim_policy.as_deref()? != "Delete" {
         return None;
     }
 
     Some(Action::Delete {
         path: provisioned_path(volume, folder)?,
-        volume: text(volume, "/metadata/name")?,
+        volume: &volume.metadata.name,
     })
 }
 
 /// The directory of a volume that this provisioner created. It runs as root, so it touches nothing outside of `folder`.
-fn provisioned_path(volume: &Value, folder: &Path) -> Option<PathBuf> {
-    let path = Path::new(text(volume, "/spec/local/path")?);
-    let is_ours = annotation(volume, PROVISIONED_BY)? == PROVISIONER && path == folder.join(path.file_name()?);
+fn provisioned_path(volume: &Volume, folder: &Path) -> Option<PathBuf> {
+    let path = volume.spec.local.as_ref()?.path.as_path();
+    let is_ours = volume.metadata.annotation(PROVISIONED_BY)? == PROVISIONER && path == folder.join(path.file_name()?);
     is_ours.then(|| path.to_owned())
 }
 
@@ -159,23 +161,27 @@ pub fn bytes(quantity: &str) -> Option<u64> {
     number.checked_mul(unit)
 }
 
-fn find<'a>(objects: &'a [Value], kind: &str, name: &str) -> Option<&'a Value> {
-    objects
-        .iter()
-        .find(|object| text(object, "/kind") == Some(kind) && text(object, "/metadata/name") == Some(name))
+fn find_volume<'a>(objects: &'a [Object], name: &str) -> Option<&'a Volume> {
+    objects.iter().find_map(|object| match object {
+        Object::PersistentVolume(volume) if volume.metadata.name == name => Some(volume),
+        _ => None,
+    })
 }
 
-fn text<'a>(object: &'a Value, pointer: &str) -> Option<&'a str> {
-    object.pointer(pointer)?.as_str()
-}
-
-fn annotation<'a>(object: &'a Value, key: &str) -> Option<&'a str> {
-    object.pointer("/metadata/annotations")?.get(key)?.as_str()
+fn find_class<'a>(objects: &'a [Object], name: &str) -> Option<&'a Class> {
+    objects.iter().find_map(|object| match object {
+        Object::StorageClass(class) if class.metadata.name == name => Some(class),
+        _ => None,
+    })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn parse(object: Value) -> Object {
+        serde_json::from_value(object).unwrap()
+    }
 
     fn volume(phase: &str, policy: &str, path: &str) -> Value {
         json!({
@@ -195,7 +201,7 @@ mod tests {
             ("Released", "Delete", "/home/pvc-1", 0),
             ("Released", "Delete", "/volumes/..", 0),
         ] {
-            let objects = [volume(phase, policy, path)];
+            let objects = [volume(phase, policy, path)].map(parse);
             assert_eq!(actions(&objects, Path::new("/volumes")).len(), deletions, "{objects:?}");
         }
     }
@@ -209,7 +215,7 @@ mod tests {
                 "spec": {"volumeName": "pvc-1", "resources": {"requests": {"storage": requested}}},
                 "status": {"capacity": {"storage": "1Gi"}},
             });
-            let objects = [claim, volume("Bound", "Delete", "/volumes/pvc-1")];
+            let objects = [claim, volume("Bound", "Delete", "/volumes/pvc-1")].map(parse);
             assert_eq!(
                 actions(&objects, Path::new("/volumes")).len(),
                 expansions,
