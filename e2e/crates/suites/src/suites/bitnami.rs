@@ -53,6 +53,7 @@ fn migrate(plugin: &Plugin<'_>) -> Result<()> {
             &format!("{BIN}/kafka-console-consumer.sh {LOGIN} --group shop --from-beginning --max-messages {count}"),
         )
     };
+
     use_mechanism(&application, "SCRAM-SHA-256")?;
     produce("1 4")?;
     consume(2)?;
@@ -63,6 +64,7 @@ fn migrate(plugin: &Plugin<'_>) -> Result<()> {
     {
         std::fs::write(plugin.folder().join(file), manifest)?;
     }
+
     for line in documented::all_commands(GUIDE) {
         if line.starts_with("kafka-configs.sh") {
             application.run(60, &format!("cd /tmp; {BIN}/{line}"))?;

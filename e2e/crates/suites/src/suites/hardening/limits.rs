@@ -151,6 +151,7 @@ pub fn of_roles(plugin: &Plugin<'_>) -> Result<()> {
     let anonymous =
         json!({"roles": [producer("allowed"), producer("not-created")], "createTopics": [topic("allowed")]});
     let patch = json!({"spec": {"security": {"authorization": {"anonymous": anonymous}}}});
+
     let words = [
         "-n",
         NAMESPACE,

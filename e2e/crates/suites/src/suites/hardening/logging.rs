@@ -23,6 +23,7 @@ pub fn ends_after_a_kill(plugin: &Plugin<'_>) -> Result<()> {
         .shell(&format!("echo $$ > pid; {line} > /dev/null 2>&1"))?
         .spawn()?;
     let began = wait_for_logging(plugin, true);
+
     plugin.sh("kill -9 $(cat pid)")?;
     command.wait()?;
     began?;
@@ -45,6 +46,7 @@ pub fn suggests_what_tools_need(plugin: &Plugin<'_>, tools: &Client<'_>) -> Resu
             &format!("echo 1 | {BIN}/kafka-{name}.sh --bootstrap-server {ADDRESS} {flags}"),
         )
     };
+
     let access = format!("exec productionkafka access orders-pk -n {NAMESPACE} --duration 5m --suggest");
     let mut command = plugin
         .shell(&format!("echo $$ > pid; {access} > suggested 2>&1"))?
@@ -94,15 +96,18 @@ pub fn measure(plugin: &Plugin<'_>, pod: &Client<'_>) -> Result<()> {
                 "{BIN}/kafka-producer-perf-test.sh --bootstrap-server {ADDRESS} --topic load --throughput -1 {flags}"
             ),
         )?;
+
         let last = output.lines().last().and_then(|line| line.split(", ").nth(1));
         let number = last.and_then(|rate| rate.split(' ').next()).context(output.clone())?;
         Ok(number.parse()?)
     };
+
     let rates = || -> Result<[f64; 2]> {
         let single = rate("--num-records 8000 --record-size 100 --command-property batch.size=0")?;
         let batched = rate("--num-records 400000 --record-size 100 --command-property linger.ms=5")?;
         Ok([single, batched])
     };
+
     let log_until = |time: &str, logs: bool| {
         plugin.sh(&format!(
             "kubectl -n {NAMESPACE} annotate --overwrite {CLUSTER} productionkafka.dev/audit-until={time}"
@@ -113,8 +118,10 @@ pub fn measure(plugin: &Plugin<'_>, pod: &Client<'_>) -> Result<()> {
     // The first round warms the brokers up.
     rates()?;
     let before = rates()?;
+
     log_until("2100-01-01T00:00:00Z", true)?;
     let during = rates()?;
+
     log_until("2000-01-01T00:00:00Z", false)?;
     let after = rates()?;
 

@@ -54,6 +54,7 @@ fn run(context: &Context) -> Result<Report> {
 fn tests(context: &Context, report: &mut Report) -> Result<()> {
     install::operator(context, "")?;
     context.restricted_namespace(NAMESPACE)?;
+
     let plugin = &Plugin::install(context, NAMESPACE)?;
     let shop = &Shop::new(context);
     let _old = old_cluster::start_stand_in(plugin, "open.yaml", "open.properties")?;
@@ -157,6 +158,7 @@ fn copy(plugin: &Plugin<'_>, shop: &Shop<'_>) -> Result<()> {
             listeners.push(with_one_exception("tls", 9097, "Enabled", "None"));
         }
     })?;
+
     follow(plugin, strimzi::guide::GUIDE, "## Copy the cluster")?;
     strimzi::guide::wait_for_checks(plugin)
 }

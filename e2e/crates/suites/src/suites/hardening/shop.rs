@@ -174,6 +174,7 @@ impl<'a> Shop<'a> {
             let found: BTreeSet<&str> = text.lines().collect();
             let written = self.written.borrow().get(name).cloned().unwrap_or_default();
             let lost = written.iter().filter(|value| !found.contains(value.as_str())).count();
+
             println!(
                 "          {name}: {lost} of {} acknowledged records are lost",
                 written.len()

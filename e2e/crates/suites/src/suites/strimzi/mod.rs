@@ -33,6 +33,7 @@ fn run(context: &Context) -> Result<Report> {
     }
 
     let plugin = &prepare(context)?;
+
     report.test("the API server accepts what becomes of an older installation", || {
         let import = format!(
             "import strimzi -f '{}/e2e/inputs/strimzi/legacy.yaml' > legacy.yaml",
@@ -41,11 +42,13 @@ fn run(context: &Context) -> Result<Report> {
         plugin.expect(&import, 3, &["not converted: KafkaBridge"])?;
         plugin.sh("kubectl apply --dry-run=server -f legacy.yaml").map(drop)
     });
+
     report.test("commands read a folder, impersonate, and name what is missing", || {
         plugin.sh(&format!(
             "mkdir folder; cp '{}/e2e/inputs/strimzi/running.yaml' folder",
             paths::repository().display()
         ))?;
+
         plugin.expect("import strimzi -f folder", 0, &["kind: ProductionKafka"])?;
         plugin.expect(
             "import strimzi -f folder --exceptions-until 2020-03-31",
@@ -57,6 +60,7 @@ fn run(context: &Context) -> Result<Report> {
             .expect("mirror status none --as nobody", 1, &["User \"nobody\" cannot get"])
             .map(drop)
     });
+
     migrate(plugin, &mut report)?;
 
     if report.failed.is_empty() {
@@ -110,6 +114,7 @@ fn migrate(plugin: &Plugin<'_>, report: &mut Report) -> Result<()> {
     report.test("producers that nobody has stopped write to the new cluster", || {
         applications.wait_for_writes()
     });
+
     applications.stop()?;
     report.test("every acknowledged record is there once", || {
         applications.have_lost_nothing()
@@ -132,6 +137,7 @@ fn bench(context: &Context) -> Result<Vec<Measurement>> {
     let plugin = &prepare(context)?;
     let stand_in = old_cluster::start(plugin)?;
     let mut applications = Applications::prepare(plugin)?;
+
     guide::copy(plugin, stand_in.as_ref())?;
     applications.start()?;
 

@@ -89,6 +89,7 @@ fn start_real(plugin: &Plugin<'_>, folder: &str) -> Result<()> {
     let kubectl = format!("kubectl -n {NAMESPACE}");
     plugin.sh(&format!("{kubectl} apply --server-side -f '{folder}/install'"))?;
     plugin.sh("kubectl wait --for=condition=Established crd --all")?;
+
     plugin.sh(&format!(
         "sed '/ version:/d; s/cpu: 0.05/cpu: 50m/' '{}' | {kubectl} apply -f -",
         input("running.yaml")
@@ -135,6 +136,7 @@ fn add_node_port_and_transactions(plugin: &Plugin<'_>) -> Result<()> {
 pub fn start_stand_in<'a>(plugin: &Plugin<'a>, resources: &str, settings: &str) -> Result<StandIn<'a>> {
     let script = input("stand-in.sh");
     let kubectl = format!("kubectl -n {NAMESPACE}");
+
     define_kinds(plugin.context)?;
     plugin.sh(&format!("{kubectl} apply -f '{}'", input(resources)))?;
     plugin.sh(&format!("PASSWORD={PASSWORD} sh '{script}' secrets"))?;

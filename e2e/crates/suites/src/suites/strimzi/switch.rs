@@ -137,6 +137,7 @@ pub fn removes_strimzi(plugin: &Plugin<'_>, applications: &Applications<'_>) -> 
             ensure!(text("audit", "ca.crt")?.trim() == text("orders-cluster-ca-cert", "ca.crt")?.trim());
             text("audit", "user.password").map(Some)
         })?;
+
     ensure!(text("billing", "password")? == applications.password);
     ensure!(text("billing", "sasl.jaas.config")?.contains(&applications.password));
 

@@ -53,6 +53,7 @@ fn start_target<'a>(cluster: &TieredCluster<'a>) -> Result<Admin<'a>> {
         "tieredStorage": storage,
         "version": FIRST_KAFKA,
     });
+
     apply(cluster, NAMESPACE, "ProductionKafka", CLUSTER, &spec)?;
     resources::wait_ready(context, NAMESPACE, "pk/orders", 2 * TIMEOUT)?;
 
@@ -125,6 +126,7 @@ pub fn mirror_and_restore(cluster: &TieredCluster<'_>) -> Result<()> {
     let target = start_target(cluster)?;
     mirror(cluster)?;
     client(&target, "read", "east.large", &RECORDS.to_string())?;
+
     back_up_and_restore(cluster)?;
     client(&target, "read", TOPIC, &RECORDS.to_string())?;
 

@@ -101,6 +101,7 @@ pub fn switch_off(cluster: &TieredCluster<'_>) -> Result<()> {
             cluster.delete_topic(topic)?;
         }
     }
+
     cluster.apply_topic(
         HISTORY,
         3,

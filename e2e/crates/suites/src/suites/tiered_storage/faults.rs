@@ -139,6 +139,7 @@ pub fn outage(cluster: &TieredCluster<'_>) -> Result<()> {
             if cluster.context.full {
                 std::thread::sleep(Duration::from_mins(10).saturating_sub(begun.elapsed()));
             }
+
             kafka.wait_status("conditions[?(@.type==\"Ready\")].status", "True")?;
             kafka.wait_status("tieredStorage", "hoursUntilFull")?;
             diagnose(cluster)?;

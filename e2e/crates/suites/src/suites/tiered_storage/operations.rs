@@ -30,6 +30,7 @@ fn refill(cluster: &TieredCluster<'_>, topic: &str) -> Result<f64> {
     let kafka = &cluster.kafka;
     let uid = kafka.pod_uid(LOST)?;
     let expected = cluster.local_bytes(100, topic)?;
+
     let lost_at = Instant::now();
     kafka.lose_volumes(LOST, &[0])?;
     kafka.wait_replaced(LOST, &uid)?;
@@ -53,6 +54,7 @@ fn refill(cluster: &TieredCluster<'_>, topic: &str) -> Result<f64> {
             );
             Ok(Some(()))
         })?;
+
     let seconds = begun.elapsed().as_secs_f64();
     println!(
         "          {topic}: copied in {seconds:.0} s, {} s after the loss",
@@ -128,6 +130,7 @@ pub fn write_segments(cluster: &TieredCluster<'_>) -> Result<()> {
             ensure!(objects >= 2 * count, "{objects} objects");
             Ok((cluster.local_bytes(100, SEGMENTS)? == 0).then_some(()))
         })?;
+
     println!(
         "          {count} segments were written and uploaded in {} s",
         begun.elapsed().as_secs()
@@ -157,6 +160,7 @@ pub fn upgrade(cluster: &TieredCluster<'_>) -> Result<()> {
 
             let selector = format!("statefulset.kubernetes.io/pod-name={}", pod(broker));
             cluster.context.wait_ready_pods(NAMESPACE, &selector, 1, TIMEOUT)?;
+
             // It fails for replicas that aren't in sync yet.
             let _ = cluster.kafka.admin.tool(
                 "kafka-leader-election.sh",
@@ -184,6 +188,7 @@ pub fn drain(cluster: &TieredCluster<'_>) -> Result<()> {
         "kafka-reassign-partitions.sh",
         "--execute --reassignment-json-file /tmp/moves.json",
     )?;
+
     cluster.context.wait_until("broker 102 has no history", TIMEOUT, || {
         Ok((cluster.local_bytes(102, HISTORY)? == 0).then_some(()))
     })?;

@@ -22,6 +22,7 @@ pub fn switch_on(cluster: &TieredCluster<'_>) -> Result<()> {
         cluster.apply_topic(HISTORY, 3, &tiered_config())?;
         cluster.wait_restarted(&before, before.len())
     })?;
+
     cluster.client("read", "load", written)?;
     println!("          {written} records were written meanwhile, and read once");
 

@@ -134,6 +134,7 @@ fn start_bucket(context: &Context) -> Result<String> {
 
     let key = KeyPair::generate()?;
     let certificate = CertificateParams::new([bucket_host()])?.signed_by(&key, &ca)?;
+
     let folder = tempfile::tempdir()?;
     let file = folder.path().join("tls.pem");
     std::fs::write(&file, certificate.pem() + &key.serialize_pem())?;
