@@ -3,7 +3,8 @@
 
 use super::offline::{self, OfflineError, Source};
 use super::output;
-use crate::planner::capacity::{Estimate, Figure, Supply, Unit, estimate};
+use crate::model::Cluster;
+use crate::planner::capacity::{Estimate, Figure, Supply, Unit, estimate, expected_disk_percent};
 use crate::runtime::telemetry::print_error;
 use serde_json::{Value, json};
 use std::fmt::Write as _;
@@ -38,15 +39,45 @@ enum CapacityError {
     NoWorkload,
 }
 
+struct Report {
+    estimate: Estimate,
+    expected_disk_percent: Option<u64>,
+    disk_warning_percent: u64,
+}
+
+impl Report {
+    fn of(cluster: &Cluster) -> Result<Self, CapacityError> {
+        let workload = cluster.workload.ok_or(CapacityError::NoWorkload)?;
+        let supply = Supply::of(cluster);
+
+        Ok(Self {
+            estimate: estimate(&workload, &supply),
+            expected_disk_percent: expected_disk_percent(&workload, &supply),
+            disk_warning_percent: u64::from(cluster.thresholds.disk_warning_percent.unsigned_abs()),
+        })
+    }
+
+    /// Volumes that are large enough can still be so full that their alert never ends.
+    fn warning(&self) -> Option<String> {
+        let threshold = self.disk_warning_percent;
+        (self.expected_disk_percent? > threshold).then(|| {
+            format!(
+                "the expected disk usage is above monitoring.thresholds.diskWarningPercent ({threshold} %), so the \
+                 alert KafkaDiskFilling would fire: enlarge the volumes, add brokers, or shorten the retention"
+            )
+        })
+    }
+}
+
 pub fn run(args: &Args) -> ExitCode {
     match calculated(args) {
-        Ok(estimate) => {
+        Ok(report) => {
             match args.output {
-                Output::Table => output::print(table(&estimate)),
-                Output::Json => output::print(format_args!("{:#}\n", document(&estimate))),
+                Output::Table => output::print(table(&report)),
+                Output::Json => output::print(format_args!("{:#}\n", document(&report))),
             }
 
-            if estimate.suffices() {
+            if report.estimate.suffices() {
                 ExitCode::SUCCESS
             } else {
                 ExitCode::from(3)
@@ -59,14 +90,12 @@ pub fn run(args: &Args) -> ExitCode {
     }
 }
 
-fn calculated(args: &Args) -> Result<Estimate, CapacityError> {
-    let cluster = offline::cluster(&args.source)?;
-    let workload = cluster.workload.ok_or(CapacityError::NoWorkload)?;
-    Ok(estimate(&workload, &Supply::of(&cluster)))
+fn calculated(args: &Args) -> Result<Report, CapacityError> {
+    Report::of(&offline::cluster(&args.source)?)
 }
 
-/// One line for each number, and a last line with everything that isn't sufficient.
-fn table(estimate: &Estimate) -> String {
+/// One line for each number, the expected disk usage, and a last line with everything that isn't sufficient.
+fn table(report: &Report) -> String {
     let row = |figure: &Figure| {
         let offered = figure.offered.map(|offered| figure.text(offered)).unwrap_or_default();
         let verdict = match figure.offered {
@@ -81,19 +110,27 @@ fn table(estimate: &Estimate) -> String {
     };
 
     let mut text = format!("{:<33} {:>14} {:>14}  {:<8} HOW\n", "WHAT", "NEEDED", "THERE", "");
-    text.extend(estimate.0.iter().map(row));
+    text.extend(report.estimate.0.iter().map(row));
+    text.push('\n');
 
-    let shortages = estimate.shortages();
+    if let Some(percent) = report.expected_disk_percent {
+        let _ = writeln!(text, "expected disk usage: {percent} %");
+    }
+    if let Some(warning) = report.warning() {
+        let _ = writeln!(text, "warning: {warning}");
+    }
+
+    let shortages = report.estimate.shortages();
     let verdict = if shortages.is_empty() {
         "the cluster is large enough".to_owned()
     } else {
         format!("the cluster is too small: {}", shortages.join("; "))
     };
-    let _ = writeln!(text, "\n{verdict}");
+    let _ = writeln!(text, "{verdict}");
     text
 }
 
-fn document(estimate: &Estimate) -> Value {
+fn document(report: &Report) -> Value {
     let figure_json = |figure: &Figure| {
         let unit = match figure.unit {
             Unit::Bytes => "bytes",
@@ -111,8 +148,10 @@ fn document(estimate: &Estimate) -> Value {
     };
 
     json!({
-        "sufficient": estimate.suffices(),
-        "figures": estimate.0.iter().map(figure_json).collect::<Vec<_>>(),
+        "sufficient": report.estimate.suffices(),
+        "expectedDiskPercent": report.expected_disk_percent,
+        "warnings": Vec::from_iter(report.warning()),
+        "figures": report.estimate.0.iter().map(figure_json).collect::<Vec<_>>(),
     })
 }
 
@@ -121,10 +160,32 @@ mod tests {
     use super::*;
     use std::path::Path;
 
-    fn example() -> Estimate {
+    fn example_cluster() -> Cluster {
         let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("examples/capacity.yaml");
-        let cluster = offline::of_path(&path).unwrap();
-        estimate(&cluster.workload.unwrap(), &Supply::of(&cluster))
+        offline::of_path(&path).unwrap()
+    }
+
+    fn example() -> Report {
+        Report::of(&example_cluster()).unwrap()
+    }
+
+    #[test]
+    fn disk_usage_above_the_alert_threshold_is_a_warning_and_no_shortage() {
+        for (threshold, warnings) in [(70, 0), (58, 0), (57, 1)] {
+            let mut cluster = example_cluster();
+            cluster.thresholds.disk_warning_percent = threshold;
+
+            let report = Report::of(&cluster).unwrap();
+            let text = table(&report);
+            let document = document(&report);
+
+            // 1 857 945 600 000 B of records and 36 GiB of open segments are 57.5 % of 3 TiB.
+            assert!(text.contains("expected disk usage: 58 %"), "{text}");
+            assert_eq!(document["expectedDiskPercent"], 58);
+            assert_eq!(text.matches("warning: ").count(), warnings, "{text}");
+            assert_eq!(document["warnings"].as_array().unwrap().len(), warnings);
+            assert!(report.estimate.suffices());
+        }
     }
 
     #[test]

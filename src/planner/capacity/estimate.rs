@@ -98,6 +98,23 @@ pub fn estimate(workload: &Workload, supply: &Supply) -> Estimate {
     Estimate(figures.chain(totals.bucket()).chain(brokers).chain(rest).collect())
 }
 
+/// How full the workload makes the volumes of the smallest broker, in percent and rounded up. The headroom doesn't
+/// count, because nothing is written to it. `None` if there are no volumes.
+pub(crate) fn expected_disk_percent(workload: &Workload, supply: &Supply) -> Option<u64> {
+    let Bytes(offered) = supply.disk * supply.brokers;
+    if offered == 0 {
+        return None;
+    }
+
+    let without_headroom = Workload {
+        headroom: 0,
+        ..*workload
+    };
+    let used = Totals::new(&without_headroom, supply).disk().needed;
+    let percent = (u128::from(used) * 100).div_ceil(u128::from(offered));
+    Some(u64::try_from(percent).unwrap_or(u64::MAX))
+}
+
 /// Values that several numbers use.
 struct Totals<'a> {
     workload: &'a Workload,

@@ -16,6 +16,7 @@ pub mod trend;
 pub mod units;
 mod usage;
 
+pub(crate) use estimate::expected_disk_percent;
 pub use estimate::{Estimate, Figure, Unit, estimate};
 pub use forecast::Forecast;
 #[expect(deprecated, reason = "a released path")]
