@@ -8,8 +8,11 @@ const INTRODUCTION: &str = "# Commands
 <!-- `make crds` generates this page from the definition of the command line. -->
 
 `productionkafka` and `kubectl productionkafka` are the same program ([install it](kubectl-plugin.md#install)). Each command that
-connects to Kubernetes also takes `-n`, `--context` and `--kubeconfig`, as kubectl does.
+connects to Kubernetes also takes `-n`, `--context`, `--kubeconfig`, `--as` and `--as-group`, as kubectl does.
 ";
+
+/// Ids of the arguments that the introduction names for all commands.
+const KUBECTL_ARGUMENTS: [&str; 5] = ["namespace", "context", "kubeconfig", "as_user", "as_group"];
 
 pub fn markdown(mut root: Command) -> String {
     root = root.disable_help_subcommand(true).disable_help_flag(true);
@@ -35,9 +38,9 @@ fn section(command: &Command, parent: &Command, path: &str) -> String {
     let connects_to_kubernetes = command
         .get_arguments()
         .any(|argument| argument.get_id() == "kubeconfig");
-    let own_arguments = command.get_arguments().filter(|argument| {
-        !connects_to_kubernetes || !matches!(argument.get_id().as_str(), "namespace" | "context" | "kubeconfig")
-    });
+    let own_arguments = command
+        .get_arguments()
+        .filter(|argument| !connects_to_kubernetes || !KUBECTL_ARGUMENTS.contains(&argument.get_id().as_str()));
     let rows: String = own_arguments.map(row).collect();
 
     let mut after_help = command

@@ -12,6 +12,15 @@ fn the_page_of_commands_is_generated() {
 }
 
 #[test]
+fn the_flags_for_impersonation_have_no_rows() {
+    let page = command_reference::markdown(command());
+    for flag in ["--as", "--as-group"] {
+        assert!(page.contains(&format!("`{flag}`")), "{flag}");
+        assert!(!page.contains(&format!("| `{flag} <")), "{flag}");
+    }
+}
+
+#[test]
 fn every_command_with_a_result_prints_json() {
     let page = command_reference::markdown(command());
     let without_json = page.split("\n## ").skip(1).filter(|section| {
