@@ -1,8 +1,8 @@
 //! Broker settings of each tuning profile, with the reason for each. They're calculated from the CPU cores of the
 //! smallest broker: the settings are cluster-wide, so they must not be too much for any broker.
 //!
-//! A profile sets only what differs from Kafka's defaults. The exception is `Reference`, which follows a published
-//! checklist exactly. This module must not know how a setting reaches a broker: `dynamic_config` knows which settings
+//! A profile sets only what differs from Kafka's defaults. The exception is `Reference`, which has fixed values for
+//! brokers of any size. This module must not know how a setting reaches a broker: `dynamic_config` knows which settings
 //! need no restart.
 
 use crate::api::Profile;
@@ -38,22 +38,22 @@ const REASONS: [(&str, &str); 10] = [
     ),
     (
         "socket.send.buffer.bytes",
-        "-1 lets the kernel size it, which fills links between zones; 102400 is the checklist's and Kafka's own",
+        "-1 lets the kernel size it, which fills links between zones; 102400 is Kafka's default",
     ),
     (
         "socket.receive.buffer.bytes",
-        "-1 lets the kernel size it, which fills links between zones; 102400 is the checklist's and Kafka's own",
+        "-1 lets the kernel size it, which fills links between zones; 102400 is Kafka's default",
     ),
     (
         "replica.socket.receive.buffer.bytes",
         "-1 lets the kernel size it: followers in another zone keep up",
     ),
-    ("log.segment.bytes", "the checklist's and Kafka's own"),
+    ("log.segment.bytes", "the profile Reference pins Kafka's default"),
     (
         "log.flush.interval.messages",
-        "the checklist's; each flush holds up appends to its log",
+        "fixed by the profile Reference; each flush holds up appends to its log",
     ),
-    ("log.flush.interval.ms", "the checklist's"),
+    ("log.flush.interval.ms", "fixed by the profile Reference"),
     (
         "log.flush.scheduler.interval.ms",
         "without it nothing looks at log.flush.interval.ms",
@@ -114,7 +114,7 @@ fn threads(size: BrokerSize, most: (u64, u64, u64), per_fetcher: u64) -> BTreeMa
         .collect()
 }
 
-/// The checklist's numbers, whatever the size of the broker. Its two flush settings have no effect without a third
+/// The same values, whatever the size of the broker. The two flush settings have no effect without a third
 /// one, and all three are set only if the user has accepted their cost.
 fn reference(size: BrokerSize) -> BTreeMap<String, String> {
     let always = [

@@ -101,36 +101,40 @@ const LATENCY: [ClientSetting; 4] = [
     both("fetch.min.bytes", "1", "a record is answered as soon as it is there"),
 ];
 
-/// The checklist's numbers for producers and consumers.
+/// Fixed values for producers and consumers.
 const REFERENCE: [ClientSetting; 12] = [
     LZ4,
-    both("batch.size", "32768", "the checklist's: 32 KiB"),
-    linger("10", "the checklist's"),
-    java("buffer.memory", "67108864", "the checklist's: 64 MiB"),
-    both("retries", "2147483647", "the checklist's: until delivery.timeout.ms"),
+    both("batch.size", "32768", "fixed by the profile: 32 KiB"),
+    linger("10", "fixed by the profile"),
+    java("buffer.memory", "67108864", "fixed by the profile: 64 MiB"),
+    both(
+        "retries",
+        "2147483647",
+        "fixed by the profile: until delivery.timeout.ms",
+    ),
     both(
         "max.in.flight.requests.per.connection",
         "5",
-        "the checklist's; in order all the same, as producers are idempotent",
+        "fixed by the profile; in order all the same, as producers are idempotent",
     ),
-    both("fetch.min.bytes", "1024", "the checklist's"),
+    both("fetch.min.bytes", "1024", "fixed by the profile"),
     each(
         ("fetch.max.wait.ms", "500"),
         ("fetch.wait.max.ms", "500"),
-        "the checklist's",
+        "fixed by the profile",
     ),
-    java("max.poll.records", "500", "the checklist's"),
+    java("max.poll.records", "500", "fixed by the profile"),
     both(
         "session.timeout.ms",
         "30000",
-        "the checklist's; not with group.protocol=consumer",
+        "fixed by the profile; not with group.protocol=consumer",
     ),
     both(
         "heartbeat.interval.ms",
         "10000",
-        "the checklist's; not with group.protocol=consumer",
+        "fixed by the profile; not with group.protocol=consumer",
     ),
-    both("auto.commit.interval.ms", "5000", "the checklist's"),
+    both("auto.commit.interval.ms", "5000", "fixed by the profile"),
 ];
 
 /// All settings of a profile, including the guarantees that every profile has.

@@ -9,8 +9,8 @@ const MIB: u64 = 1 << 20;
 const GIB: u64 = 1 << 30;
 const TIB: u64 = 1 << 40;
 
-/// The example of a published checklist: 1000 records/s of 1 KiB, kept for a week in three copies.
-fn checklist() -> Workload {
+/// The example of docs/capacity.md: 1000 records/s of 1 KiB, kept for a week in three copies.
+fn one_week() -> Workload {
     Workload {
         messages_per_second: 1_000,
         message_bytes: KIB,
@@ -45,12 +45,12 @@ fn needed(workload: &Workload, supply: &Supply) -> impl Fn(&str) -> u64 + use<> 
 }
 
 #[test]
-fn the_example_of_the_checklist_needs_three_brokers() {
-    let need = needed(&checklist(), &three());
+fn the_example_of_the_manual_needs_three_brokers() {
+    let need = needed(&one_week(), &three());
 
     // 1000 × 1024 = 1 024 000 B/s
     assert_eq!(need("ingress"), 1_024_000);
-    // 1 024 000 × 604 800 × 3 = 1 857 945 600 000 (the checklist has 1 858 060 800 000, which is wrong);
+    // 1 024 000 × 604 800 × 3 = 1 857 945 600 000;
     // + 20 % = 2 229 534 720 000. The partition has three replicas, each with an open segment of 1 GiB.
     assert_eq!(need("disk"), 2_229_534_720_000 + 3 * GIB);
     // 2 232 755 945 472 ÷ 1 099 511 627 776 = 2.03
@@ -66,7 +66,7 @@ fn brokers_follow_from_the_tightest_limit_with_one_lost() {
         messages_per_second: 100_000,
         consumer_groups: 4,
         retention: Duration::from_secs(3_600),
-        ..checklist()
+        ..one_week()
     };
     let supply = Supply {
         disk_rate: Some(Rate(200 * MIB)),
@@ -96,7 +96,7 @@ fn partitions_follow_from_the_slower_side() {
         producer_partition: Some(5_000_000),
         consumer_partition: Some(2_000_000),
         partitions: Some(4),
-        ..checklist()
+        ..one_week()
     };
 
     let all = estimate(&workload, &three());
@@ -110,7 +110,7 @@ fn partitions_follow_from_the_slower_side() {
 fn files_and_maps_follow_from_segments() {
     let workload = Workload {
         partitions: Some(9_000),
-        ..checklist()
+        ..one_week()
     };
 
     let need = needed(&workload, &three());
@@ -153,7 +153,7 @@ fn nothing_divides_by_zero_or_overflows() {
         connections: 0,
     };
 
-    for (workload, supply) in [(largest, three()), (largest, empty), (checklist(), empty)] {
+    for (workload, supply) in [(largest, three()), (largest, empty), (one_week(), empty)] {
         let all = estimate(&workload, &supply);
         assert!(!all.suffices());
         assert!(
@@ -170,7 +170,7 @@ fn each_wanted_consumer_gets_a_partition() {
         let workload = Workload {
             consumers: Some(consumers),
             consumer_partition: Some(100 * KIB),
-            ..checklist()
+            ..one_week()
         };
         needed(&workload, &three())("partitions")
     };
@@ -184,7 +184,7 @@ fn tiered_topics_need_their_local_retention_on_the_volumes_and_one_copy_in_the_b
             percent: 80,
             local_retention: Duration::from_hours(6),
         }),
-        ..checklist()
+        ..one_week()
     };
     let need = needed(&workload, &three());
 
