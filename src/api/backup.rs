@@ -1,4 +1,4 @@
-//! `KafkaBackup`: records, topic settings and group positions, saved continuously to object storage.
+//! `KafkaBackup`: records, topic settings and committed offsets, saved continuously to object storage.
 
 use super::immutable::OnceApplied;
 use super::{Condition, DurationText, EgressRule, Pattern, PatternType, PodTemplate, Resources};
@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
     namespaced,
     status = "KafkaBackupStatus",
     derive = "PartialEq",
-    doc = "Saves the records, topic settings and group positions of a ProductionKafka to S3, Azure Blob Storage or Google Cloud Storage.",
+    doc = "Saves the records, topic settings and committed offsets of a ProductionKafka to S3, Azure Blob Storage or Google Cloud Storage.",
     printcolumn(name = "Cluster", type_ = "string", json_path = ".spec.cluster"),
     printcolumn(name = "Restorable from", type_ = "string", json_path = ".status.restorableFrom"),
     printcolumn(name = "Complete until", type_ = "string", json_path = ".status.completeUntil"),
@@ -48,7 +48,7 @@ pub struct KafkaBackupSpec {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 100))]
     pub exclude_topics: Vec<TopicWildcard>,
-    /// Consumer groups whose positions in these topics are saved.
+    /// Consumer groups whose committed offsets in these topics are saved.
     #[serde(default = "everything")]
     #[schemars(length(max = 100))]
     pub groups: Vec<Pattern>,
@@ -56,7 +56,7 @@ pub struct KafkaBackupSpec {
     /// partition with new records.
     #[serde(default = "five_minutes")]
     pub interval: DurationText,
-    /// Every moment of this period can be restored. Objects that no such moment needs are deleted.
+    /// Every point in time of this period can be restored. Objects that no such restore needs are deleted.
     #[serde(default = "thirty_days")]
     pub retention: DurationText,
     /// Number of pods that share the partitions.

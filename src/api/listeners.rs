@@ -398,7 +398,7 @@ pub struct NetworkPeer {
     /// Labels of their namespaces. Default: the same namespace.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub namespace_selector: Option<LabelSelector>,
-    /// Network of clients outside of this Kubernetes cluster.
+    /// Range of IP addresses outside of this Kubernetes cluster.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ip_block: Option<IPBlock>,
 }

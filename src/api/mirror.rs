@@ -19,7 +19,7 @@ use std::collections::BTreeMap;
     namespaced,
     status = "KafkaMirrorStatus",
     derive = "PartialEq",
-    doc = "Copies topics, records and positions of consumer groups from another Kafka cluster into a ProductionKafka, and can take over when the other cluster fails.",
+    doc = "Copies topics, records and committed offsets of consumer groups from another Kafka cluster into a ProductionKafka, and can take over when the source cluster fails.",
     printcolumn(name = "Cluster", type_ = "string", json_path = ".spec.cluster"),
     printcolumn(name = "Role", type_ = "string", json_path = ".spec.role"),
     printcolumn(name = "Phase", type_ = "string", json_path = ".status.phase"),
@@ -39,25 +39,25 @@ pub struct KafkaMirrorSpec {
     /// Name of the ProductionKafka in the same namespace that gets the copies.
     #[schemars(length(min = 1, max = 30), regex(pattern = r"^[a-z]([-a-z0-9]*[a-z0-9])?$"))]
     pub cluster: String,
-    /// The other cluster: Apache Kafka 2.8 or newer.
+    /// The source cluster: Apache Kafka 2.8 or newer.
     pub source: MirrorSource,
     /// What this cluster does with the topics.
     #[serde(default)]
     pub role: MirrorRole,
-    /// Topics to copy, by their names on the other cluster. `{name: "*"}` means all except those whose names begin with `__`.
+    /// Topics to copy, by their names on the source cluster. `{name: "*"}` means all except those whose names begin with `__`.
     /// Name those yourself, for example `__connect-NAME.offset` for the offsets of source connectors.
     #[schemars(length(min = 1, max = 50))]
     pub topics: Vec<Pattern>,
     /// Text before the name of each copy, for example `east.`. By default, copies keep their names. A mirror with a prefix has
-    /// no way back to the other cluster.
+    /// no way back to the source cluster.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 40), regex(pattern = r"^[a-zA-Z0-9][a-zA-Z0-9._-]*$"))]
     pub topic_prefix: Option<String>,
-    /// Where a new mirror begins in the partitions that the other cluster has already. Default: `Oldest`. Later partitions
+    /// Where a new mirror begins in the partitions that the source cluster has already. Default: `Oldest`. Later partitions
     /// are copied whole.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub start_at: Option<MirrorStart>,
-    /// Consumer groups whose positions follow, so that their applications can continue here. `{name: "*"}` means all.
+    /// Consumer groups whose committed offsets are copied, so that their applications can continue here. `{name: "*"}` means all.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 50))]
     pub groups: Vec<Pattern>,
@@ -158,11 +158,11 @@ pub enum MirrorStart {
     Newest,
 }
 
-/// Consecutive offsets of a partition of the other cluster.
+/// Consecutive offsets of a partition of the source cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct SkippedRecords {
-    /// Name of the topic on the other cluster.
+    /// Name of the topic on the source cluster.
     #[schemars(length(min = 1, max = 249))]
     pub topic: String,
     /// Number of the partition.
@@ -215,7 +215,7 @@ pub enum MirrorTls {
     Disabled,
 }
 
-/// How the mirror logs in to the other cluster.
+/// How the mirror logs in to the source cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, KubeSchema)]
 #[x_kube(
     validation = ("has(self.tokenEndpoint) == (self.type == 'OAuth')", "tokenEndpoint is required for type: OAuth and not allowed for other types"),
@@ -228,7 +228,7 @@ pub struct MirrorAuthentication {
     #[serde(rename = "type")]
     pub kind: MirrorAuthenticationType,
     /// Secret in the same namespace with the credentials, and with the certificates to trust in `ca.crt`. The Secret of a
-    /// KafkaUser of the other cluster has all keys. It needs the annotation `productionkafka.dev/credentials-of: <metadata.name>`.
+    /// KafkaUser of the source cluster has all keys. It needs the annotation `productionkafka.dev/credentials-of: <metadata.name>`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub secret_name: Option<String>,
@@ -293,9 +293,9 @@ pub enum PromotionLoss {
     /// The cluster takes over once the other one accepts no more writes and everything is copied.
     #[default]
     Refuse,
-    /// The cluster takes over at once. Records that aren't copied yet exist only on the other cluster.
+    /// The cluster takes over at once. Records that aren't copied yet exist only on the source cluster.
     Accept,
-    /// A drill: applications may write here, while the other cluster stays the primary one.
+    /// A drill: applications may write here, while the source cluster stays the primary one.
     Drill,
 }
 
@@ -314,13 +314,13 @@ pub struct KafkaMirrorStatus {
     /// created.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub writes: Option<MirrorWrites>,
-    /// Everything that was written to the other cluster before this time is here.
+    /// Everything that was written to the source cluster before this time is here.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub complete_until: Option<String>,
     /// What would happen if this cluster took over now. Updated when it changes by much; see the metrics for live numbers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub if_promoted_now: Option<PromotionEffect>,
-    /// When the records of the other cluster were last counted. A failover also loses everything that was written later.
+    /// When the records of the source cluster were last counted. A failover also loses everything that was written later.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub counted_at: Option<String>,
     /// How many topics, partitions and consumer groups are copied.
@@ -335,7 +335,7 @@ pub struct KafkaMirrorStatus {
     /// What isn't copied or differs, and what to do; at most ten. The last entry says if there are more.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub problems: Vec<String>,
-    /// Id of the other cluster.
+    /// Id of the source cluster.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub source_cluster_id: Option<String>,
     /// Counts the changes of the primary cluster.
@@ -358,13 +358,13 @@ pub enum MirrorPhase {
     CatchingUp,
     /// New records are copied as they are written.
     Mirroring,
-    /// The other cluster doesn't answer.
+    /// The source cluster doesn't answer.
     WaitingForSource,
     /// The cluster is about to take over.
     Promoting,
     /// Applications write here.
     Primary,
-    /// The other cluster took over while this one was away.
+    /// The source cluster took over while this one was away.
     Replaced,
 }
 
@@ -379,7 +379,7 @@ pub enum MirrorWrites {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct PromotionEffect {
-    /// At least this many records exist only on the other cluster. Everything that was written after `countedAt` comes on top.
+    /// At least this many records exist only on the source cluster. Everything that was written after `countedAt` comes on top.
     pub lost_records: i64,
     /// Consumer groups would read at most this many records a second time, besides those that they have read since their last
     /// commit was copied.
@@ -401,10 +401,10 @@ pub struct CopiedCounts {
     pub topics: i64,
     /// Their partitions.
     pub partitions: i64,
-    /// Consumer groups with a position in these partitions.
+    /// Consumer groups with a committed offset in these partitions.
     pub groups: i64,
 }
 
-/// Annotation of the Secret with the credentials for the other cluster: the names of the mirrors that may use it, with
+/// Annotation of the Secret with the credentials for the source cluster: the names of the mirrors that may use it, with
 /// commas between them.
 pub const CREDENTIALS_OF: &str = "productionkafka.dev/credentials-of";

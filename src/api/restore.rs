@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
     namespaced,
     status = "KafkaRestoreStatus",
     derive = "PartialEq",
-    doc = "Restores topics and group positions from a backup into a ProductionKafka, as they were at one moment.",
+    doc = "Restores topics and committed offsets from a backup into a ProductionKafka, as they were at one point in time.",
     printcolumn(name = "Cluster", type_ = "string", json_path = ".spec.cluster"),
     printcolumn(name = "Phase", type_ = "string", json_path = ".status.phase"),
     printcolumn(name = "Restored", type_ = "integer", json_path = ".status.restoredRecords"),
@@ -48,15 +48,15 @@ pub struct KafkaRestoreSpec {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 100))]
     pub exclude_topics: Vec<TopicWildcard>,
-    /// Consumer groups that get their positions in these topics.
+    /// Consumer groups whose committed offsets in these topics are restored.
     #[serde(default = "everything")]
     #[schemars(length(max = 100))]
     pub groups: Vec<Pattern>,
-    /// The moment to return to, for example `2026-12-01T09:30:00Z`. Default: all that the backup had at the dry run.
+    /// The point in time to restore, for example `2026-12-01T09:30:00Z`. Default: all that the backup had at the dry run.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 40), extend("format" = "date-time"))]
     pub until: Option<String>,
-    /// Ends at the last checkpoint before that moment, where the positions of the groups fit the records. Set it for applications
+    /// Ends at the last checkpoint before that time, where the committed offsets match the records. Set it for applications
     /// with exactly-once.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub end_at_checkpoint: Option<bool>,
@@ -87,7 +87,7 @@ pub struct KafkaRestoreStatus {
     /// What the restore is doing.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub phase: Option<RestorePhase>,
-    /// Time of the checkpoint from which settings and group positions come.
+    /// Time of the checkpoint from which settings and committed offsets come.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub checkpoint: Option<String>,
     /// At most 100 topics, beginning with those that are blocked or will differ from the backup.
@@ -127,7 +127,7 @@ pub enum RestorePhase {
     Restoring,
     /// Something is in the way of a topic, or of all. The restore continues once that is corrected.
     Blocked,
-    /// Kafka has the records and the positions.
+    /// Kafka has the records and the committed offsets.
     Succeeded,
 }
 
@@ -144,7 +144,7 @@ pub struct RestoredTopic {
     pub records: i64,
     /// Size of these objects.
     pub bytes: i64,
-    /// Number of groups that get positions in it.
+    /// Number of groups whose committed offsets in it are restored.
     pub groups: i64,
     /// How far this topic is. An application may start once all topics that it uses are `Succeeded`.
     #[serde(default, skip_serializing_if = "Option::is_none")]

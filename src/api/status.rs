@@ -387,7 +387,7 @@ pub struct RolloutStatus {
     /// Pods restarted since the preferred leaders were restored.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub restore_leaders: bool,
-    /// When preferred leaders were last elected since that restart. Clients get a moment to follow before the next step.
+    /// When preferred leaders were last elected since that restart. Clients get time to follow before the next step.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub leaders_elected_at: Option<String>,
     /// Nodes whose new pod seems older than the request to restart it, because clocks differ.
@@ -402,7 +402,7 @@ pub enum RolloutPhase {
     Settled,
     /// Pods are being replaced.
     Rolling,
-    /// Restarts are blocked at the moment.
+    /// Restarts are currently blocked.
     Waiting,
     Paused,
     /// A replaced pod doesn't become ready.

@@ -36,7 +36,7 @@ pub struct Args {
 
 #[derive(Debug, clap::Subcommand)]
 enum Command {
-    /// Show which moments and topics can be restored.
+    /// Show which points in time and topics can be restored.
     List(BucketArgs),
     /// Read every checkpoint and every record. Exits with 1 if an object is missing or damaged.
     Verify(BucketArgs),
@@ -48,7 +48,7 @@ enum Command {
         /// Name of the topic.
         #[arg(long)]
         topic: String,
-        /// The moment, for example 2026-12-01T09:30:00Z. By default, the last checkpoint.
+        /// The point in time, for example 2026-12-01T09:30:00Z. By default, the last checkpoint.
         #[arg(long, value_name = "TIME")]
         until: Option<Timestamp>,
     },

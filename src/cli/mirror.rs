@@ -35,11 +35,11 @@ pub struct Args {
 enum Command {
     /// Show what the mirror does, and what a failover would lose now.
     Status(MirrorArgs),
-    /// Take over from the other cluster. Without --accept-loss, the operator waits until nothing would be lost.
+    /// Take over from the source cluster. Without --accept-loss, the operator waits until nothing would be lost.
     Promote {
         #[command(flatten)]
         place: MirrorArgs,
-        /// Take over at once. Records that aren't copied yet exist only on the other cluster.
+        /// Take over at once. Records that aren't copied yet exist only on the source cluster.
         #[arg(long)]
         accept_loss: bool,
     },
@@ -56,7 +56,7 @@ enum Command {
     },
     /// Print the problems, and accept them: lost records are no longer listed, and copying continues if it waits for a decision.
     Acknowledge(MirrorArgs),
-    /// Print the KafkaUser that the mirror needs on the other cluster.
+    /// Print the KafkaUser that the mirror needs on the source cluster.
     Permissions(MirrorArgs),
 }
 
@@ -166,7 +166,7 @@ async fn acknowledge(place: &MirrorArgs) -> Result<(), MirrorError> {
     edit(&api, &place.name, json!({"acknowledge": new_request_id()})).await?;
     place
         .output
-        .progress("acknowledged: losses leave the status in a moment; what you can fix stays until it's fixed\n");
+        .progress("acknowledged: losses leave the status shortly; what you can fix stays until it's fixed\n");
     Ok(())
 }
 
@@ -291,7 +291,7 @@ async fn switch(place: &MirrorArgs, from: &str, to: Option<String>) -> Result<()
     follow(&here, place, Some(&former), begun).await
 }
 
-/// The user for the other cluster: it reads topics, their settings, positions of groups, and reports of mirrors.
+/// The user for the source cluster: it reads topics, their settings, committed offsets, and reports of mirrors.
 fn permissions(mirror: &KafkaMirror) -> KafkaUser {
     let rule = |kind, pattern: &Pattern, operations: &[AclOperation]| AclRule {
         resource: AclResource {
@@ -364,7 +364,7 @@ status:
   ifPromotedNow: {lostRecords: 12, rereadRecords: 3}
   countedAt: '2026-11-03T14:03:21Z'
   copied: {topics: 2, partitions: 9, groups: 3}
-  nextAction: 'wait: the other cluster does not answer'
+  nextAction: 'wait: the source cluster does not answer'
 ";
         yaml::typed(text).unwrap()
     }

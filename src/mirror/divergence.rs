@@ -82,7 +82,7 @@ impl Divergence {
 }
 
 fn not_compared(id: &TopicPartition, why: &str) -> Problem {
-    let text = format!("{id} isn't compared with the other cluster yet: {why}");
+    let text = format!("{id} isn't compared with the source cluster yet: {why}");
     Problem::new(Severity::Transient, &id.topic, text)
 }
 
@@ -127,7 +127,7 @@ fn diverged_topic(topic: &str, scans: &[&Scan]) -> Problem {
     let least = if is_exact { "" } else { "at least " };
 
     let text = format!(
-        "{topic}: {least}{records} records in {} partitions exist only here, because the other cluster took over \
+        "{topic}: {least}{records} records in {} partitions exist only here, because the source cluster took over \
          before it had them (from partition:offset {}); these partitions aren't copied until you delete the topic \
          here, or keep the records with a new spec.acknowledge",
         scans.len(),

@@ -24,24 +24,24 @@ pub fn describe(notice: Notice) -> NoticeReport {
         Notice::Copying => "copying new records as they are written",
         Notice::Leading => "applications write here",
         Notice::Drill => {
-            "drill: applications may write here, and the other cluster stays the primary one; to end it, set \
+            "drill: applications may write here, and the source cluster stays the primary one; to end it, set \
              spec.role: Standby"
         }
         Notice::NobodyLeads => "wait: no cluster accepts writes; set spec.role: Primary for one of them",
         Notice::SourceGone => {
-            "wait: the other cluster doesn't answer; to take over without its last records, set spec.role: Primary, \
+            "wait: the source cluster doesn't answer; to take over without its last records, set spec.role: Primary, \
              spec.promotion.loss: Accept and a new spec.promotion.request"
         }
         Notice::OtherLeads => {
-            "wait: the other cluster still accepts writes; set spec.role: Standby there, or accept a loss here with \
+            "wait: the source cluster still accepts writes; set spec.role: Standby there, or accept a loss here with \
              spec.promotion.loss: Accept and a new spec.promotion.request"
         }
         Notice::Draining => {
-            "wait: the last records of the other cluster are being copied, and its consumer groups read them"
+            "wait: the last records of the source cluster are being copied, and its consumer groups read them"
         }
         Notice::Claiming => "taking over",
         Notice::Replaced => {
-            "the other cluster has taken over: set spec.role: Standby to copy from it; to lead again without its new \
+            "the source cluster has taken over: set spec.role: Standby to copy from it; to lead again without its new \
              records, set spec.promotion.loss: Accept and change spec.promotion.request"
         }
         Notice::TwoPrimaries => "fix: both clusters accept writes; set spec.role: Standby for one of them",

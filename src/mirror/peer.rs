@@ -107,7 +107,7 @@ impl Observer {
                 };
 
                 let mirrors = self.mirrors().await.map_err(|error| {
-                    let what = "the reports of the other cluster's mirrors can't be read";
+                    let what = "the reports of the source cluster's mirrors can't be read";
                     format!("{what}, so its role isn't known: {}", error.explain())
                 });
                 Observation {
@@ -119,7 +119,7 @@ impl Observer {
             Err(error) => Observation {
                 begun,
                 cluster: None,
-                mirrors: Err(no_answer("the other cluster", &error)),
+                mirrors: Err(no_answer("the source cluster", &error)),
             },
         }
     }
@@ -214,7 +214,7 @@ impl Mirrors {
             let names: Vec<&str> = peer.topics.iter().map(|pattern| pattern.name.as_str()).collect();
             let text = format!(
                 "the two mirrors name different topics, so a switch would lose records: KafkaMirror {name} of the \
-                 other cluster has {:.300}; give both the same spec.topics",
+                 source cluster has {:.300}; give both the same spec.topics",
                 names.join(", ")
             );
             problems.push(Problem::new(Severity::Missing, "topics of the peer", text));
@@ -222,7 +222,7 @@ impl Mirrors {
 
         if self.is_silent {
             let text = format!(
-                "KafkaMirror {name} of the other cluster has stopped reporting, and its last role still counts: \
+                "KafkaMirror {name} of the source cluster has stopped reporting, and its last role still counts: \
                  start its pod; if it was deleted, delete topic {PREFIX}{name} there"
             );
             problems.push(Problem::new(Severity::Difference, "report of the peer", text));

@@ -94,8 +94,8 @@ pub async fn renew(client: &KafkaClient, group: &str) -> Result<(), KafkaError> 
 
 pub fn not_renewed(error: &KafkaError) -> Problem {
     let why = error.explain();
-    let text = format!("Kafka doesn't store the mirror's positions again, and may delete them: {why}");
-    Problem::new(Severity::Difference, "positions of the mirror", text)
+    let text = format!("Kafka doesn't commit the mirror's offsets again, and may delete them: {why}");
+    Problem::new(Severity::Difference, "committed offsets of the mirror", text)
 }
 
 #[cfg(test)]

@@ -7,7 +7,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 const MAX_LISTED_LOSSES: usize = 100;
 
 /// What a problem is about if the source can't be reached.
-pub const SOURCE: &str = "the other cluster";
+pub const SOURCE: &str = "the source cluster";
 
 /// Something that isn't copied, or differs. Unlike a loss, it is only reported while it lasts.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -8,6 +8,7 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 /// What a pod says that follows `sourceMustRejectWrites`, and has no problem that blocks a takeover. Commands wait for it.
+/// They compare the whole text, and may be of another version than the pod, so it must not change.
 pub(crate) const AWAITS_WRITE_BLOCK: &str =
     "wait: the other cluster has to reject writes, and then its last records are copied";
 

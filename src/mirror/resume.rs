@@ -65,7 +65,7 @@ fn start_over(stored: &mut StoredPosition, facts: &Facts<'_>) -> String {
     stored.continue_at(end);
 
     format!(
-        "{}: the topic was deleted and created again on the other cluster; its new records follow the old ones here, \
+        "{}: the topic was deleted and created again on the source cluster; its new records follow the old ones here, \
          from offset {end} on: to have only the new ones, delete the topic here",
         facts.id
     )
@@ -82,7 +82,7 @@ fn apply_skip(stored: &mut StoredPosition, facts: &Facts<'_>, skip: &SkippedReco
 
     stored.jump(LogPosition::at(last + 1));
     Some(format!(
-        "{}: what the other cluster has at offsets {first} to {last} was left out, as spec.skip says",
+        "{}: what the source cluster has at offsets {first} to {last} was left out, as spec.skip says",
         facts.id
     ))
 }
@@ -117,7 +117,7 @@ fn move_into_range(stored: &mut StoredPosition, facts: &Facts<'_>) -> Option<Str
     if next < start {
         stored.jump(LogPosition::at(start));
         return Some(format!(
-            "{id}: {} records were deleted on the other cluster before they were copied (offsets {next} to {})",
+            "{id}: {} records were deleted on the source cluster before they were copied (offsets {next} to {})",
             start - next,
             start - 1
         ));
@@ -132,7 +132,7 @@ fn move_into_range(stored: &mut StoredPosition, facts: &Facts<'_>) -> Option<Str
     let lost = if next > end {
         truncated(id, end, next)
     } else {
-        format!("{id}: the other cluster doesn't have the log that was copied up to offset {next} any more")
+        format!("{id}: the source cluster doesn't have the log that was copied up to offset {next} any more")
     };
     Some(format!(
         "{lost}; it was restored or truncated, and earlier records may differ, too: to have an exact copy, delete \
@@ -143,7 +143,7 @@ fn move_into_range(stored: &mut StoredPosition, facts: &Facts<'_>) -> Option<Str
 /// The source's log was cut off at `end`, after it was copied up to `copied`.
 pub fn truncated(id: &TopicPartition, end: i64, copied: i64) -> String {
     let last = copied - 1;
-    format!("{id}: the other cluster has lost its records at offsets {end} to {last}, which exist only here")
+    format!("{id}: the source cluster has lost its records at offsets {end} to {last}, which exist only here")
 }
 
 #[cfg(test)]

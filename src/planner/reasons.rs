@@ -162,14 +162,14 @@ pub enum MirrorReason {
     /// The mirror is still in this [phase](mirrors.md#status) although `spec.role` is `Primary`: wait, or do what the
     /// message says.
     Mirroring,
-    /// The other cluster doesn't answer, or is the wrong one: check it, and `spec.source`.
+    /// The source cluster doesn't answer, or is the wrong one: check it, and `spec.source`.
     WaitingForSource,
     /// The cluster is about to take over: wait, or do what the message says.
     Promoting,
     /// The mirror is still in this [phase](mirrors.md#status) although `spec.role` is `Standby`: wait, or do what the
     /// message says.
     Primary,
-    /// The other cluster took over while this one was down: read in `status.problems` which records only this one has,
+    /// The source cluster took over while this one was down: read in `status.problems` which records only this one has,
     /// and follow the [runbook](runbooks/mirror.md).
     Replaced,
     /// `CaughtUp` is true, because everything older than `spec.toleratedDelay` is copied: do nothing.
@@ -187,11 +187,11 @@ pub enum MirrorReason {
     SwitchReady,
     /// `SwitchReady` is false: fix the problem in the message, which blocks a switch.
     Blocked,
-    /// `Secure` is true, because the mirror logs in to the other cluster over TLS: do nothing.
+    /// `Secure` is true, because the mirror logs in to the source cluster over TLS: do nothing.
     Secure,
     /// `Secure` is false, because records cross the network unencrypted: use a listener with TLS.
     TlsDisabled,
-    /// `Secure` is false, because whoever reaches the other cluster can read its records: use a listener with a login.
+    /// `Secure` is false, because whoever reaches the source cluster can read its records: use a listener with a login.
     NoAuthentication,
     /// A condition is `Unknown`, because there is no report of the mirror's pod: see the condition `Ready`.
     NoReport,
@@ -287,7 +287,7 @@ pub enum RestoreReason {
     /// Something is in the way: correct what `status.problems` names, and the restore continues by itself; other
     /// topics don't wait for it, and `excludeTopics` or `acceptLoss` [get past it](restore.md#if-a-topic-is-blocked).
     RestoreBlocked,
-    /// `Complete` is true, because all records and positions were restored: start the applications, and delete the
+    /// `Complete` is true, because all records and offsets were restored: start the applications, and delete the
     /// resource.
     Complete,
     /// `Complete` is false, because the restore has succeeded with gaps: read in `status.problems` what is missing.

@@ -209,7 +209,7 @@ const REMEDIES: &[Row] = &[
     row(
         Lost,
         "sourceConnector checkpointConnector heartbeatConnector",
-        "a KafkaMirror always copies settings and group positions, and no ACLs, heartbeats or transformations: check \
+        "a KafkaMirror always copies settings and committed offsets, and no ACLs, heartbeats or transformations: check \
          that this suits you (docs/mirrors.md)",
     ),
     row(

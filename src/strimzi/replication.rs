@@ -114,7 +114,7 @@ fn factor(kafka: &mut Source, brokers: i64) -> i64 {
             Weight::Information,
             &path,
             format!(
-                "becomes {factor} instead of {old}, because one setting also applies to the positions of groups and to \
+                "becomes {factor} instead of {old}, because one setting also applies to committed offsets and to \
                  transactions: give a KafkaTopic a replicationFactor if it needs another"
             ),
         );

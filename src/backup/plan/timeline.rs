@@ -42,7 +42,7 @@ impl Timeline {
         let later = later.to_vec();
         let Some(&base) = earlier.last() else {
             return Err(BackupError::Invalid(format!(
-                "the backup begins at {oldest}: choose a later moment"
+                "the backup begins at {oldest}: choose a later time"
             )));
         };
 

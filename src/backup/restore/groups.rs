@@ -77,10 +77,7 @@ pub async fn commit(clients: &Clients, groups: Groups, stage: Stage) -> Result<V
                 if error.code() == Some(ErrorCode::UNKNOWN_MEMBER_ID) {
                     has_members(&group)
                 } else {
-                    format!(
-                        "Kafka doesn't store the positions of group {group}: {}",
-                        error.explain()
-                    )
+                    format!("Kafka doesn't commit the offsets of group {group}: {}", error.explain())
                 },
             ));
         }

@@ -216,7 +216,7 @@ impl Previewer<'_> {
         if plan.topics.keys().any(|name| name.ends_with("-changelog")) {
             notes.push(
                 "delete the local state of Kafka Streams applications before they start; they may repeat the \
-                 transactions of the moment at which the checkpoint was taken"
+                 transactions from the time of the checkpoint"
                     .to_owned(),
             );
         }

@@ -99,7 +99,7 @@ pub async fn check_partition(
     let verified = verify_sample(bucket, &directory, &segments.kept, partition.first..partition.next).await;
     // Other errors, such as a timeout, say nothing about the objects.
     if let Err(error @ (BackupError::Missing(_) | BackupError::Damaged(_))) = &verified {
-        let loss = format!("{id} is saved again, and earlier moments may not be restorable: {error}");
+        let loss = format!("{id} is saved again, and earlier points in time may not be restorable: {error}");
         partition.begin_again(Some(loss), now);
     }
     verified?;

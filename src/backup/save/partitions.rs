@@ -236,7 +236,7 @@ impl Job<'_> {
         // The log was truncated, so Kafka reuses saved offsets for other records. Those need a new directory.
         if log_start_offset <= first {
             let text = format!(
-                "{id}: Kafka has lost records before offset {first} that were saved; a restore to an earlier moment \
+                "{id}: Kafka has lost records before offset {first} that were saved; a restore to an earlier time \
                  has them"
             );
             partition.begin_again(Some(text), now);

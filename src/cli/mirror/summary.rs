@@ -26,7 +26,7 @@ pub fn summary(mirror: &KafkaMirror) -> String {
         format!("copied: {topics} topics, {partitions} partitions, {groups} consumer groups")
     });
     let until = status.complete_until.as_ref();
-    let until = until.map(|until| format!("everything that was written to the other cluster before {until} is here"));
+    let until = until.map(|until| format!("everything that was written to the source cluster before {until} is here"));
 
     let lines = [Some(writes), copied, until].into_iter().flatten();
     let problems = status.problems.iter().map(|problem| format!("fix: {problem}"));
@@ -36,7 +36,7 @@ pub fn summary(mirror: &KafkaMirror) -> String {
     text
 }
 
-/// What a failover would do now. Nobody knows what the other cluster got after its records were last counted.
+/// What a failover would do now. Nobody knows what the source cluster got after its records were last counted.
 fn failover(status: &KafkaMirrorStatus) -> Vec<String> {
     let Some(effect) = status.if_promoted_now else {
         let text = match status.phase {

@@ -11,7 +11,7 @@ pub fn obstacle(mirror: &KafkaMirror) -> Option<&str> {
 
     let is_drill = mirror.spec.role == MirrorRole::Primary && mirror.spec.promotion.loss == PromotionLoss::Drill;
     if is_drill || status.phase == Some(MirrorPhase::Replaced) {
-        return Some("it doesn't copy from the other cluster: set spec.role: Standby first");
+        return Some("it doesn't copy from the source cluster: set spec.role: Standby first");
     }
 
     let mut conditions = status.conditions.iter();

@@ -124,7 +124,7 @@ async fn store(
         (Some(RestorePhase::Succeeded), None) => (
             ConditionStatus::True,
             RestoreReason::Complete,
-            "all records of that moment, and the positions of consumer groups at its checkpoint, were restored",
+            "all records up to that point in time, and the committed offsets at its checkpoint, were restored",
         ),
         (Some(RestorePhase::Succeeded), Some(gap)) => {
             (ConditionStatus::False, RestoreReason::RecordsMissing, gap.as_str())

@@ -68,7 +68,7 @@ impl OfflinePause {
             Ok(Err(error)) => error.chain(),
             Err(_) => "Kafka doesn't answer in time".to_owned(),
         };
-        let message = format!("retry: deleted or stopped connectors may run for a moment when a worker starts: {why}");
+        let message = format!("retry: deleted or stopped connectors may run briefly when a worker starts: {why}");
         Err(ReadyState::waiting(ConnectReason::ConnectorNotDeleted, &message))
     }
 }

@@ -112,7 +112,7 @@ fn secure(source: &MirrorSource) -> Verdict<'static> {
         (false, false) => (
             True,
             MirrorReason::Secure,
-            "the mirror logs in to the other cluster over TLS",
+            "the mirror logs in to the source cluster over TLS",
         ),
         (true, false) => (
             False,
@@ -123,14 +123,14 @@ fn secure(source: &MirrorSource) -> Verdict<'static> {
         (false, true) => (
             False,
             MirrorReason::NoAuthentication,
-            "spec.source.authentication.type is None: whoever reaches the other cluster can read its records; use a \
+            "spec.source.authentication.type is None: whoever reaches the source cluster can read its records; use a \
              listener with a login",
         ),
         (true, true) => (
             False,
             MirrorReason::TlsDisabled,
             "spec.source.tls is Disabled and spec.source.authentication.type is None: records cross the network \
-             unencrypted, and whoever reaches the other cluster can read them; use a listener with TLS and a login",
+             unencrypted, and whoever reaches the source cluster can read them; use a listener with TLS and a login",
         ),
     }
 }

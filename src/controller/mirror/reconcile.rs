@@ -308,7 +308,7 @@ async fn source_secret(
     let field = "spec.source.authentication.secretName";
     let Some(found) = request::get(context, &ObjectKey::new(ObjectKind::Secret, &namespace, secret)).await? else {
         let message =
-            format!("{field}: there's no Secret {secret}: create it with the credentials for the other cluster");
+            format!("{field}: there's no Secret {secret}: create it with the credentials for the source cluster");
         return Ok(Err(ReadyState::waiting(CommonReason::SecretMissing, &message)));
     };
 

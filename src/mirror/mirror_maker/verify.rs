@@ -77,7 +77,7 @@ async fn verify_at(clients: &Clients, leader: i32, mut checks: Vec<&mut Check>, 
         .filter_map(|check| Some(check.source.as_ref()?.from(check.furthest())))
         .collect();
 
-    let broker = format!("broker {leader} of the other cluster");
+    let broker = format!("broker {leader} of the source cluster");
     let fetch = clients.source.fetch(leader, positions, FETCH_BYTES, Duration::ZERO);
     let mut response = match timeout(FETCH_TIMEOUT, fetch).await {
         Ok(outcome) => outcome
@@ -324,7 +324,7 @@ impl Check {
         let first = deleted.start;
         let last = deleted.end - 1;
         clients.losses.add(format!(
-            "{id}: up to {missing} records were deleted on the other cluster before they were copied (offsets {first} \
+            "{id}: up to {missing} records were deleted on the source cluster before they were copied (offsets {first} \
              to {last})"
         ));
     }
@@ -332,7 +332,7 @@ impl Check {
 
 fn possible_duplicates(copy: &Log, from: i64) -> String {
     format!(
-        "{}: the other cluster has replaced records that MirrorMaker had copied, so some may be here twice from \
+        "{}: the source cluster has replaced records that MirrorMaker had copied, so some may be here twice from \
          offset {from} on: to have an exact copy, delete the topic here",
         copy.partition
     )

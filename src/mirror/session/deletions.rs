@@ -148,7 +148,7 @@ fn note_deleted(state: &mut State, deletion: &Deletion, log_start_offset: i64) {
 }
 
 fn not_deleted(deletion: &Deletion, error: &KafkaError) -> Problem {
-    let what = format!("{} still has records that the other cluster has deleted", deletion.id);
+    let what = format!("{} still has records that the source cluster has deleted", deletion.id);
     let mut problem = Problem::failed(format!("deletions in {}", deletion.id.topic), &what, error);
 
     // A switch to a copy with too many records loses nothing.

@@ -160,7 +160,7 @@ async fn topics_with_positions(shared: &SessionContext) -> Result<BTreeSet<Strin
 
     match answers.into_values().next() {
         Some(Ok(positions)) => Ok(positions.into_keys().map(|id| id.topic).collect()),
-        Some(Err(error)) => Err(format!("the mirror's positions can't be read: {}", error.explain())),
+        Some(Err(error)) => Err(format!("the mirror's offsets can't be read: {}", error.explain())),
         None => Ok(BTreeSet::new()),
     }
 }
@@ -180,7 +180,7 @@ async fn source_layout(shared: &SessionContext, of: Option<Vec<String>>) -> Resu
     // The stored positions mean nothing in another cluster.
     if layout.cluster_id != shared.terms.source_id {
         return Err(format!(
-            "cluster {} answers at the address of the other cluster",
+            "cluster {} answers at the address of the source cluster",
             layout.cluster_id
         ));
     }
@@ -211,14 +211,14 @@ fn evaluate(shared: &SessionContext, layout: ClusterMetadata, at: Timestamp) -> 
         if let Some(start) = name.strip_suffix(PROBE) {
             if is_denied {
                 let text = format!(
-                    "topics may be missing: the mirror's ACLs on the other cluster don't cover all names that match \
+                    "topics may be missing: the mirror's ACLs on the source cluster don't cover all names that match \
                      {start}* ({error}); add them, or name the topics in spec.topics"
                 );
                 problems.push(Problem::new(Severity::Missing, name, text));
             }
         } else if error.code != ErrorCode::UNKNOWN_TOPIC_OR_PARTITION {
             let text = format!(
-                "{name} isn't copied: the other cluster doesn't describe it: {error}; check the mirror's ACLs there"
+                "{name} isn't copied: the source cluster doesn't describe it: {error}; check the mirror's ACLs there"
             );
             let severity = if is_denied {
                 Severity::Missing
@@ -229,7 +229,7 @@ fn evaluate(shared: &SessionContext, layout: ClusterMetadata, at: Timestamp) -> 
             hidden.insert(copy);
         } else if !is_named {
             let text = format!(
-                "{copy} exists only here: the other cluster has deleted it, or never had it; delete the topic here"
+                "{copy} exists only here: the source cluster has deleted it, or never had it; delete the topic here"
             );
             problems.push(Problem::new(Severity::Difference, &copy, text));
         }
@@ -243,7 +243,7 @@ fn evaluate(shared: &SessionContext, layout: ClusterMetadata, at: Timestamp) -> 
             let name = &pattern.name;
             let why = settings
                 .why_never_copied(name)
-                .unwrap_or("matches no topic of the other cluster: correct it, or remove it");
+                .unwrap_or("matches no topic of the source cluster: correct it, or remove it");
             let text = format!("spec.topics: {name} {why}");
             problems.push(Problem::new(Severity::Missing, format!("pattern {name}"), text));
         }

@@ -116,8 +116,8 @@ fn first_withheld(
 /// as it has held up the others of its connection.
 fn make_way(partition: &mut Partition, response: &Response) {
     let cause = format!(
-        "broker {} of the other cluster sends none of its records from offset {} on: if the topic is tiered, check the \
-         bucket there, and remote.fetch.max.wait.ms",
+        "broker {} of the source cluster sends none of its records from offset {} on: if the topic is tiered, check \
+         the bucket there, and remote.fetch.max.wait.ms",
         response.leader, partition.fetched.offset
     );
     partition.fail(Step::Read, cause.into(), true);
@@ -182,7 +182,7 @@ fn diverge(shared: &SessionContext, id: &TopicPartition, partition: &mut Partiti
         resume::truncated(id, at.offset, copied)
     } else {
         format!(
-            "{id}: the other cluster has replaced records before offset {copied} that were copied: to have an exact \
+            "{id}: the source cluster has replaced records before offset {copied} that were copied: to have an exact \
              copy, delete the topic here"
         )
     };
@@ -200,7 +200,7 @@ fn diverge(shared: &SessionContext, id: &TopicPartition, partition: &mut Partiti
 /// Pauses a partition whose fetch the leader has rejected, and restarts it if the source doesn't know its position.
 pub fn rejected(shared: &SessionContext, partition: &mut Partition, leader: i32, error: &BrokerError) {
     let is_transient = error.code.is_transient() || error.code == ErrorCode::OFFSET_OUT_OF_RANGE;
-    let cause = format!("broker {leader} of the other cluster doesn't let the mirror read it: {error}");
+    let cause = format!("broker {leader} of the source cluster doesn't let the mirror read it: {error}");
     partition.fail(Step::Read, cause.into(), is_transient);
 
     let is_lasting = partition

@@ -179,7 +179,7 @@ impl Groups {
             let groups = match answer {
                 Ok(groups) => groups,
                 Err(error) => {
-                    let what = format!("the groups of broker {broker} of the other cluster aren't copied");
+                    let what = format!("the groups of broker {broker} of the source cluster aren't copied");
                     let about = format!("groups of broker {broker}");
                     round.problems.push(Problem::failed(about, &what, &error));
                     continue;
@@ -193,7 +193,7 @@ impl Groups {
 
                 if group.is_share {
                     let text = format!(
-                        "share group {} isn't copied: only consumer groups have positions; leave it out of spec.groups",
+                        "share group {} isn't copied: only consumer groups commit offsets; leave it out of spec.groups",
                         group.name
                     );
                     let about = format!("group {}", group.name);
@@ -220,7 +220,7 @@ impl Groups {
                         Some(start) => format!(
                             "groups that match {start}* may be missing: the mirror needs Describe for all of them"
                         ),
-                        None => format!("group {group} isn't copied: its positions can't be read on the other cluster"),
+                        None => format!("group {group} isn't copied: its offsets can't be read on the source cluster"),
                     };
                     let about = format!("group {group}");
                     round.problems.push(Problem::failed(about, &what, &error));
@@ -350,7 +350,7 @@ impl Groups {
                 // Until a takeover, the status says what would be read again.
                 if is_draining && let Err(why) = outcome {
                     let GroupPartition { group, id } = &entry.key;
-                    let text = format!("the exact position of group {group} in {id} can't be found: {why}");
+                    let text = format!("the exact offset of group {group} in {id} can't be found: {why}");
                     let about = format!("group {group}");
                     round.problems.push(Problem::new(Severity::Transient, about, text));
                 }
@@ -465,7 +465,8 @@ fn superseded_epoch(id: &TopicPartition, partition: &Partition, position: &Commi
 /// An application that still reads there may also write there, too rarely for the quiet time to show it.
 fn still_running(group: &str) -> Problem {
     let text = format!(
-        "group {group} still has members on the other cluster: stop that application, or what it writes there later is lost"
+        "group {group} still has members on the source cluster: stop that application, or what it writes there \
+         later is lost"
     );
     Problem::new(Severity::Difference, format!("members of group {group}"), text)
 }
@@ -473,7 +474,7 @@ fn still_running(group: &str) -> Problem {
 fn not_moved(group: &str, error: &KafkaError) -> Problem {
     let about = format!("group {group}");
     if error.code() != Some(ErrorCode::UNKNOWN_MEMBER_ID) {
-        let what = format!("group {group} isn't copied: Kafka doesn't store its positions here");
+        let what = format!("group {group} isn't copied: Kafka doesn't commit its offsets here");
         return Problem::failed(about, &what, error);
     }
 

@@ -281,7 +281,7 @@ impl Lane {
                  limit in spec.resources to eight times the batch",
                 self.budget.total
             ),
-            None => no_answer(&format!("broker {} of the other cluster", self.leader), error),
+            None => no_answer(&format!("broker {} of the source cluster", self.leader), error),
         };
         let cause: Arc<str> = cause.into();
         let is_transient = oversized.is_none();

@@ -165,7 +165,7 @@ impl Starter {
             // The source was restored.
             Some((_, Err(error))) if error.code == ErrorCode::UNKNOWN_LEADER_EPOCH => Ok(()),
             _ => Err(format!(
-                "offset {offset} is only in the other cluster's tiered storage, and Kafka doesn't find its segment: \
+                "offset {offset} is only in the source cluster's tiered storage, and Kafka doesn't find its segment: \
                  repair that there, or leave the records out with spec.skip"
             )),
         }
@@ -262,7 +262,7 @@ impl Starter {
                     target_range,
                 }),
                 (Some(Err(error)), _, _) => {
-                    let why = format!("its offsets on the other cluster can't be read: {}", error.explain());
+                    let why = format!("its offsets on the source cluster can't be read: {}", error.explain());
                     round.wait(&id, &why);
                 }
                 (_, Some(_), Some(Err(error))) => {
@@ -488,7 +488,7 @@ enum Origin {
     New,
 }
 
-pub const NO_LEADER: &str = "it has no leader on the other cluster; start the brokers with its replicas there";
+pub const NO_LEADER: &str = "it has no leader on the source cluster; start the brokers with its replicas there";
 
 fn foreign(id: &TopicPartition) -> Problem {
     let text = format!(

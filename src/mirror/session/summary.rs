@@ -242,7 +242,7 @@ fn stuck(id: &TopicPartition, partition: &Partition) -> Option<Problem> {
         _ if !partition.is_writable => "its copy has too few in-sync replicas".to_owned(),
         Some(failure) => failure.cause.to_string(),
         None if partition.ticket.is_some() => format!(
-            "broker {} of the other cluster doesn't answer, or is very slow",
+            "broker {} of the source cluster doesn't answer, or is very slow",
             partition.source.log.leader.id
         ),
         None => return None,

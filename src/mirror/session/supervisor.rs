@@ -401,7 +401,7 @@ impl Supervisor {
     }
 
     async fn fence(&mut self) -> Result<(), KafkaError> {
-        tracing::info!("stopping MirrorMaker, to start it again from checked positions");
+        tracing::info!("stopping MirrorMaker, to start it again from checked offsets");
 
         // A pod that was replaced fails here.
         self.store(BTreeMap::new()).await?;

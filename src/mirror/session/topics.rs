@@ -131,7 +131,7 @@ impl Topics {
     /// Notes whether the original rejects writes, and returns the settings that its copy follows.
     fn source_config(&mut self, name: &str, described: Option<Result<TopicConfig, KafkaError>>) -> Option<TopicConfig> {
         self.closed.remove(name);
-        let mut config = self.readable(name, described, "on the other cluster")?;
+        let mut config = self.readable(name, described, "on the source cluster")?;
         if config.largest_batch() == Some(0) {
             self.closed.insert(name.to_owned());
         }
@@ -282,7 +282,7 @@ impl Topics {
         }
 
         let text = format!(
-            "{name} has {in_target} partitions here and {in_source} on the other cluster, so keys would change their \
+            "{name} has {in_target} partitions here and {in_source} on the source cluster, so keys would change their \
              partitions after a takeover: add partitions there, or delete the topic here"
         );
         let about = format!("partitions of {name}");
@@ -313,8 +313,8 @@ impl Topics {
             plan.add_tiering(source_config, target_config);
         } else if source_config.offloads() {
             let text = format!(
-                "{name} is tiered on the other cluster, and all its records are on the volumes here: give this cluster \
-                 spec.tieredStorage, or volumes for the whole retention"
+                "{name} is tiered on the source cluster, and all its records are on the volumes here: give this \
+                 cluster spec.tieredStorage, or volumes for the whole retention"
             );
             self.note(
                 name,

@@ -365,7 +365,7 @@ async fn records_that_expired_and_topics_that_were_recreated_are_reported() {
             .await;
         let losses = report.lost.join("\n");
         assert!(
-            losses.contains("expired-0: 2 records were deleted on the other cluster"),
+            losses.contains("expired-0: 2 records were deleted on the source cluster"),
             "{losses}"
         );
         assert!(

@@ -122,7 +122,7 @@ situations:
       ifPromotedNow: {lostRecords: 12400, rereadRecords: 0}
       conditions: {CaughtUp: ["False", Behind, records are missing that are older than spec.toleratedDelay]}
     incomplete: {conditions: {Complete: ["False", Incomplete, topic audit isn't copied]}}
-    source-gone: {phase: WaitingForSource, conditions: {Ready: ["False", WaitingForSource, the other cluster doesn't answer]}}
+    source-gone: {phase: WaitingForSource, conditions: {Ready: ["False", WaitingForSource, the source cluster doesn't answer]}}
   KafkaConnect:
     pipes: {}
     workers-down: {readyReplicas: 0, conditions: {Ready: ["False", WorkersNotReady, no worker is ready]}}

@@ -31,7 +31,7 @@ pub const GAUGES: [Row<BackupGauges>; 7] = [
     ),
     (
         "backup_restorable_from_timestamp_seconds",
-        "The earliest moment that can be restored (status.restorableFrom)",
+        "The earliest point in time that can be restored (status.restorableFrom)",
         |backup| backup.restorable_from,
     ),
     (

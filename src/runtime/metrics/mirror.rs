@@ -22,7 +22,7 @@ pub struct MirrorGauges {
     pub tolerated_delay: Option<i64>,
     /// Records that aren't copied yet.
     pub missing_records: Option<i64>,
-    /// 1 if the other cluster answers.
+    /// 1 if the source cluster answers.
     pub source_reachable: Option<i64>,
     /// 1 if applications write to the cluster of this mirror.
     pub primary: Option<i64>,
@@ -33,7 +33,7 @@ pub struct MirrorGauges {
 pub const GAUGES: [Row<MirrorGauges>; 6] = [
     (
         "mirror_complete_until_timestamp_seconds",
-        "Everything that was written to the other cluster before this time is copied",
+        "Everything that was written to the source cluster before this time is copied",
         |mirror| mirror.complete_until,
     ),
     (
@@ -43,10 +43,10 @@ pub const GAUGES: [Row<MirrorGauges>; 6] = [
     ),
     (
         "mirror_missing_records",
-        "Records of the other cluster that aren't copied yet",
+        "Records of the source cluster that aren't copied yet",
         |mirror| mirror.missing_records,
     ),
-    ("mirror_source_reachable", "1 if the other cluster answers", |mirror| {
+    ("mirror_source_reachable", "1 if the source cluster answers", |mirror| {
         mirror.source_reachable
     }),
     (

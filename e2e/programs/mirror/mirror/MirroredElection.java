@@ -42,7 +42,7 @@ final class MirroredElection extends UncleanElection {
         }
         mirror.copies.awaitRows(topic, expected);
         for (TopicPartition partition : source.topics.partitions(topic)) {
-            String loss = "%s: the other cluster has lost its records at offsets %d to %d, which exist only here";
+            String loss = "%s: the source cluster has lost its records at offsets %d to %d, which exist only here";
             mirror.status.awaitLoss(loss.formatted(partition, KEPT, KEPT + LOST - 1));
         }
         List<String> lost = mirror.status.last().lost();

@@ -111,7 +111,7 @@ public final class StatusScenarios {
         mirror.stop();
         scene.east.records.write(topic, 100);
         scene.east.topics.deleteBefore(first(topic), 60);
-        String loss = "50 records were deleted on the other cluster before they were copied (offsets 10 to 59)";
+        String loss = "50 records were deleted on the source cluster before they were copied (offsets 10 to 59)";
         mirror.start().status.awaitLoss(topic, loss);
         mirror.start().status.awaitLoss(topic, loss);
         mirror.acknowledge();

@@ -42,10 +42,10 @@ pub struct Args {
     /// A topic that is restored without the records of missing or damaged objects.
     #[arg(long, value_name = "NAME", value_delimiter = ',', requires = "topic")]
     accept_loss: Vec<String>,
-    /// The moment, for example 2026-12-01T09:30:00Z. By default the latest, or for one deleted topic its last.
+    /// The point in time, for example 2026-12-01T09:30:00Z. By default the latest, or for one deleted topic its last.
     #[arg(long, value_name = "TIME", requires = "topic")]
     until: Option<Timestamp>,
-    /// End at the last checkpoint before that moment, where the positions of the groups fit the records.
+    /// End at the last checkpoint before that time, where the committed offsets match the records.
     #[arg(long, requires = "topic")]
     end_at_checkpoint: bool,
     /// Text before the name of each restored topic and group.

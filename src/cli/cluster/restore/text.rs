@@ -39,7 +39,7 @@ pub fn saved_topics(backup: &str, status: &KafkaBackupStatus) -> String {
         [plain(&topic.name), plain(bytes), plain(state)]
     });
     format!(
-        "KafkaBackup {backup} has each moment from {} to {}\n{}{}To restore one, add --topic NAME.\n",
+        "KafkaBackup {backup} has each point in time from {} to {}\n{}{}To restore one, add --topic NAME.\n",
         known(status.restorable_from.as_ref()),
         known(status.complete_until.as_ref()),
         table(Some(["TOPIC", "SIZE", "STATE"]), rows),

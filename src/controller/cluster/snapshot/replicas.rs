@@ -100,7 +100,7 @@ fn unknown(
     partitions: &PartitionsView,
     dirs: &LogDirs,
 ) -> Vec<String> {
-    let changed = (before != after).then(|| "reassignments change at this moment".to_owned());
+    let changed = (before != after).then(|| "reassignments are changing".to_owned());
     let failed = partitions
         .errors
         .iter()
