@@ -300,3 +300,6 @@ fn load(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> impl Iter
 
     busy.into_iter().chain(slow)
 }
+
+#[cfg(test)]
+mod tests;

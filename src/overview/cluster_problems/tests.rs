@@ -1,0 +1,99 @@
+//! Checks that the runbook of each problem names that problem, as `status` prints it.
+
+use super::{diagnose, of_cause};
+use crate::api::ProductionKafkaStatus;
+use crate::model::validate::tests::valid_resource;
+use crate::overview::entry::Diagnosis;
+use crate::overview::runbook::Runbook;
+use crate::planner::cluster::cause::Cause;
+use serde_json::{Value, json};
+use std::path::Path;
+use strum::IntoEnumIterator;
+
+fn assert_covered(diagnosis: &Diagnosis) {
+    let reason = &diagnosis.reason;
+    let path = diagnosis.runbook.expect(reason).path();
+    let page = std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(&path)).unwrap();
+
+    assert!(page.contains(&format!("`{reason}`")), "{path} must explain `{reason}`");
+}
+
+/// The problem with this reason, which the status must have.
+fn problem(reason: &str, status: Value) -> Diagnosis {
+    let status: ProductionKafkaStatus = serde_json::from_value(status).unwrap();
+    let all = diagnose(&valid_resource(), &status);
+    all.into_iter().find(|found| found.reason == reason).expect(reason)
+}
+
+#[test]
+fn the_runbook_of_each_cause_covers_it() {
+    // A message that names the runbook for full disks can change the link.
+    for message in [String::new(), Runbook::DiskFull.path()] {
+        let all = Cause::iter().map(|cause| of_cause(cause, &message));
+        for diagnosis in all.filter(|diagnosis| diagnosis.runbook.is_some()) {
+            assert_covered(&diagnosis);
+        }
+    }
+}
+
+#[test]
+fn the_runbook_of_each_condition_covers_its_reasons() {
+    for (kind, status, reason) in [
+        ("QuorumHealthy", "False", "VotersBehind"),
+        ("QuorumHealthy", "False", "VotersMissing"),
+        ("QuorumHealthy", "False", "NoLeader"),
+        ("FullyReplicated", "False", "UnderReplicated"),
+        ("FullyReplicated", "False", "PartitionsOffline"),
+        ("CertificatesValid", "False", "Expiring"),
+        ("CertificatesValid", "False", "AuthorityLost"),
+        ("CertificatesValid", "True", "CaExpiring"),
+        ("CapacitySufficient", "False", "VolumeFull"),
+        ("CapacitySufficient", "False", "VolumeFillsUp"),
+        ("CapacitySufficient", "False", "VolumeCannotGrow"),
+        ("CapacitySufficient", "False", "WorkloadTooLarge"),
+        ("TieredStorageHealthy", "False", "TieredStorageFailing"),
+        ("DeletionHeld", "True", "DeletionHeld"),
+    ] {
+        let condition = json!({
+            "type": kind,
+            "status": status,
+            "reason": reason,
+            "message": "",
+            "lastTransitionTime": "2026-12-01T09:30:00Z",
+        });
+
+        assert_covered(&problem(reason, json!({"conditions": [condition]})));
+    }
+}
+
+#[test]
+fn the_runbook_of_each_other_problem_covers_it() {
+    let broker = json!({"id": 100, "pod": "pod", "pool": "brokers", "roles": "Broker", "phase": "Failing"});
+    let exception = json!({"allows": "AutoCreateTopics", "until": "2026-12-01", "expired": true});
+    let group = json!({"group": "billing", "moreThan": 10_000});
+    let users = |locked_out: i32| json!({"topics": 0, "users": 1, "lockedOutUsers": locked_out, "examples": []});
+    let replication = json!({
+        "partitions": 1,
+        "offline": 0,
+        "underMinIsr": 1,
+        "atMinIsr": 0,
+        "underReplicated": 1,
+        "preferredLeaderImbalance": 0,
+    });
+
+    for (reason, status) in [
+        ("NotObserved", json!({})),
+        ("NoBroker", json!({"brokers": "0/1", "nodes": [broker]})),
+        ("AliasLost", json!({"lostAliases": ["kafka"]})),
+        ("UnderMinIsr", json!({"replication": replication})),
+        ("DiskFilling", json!({"capacity": {"fullestPercent": 80}})),
+        ("NetworkBusy", json!({"brokerLoad": {"networkBusy": [100]}})),
+        ("SlowRequests", json!({"brokerLoad": {"slowRequests": [100]}})),
+        ("ConsumerLag", json!({"laggingGroups": [group]})),
+        ("SecurityExceptionExpired", json!({"exceptions": [exception]})),
+        ("TopicsOrUsersNotReady", json!({"notReady": users(0)})),
+        ("UsersLockedOut", json!({"notReady": users(1)})),
+    ] {
+        assert_covered(&problem(reason, status));
+    }
+}
