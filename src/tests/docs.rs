@@ -1,6 +1,8 @@
 //! Checks the documentation: YAML blocks must only contain fields that exist in a resource or in a chart's values, and the
 //! files, links and permissions that pages name must exist.
 
+mod connections;
+
 use super::simulation::Rights;
 use crate::cli::yaml;
 use crate::planner::cluster::cause::{Cause, Effect};
@@ -15,6 +17,10 @@ const OTHERS: [(&str, &str); 1] = [("connect-an-application.md", "volumeMounts")
 
 fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).to_owned()
+}
+
+fn read(path: &str) -> String {
+    std::fs::read_to_string(root().join(path)).unwrap()
 }
 
 fn pages() -> Vec<PathBuf> {
