@@ -2,6 +2,7 @@
 //! files, links and permissions that pages name must exist.
 
 mod connections;
+mod figures;
 
 use super::simulation::Rights;
 use crate::cli::yaml;
