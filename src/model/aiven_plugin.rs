@@ -8,6 +8,12 @@ pub const CACHE_PATH: &str = "fetch.chunk.cache.path";
 pub const CACHE_SIZE: &str = "fetch.chunk.cache.size";
 pub const COMPRESSION_HEURISTIC: &str = "compression.heuristic.enabled";
 pub const KEY_PAIRS: &str = "encryption.key.pairs";
+pub const CHUNK_SIZE: &str = "chunk.size";
+pub const BUCKET: &str = "storage.s3.bucket.name";
+/// Each upload to S3 allocates a buffer of this size on the heap.
+pub const PART_SIZE: &str = "storage.s3.multipart.upload.part.size";
+pub const DEFAULT_PART_BYTES: u64 = 25 << 20;
+pub const METRICS_DOMAIN: &str = "aiven.kafka.server.tieredstorage";
 
 /// Kafka 4.4 has moved the class `ByteBufferInputStream`.
 pub const fn loads_on(kafka: KafkaVersion) -> bool {

@@ -219,6 +219,9 @@ fn another_prefix_needs_consent_once_segments_are_uploaded() {
         });
         assert!(simulation.until(|now| now.taken().len() > before).await);
 
+        let plan = simulation.plan(simulation.file()).await;
+        assert!(plan.notes.concat().contains("may still change key.prefix"));
+
         edit(&simulation, |cluster| cluster["tieredStorage"] = spec());
         simulation.settle().await.unwrap();
         assert!(!status(&simulation).contains("unreadable"));

@@ -4,15 +4,12 @@ use serde_json::{Value, json};
 
 fn spec(version: &str, more: &Value) -> ProductionKafkaSpec {
     let mut storage = json!({
-        "plugin": {"archives": [{"url": "https://example.com/plugin.tgz", "sha512": "0"}]},
+        "plugin": {"archives": [{"url": "https://example.com/plugin.tgz", "sha512": "1"}]},
+        "config": {"chunk.size": 4_194_304},
         "className": crate::model::aiven_plugin::CLASS,
         "egress": [{"ports": [443]}],
     });
-    storage
-        .as_object_mut()
-        .unwrap()
-        .extend(more.as_object().unwrap().clone());
-
+    json_patch::merge(&mut storage, more);
     ProductionKafkaSpec {
         version: version.to_owned(),
         tiered_storage: serde_json::from_value(storage).unwrap(),
@@ -31,6 +28,22 @@ fn what_is_known_to_fail_gets_a_warning() {
         ("4.3.2", heuristic.clone(), &["PluginIncompatible"]),
         ("4.2.2", heuristic, &[]),
         ("4.3.2", json!({"egress": []}), &["EgressMissing"]),
+        (
+            "4.3.2",
+            json!({"config": {"chunk.size": null}}),
+            &["PluginSettingMissing"],
+        ),
+        (
+            "4.3.2",
+            json!({"metricsDomain": "aiven_kafka"}),
+            &["PluginMetricsMissing"],
+        ),
+        ("4.3.2", json!({"metricsDomain": "aiven.kafka"}), &[]),
+        (
+            "4.3.2",
+            json!({"plugin": {"archives": [{"url": "https://example.com/a.tgz", "sha512": "00"}]}}),
+            &["PluginChecksumMissing"],
+        ),
         (
             "4.3.2",
             json!({"config": {"fetch.chunk.cache.path": "/tmp"}}),
@@ -61,5 +74,18 @@ fn a_cache_needs_a_volume_that_is_larger() {
 
         assert_eq!(findings.0.is_empty(), expected.is_none(), "{volume:?} {bytes}");
         assert!(findings.summary(500).contains(expected.unwrap_or_default()));
+    }
+}
+
+#[test]
+fn upload_buffers_may_take_half_of_the_heap() {
+    for (heap, part_bytes, expected) in [("256m", None, 1), ("512m", None, 0), ("256m", Some(5 << 20), 0)] {
+        let config = json!({"storage.s3.bucket.name": "a", "storage.s3.multipart.upload.part.size": part_bytes});
+        let mut spec = spec("4.3.2", &json!({"config": config}));
+        spec.tuning.jvm.heap = heap.into();
+
+        let warnings = tiered_storage_warnings(&spec, &ValidationFacts::default());
+
+        assert_eq!(warnings.len(), expected, "{heap} {part_bytes:?}");
     }
 }

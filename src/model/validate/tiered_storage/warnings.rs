@@ -5,7 +5,12 @@ use super::paths::{PATH, setting_path};
 use crate::api::{ProductionKafkaSpec, TieredStorage};
 use crate::model::observed_state::UploadedSegments;
 use crate::model::validate::facts::ValidationFacts;
+use crate::model::validate::findings::Findings;
+use crate::model::validate::{broker_config, pools};
 use crate::model::{KafkaVersion, aiven_plugin};
+
+const UPLOAD_THREADS: &str = "remote.log.manager.copier.thread.pool.size";
+const DEFAULT_UPLOAD_THREADS: u64 = 10;
 
 pub(crate) struct Warning {
     /// The reason of the event.
@@ -25,6 +30,11 @@ pub(crate) fn tiered_storage_warnings(spec: &ProductionKafkaSpec, facts: &Valida
         warning("PluginIncompatible", known_failure(spec, storage)),
         warning("PluginCacheTooSmall", cache_in_tmp(storage)),
         warning("StorageChangeUntested", untested_edit(storage, facts)),
+        warning("StorageChangeAllowed", leftover_permission(storage, facts)),
+        warning("PluginHeapTooSmall", small_heap(spec, storage, facts)),
+        warning("PluginChecksumMissing", placeholder(storage)),
+        warning("PluginSettingMissing", missing_chunk_size(storage)),
+        warning("PluginMetricsMissing", other_metrics_domain(storage)),
     ];
     warnings.into_iter().flatten().collect()
 }
@@ -95,4 +105,66 @@ fn untested_edit(storage: &TieredStorage, facts: &ValidationFacts) -> Option<Str
              that the plugin finds the same objects as before"
         )
     })
+}
+
+fn leftover_permission(storage: &TieredStorage, facts: &ValidationFacts) -> Option<String> {
+    let before = edits::accepted(facts)?;
+    let key = storage
+        .allowed_changes
+        .iter()
+        .find(|key| before.allowed_changes.contains(key))?;
+
+    Some(format!(
+        "{PATH}.allowedChanges: any edit may still change {key}: remove it from the list"
+    ))
+}
+
+/// All upload threads are busy after an outage of the bucket, and on all brokers at once.
+fn small_heap(spec: &ProductionKafkaSpec, storage: &TieredStorage, facts: &ValidationFacts) -> Option<String> {
+    if storage.class_name != aiven_plugin::CLASS || !storage.config.contains_key(aiven_plugin::BUCKET) {
+        return None;
+    }
+
+    let number = |value: Option<&String>| value?.trim().parse::<u64>().ok();
+    let config = broker_config::of_user(spec, &mut Findings::default());
+    let threads = number(config.get(UPLOAD_THREADS)).unwrap_or(DEFAULT_UPLOAD_THREADS);
+    let part = number(storage.config.get(aiven_plugin::PART_SIZE)).unwrap_or(aiven_plugin::DEFAULT_PART_BYTES);
+    let buffers_mib = threads.saturating_mul(part) >> 20;
+
+    let pools = pools::check(spec, facts, &mut Findings::default());
+    let pool = pools
+        .iter()
+        .find(|pool| pool.roles.broker && pool.heap_mib / 2 < buffers_mib)?;
+    Some(format!(
+        "spec.nodePools[{}]: {threads} uploads at once take {buffers_mib} of its {} MiB of heap, so a backlog can crash its \
+         brokers: give it more memory, or lower {UPLOAD_THREADS} in tuning.config",
+        pool.name, pool.heap_mib
+    ))
+}
+
+fn placeholder(storage: &TieredStorage) -> Option<String> {
+    let mut archives = storage.plugin.archives.iter();
+    let index = archives.position(|archive| archive.sha512.bytes().all(|digit| digit == b'0'))?;
+
+    Some(format!(
+        "{PATH}.plugin.archives[{index}].sha512: is a placeholder, so the brokers won't start: write the archive's checksum"
+    ))
+}
+
+fn missing_chunk_size(storage: &TieredStorage) -> Option<String> {
+    (storage.class_name == aiven_plugin::CLASS && !storage.config.contains_key(aiven_plugin::CHUNK_SIZE)).then(|| {
+        format!(
+            "{}: is missing, and Aiven's plugin has no default: write 4194304",
+            setting_path(aiven_plugin::CHUNK_SIZE)
+        )
+    })
+}
+
+fn other_metrics_domain(storage: &TieredStorage) -> Option<String> {
+    let domain = storage.metrics_domain.as_deref()?;
+    let expected = aiven_plugin::METRICS_DOMAIN;
+    let overlaps = domain.starts_with(expected) || expected.starts_with(domain);
+
+    (storage.class_name == aiven_plugin::CLASS && !overlaps)
+        .then(|| format!("{PATH}.metricsDomain: Aiven's plugin has no metrics in {domain}: write {expected}"))
 }
