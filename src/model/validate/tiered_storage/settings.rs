@@ -71,20 +71,33 @@ pub(super) fn check_cache(storage: &TieredStorage, findings: &mut Findings) {
     let Some(bytes) = quantities::bytes(size).filter(|bytes| CACHE_BYTES.contains(bytes)) else {
         return findings.add(
             path,
-            format!("{} isn't between 1Mi and 64Ti: write a size such as 20Gi", size.0),
+            format!(
+                "{} isn't a Kubernetes quantity between 1Mi and 64Ti: write a size such as 20Gi",
+                size.0
+            ),
         );
     };
+
+    let directory = storage
+        .config
+        .get(aiven_plugin::CACHE_PATH)
+        .filter(|value| is_in_cache(value));
+    if directory.is_some_and(|directory| directory.trim().trim_end_matches('/') != CACHE_DIRECTORY) {
+        findings.add(
+            setting_path(aiven_plugin::CACHE_PATH),
+            format!("doesn't exist in a new pod, and the plugin doesn't create it: write {CACHE_DIRECTORY}"),
+        );
+    }
 
     // The plugin removes chunks from its cache only after it has written new ones. -1 means no limit.
     let largest = bytes / 10 * 9;
     let fits = |value: &String| value.trim().parse::<u64>().is_ok_and(|wanted| wanted <= largest);
-    let uses_volume = storage.config.get(aiven_plugin::CACHE_PATH).is_some_and(is_in_cache);
-    if uses_volume && !storage.config.get(aiven_plugin::CACHE_SIZE).is_some_and(fits) {
+    if directory.is_some() && !storage.config.get(aiven_plugin::CACHE_SIZE).is_some_and(fits) {
         findings.add(
             setting_path(aiven_plugin::CACHE_SIZE),
             format!(
-                "must be at most 90 % of tieredStorage.cacheSize, or Kubernetes could evict the brokers: write a number \
-                 of bytes up to {largest}, or raise cacheSize"
+                "must be a number of bytes without a unit, and at most 90 % of tieredStorage.cacheSize, or Kubernetes could \
+                 evict the brokers: write up to {largest}, or raise cacheSize"
             ),
         );
     }

@@ -63,7 +63,7 @@ fn a_cache_needs_a_volume_that_is_larger() {
         (Some("20Gi"), 16_i64 << 30, None),
         (Some("16Gi"), 16 << 30, Some("at most 90 %")),
         (Some("20Gi"), -1, Some("at most 90 %")),
-        (Some("20"), 1, Some("isn't between")),
+        (Some("20"), 1, Some("between 1Mi")),
         (None, 1, Some("is missing")),
     ] {
         let config = json!({"fetch.chunk.cache.path": "/var/lib/kafka/plugin-cache", "fetch.chunk.cache.size": bytes});
@@ -88,4 +88,15 @@ fn upload_buffers_may_take_half_of_the_heap() {
 
         assert_eq!(warnings.len(), expected, "{heap} {part_bytes:?}");
     }
+}
+
+#[test]
+fn a_subdirectory_of_the_cache_volume_is_rejected() {
+    let config = json!({"fetch.chunk.cache.path": "/var/lib/kafka/plugin-cache/chunks", "fetch.chunk.cache.size": 1});
+    let spec = spec("4.3.2", &json!({"cacheSize": "1Gi", "config": config}));
+
+    let mut findings = Findings::default();
+    settings::check_cache(&spec.tiered_storage.unwrap(), &mut findings);
+
+    assert!(findings.summary(500).contains("doesn't exist in a new pod"));
 }
