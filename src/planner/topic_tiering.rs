@@ -71,6 +71,22 @@ pub fn silent_deletion(wanted: &Config, current: &Config, applied: &BTreeSet<Str
     Some(ReadyState::refused(TopicReason::WouldDeleteRemoteRecords, &message))
 }
 
+/// Kafka rejects this too, but advises equal retentions. Lowering the whole retention would delete the history.
+pub(crate) fn local_retention_without_uploads(wanted: &Config) -> Option<ReadyState> {
+    if !has(wanted, ENABLE) || !has(wanted, COPY_DISABLE) {
+        return None;
+    }
+
+    let number = |key: &str| wanted.get(key)?.trim().parse::<i64>().ok();
+    let key = LOCAL_RETENTION.into_iter().find(|key| {
+        let values = number(key).zip(number(key.trim_start_matches("local.")));
+        values.is_some_and(|(local, whole)| local >= 0 && local != whole)
+    })?;
+
+    let message = format!("spec.config[{key}]: Kafka allows no local retention with {COPY_DISABLE}: remove {key}");
+    Some(ReadyState::refused(TopicReason::KafkaRefused, &message))
+}
+
 /// The operator sets no default, because Kafka rejects a local retention above the topic's whole one.
 pub fn warning(config: &Config, cluster: &Cluster) -> Option<String> {
     let is_limited = |key: &&str| {

@@ -7,7 +7,7 @@ use crate::controller::user::foreign_access::was_applied;
 use crate::kafka::{AclBinding, AclOperation, AclPermission};
 use crate::model::config_values::is_same;
 use crate::planner::acl::bindings::{bindings, lines};
-use crate::planner::topic;
+use crate::planner::{topic, topic_tiering};
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
@@ -156,6 +156,11 @@ pub fn of_topic(live: &KafkaTopic, wanted: &KafkaTopic, brokers: &Config) -> Res
         ));
     }
 
+    if let Some(rejection) = tiering_rejection(live, &new.config) {
+        change.findings.push(rejection);
+        return change;
+    }
+
     for difference in differences {
         let harm = match difference.field.as_str() {
             "partitions" if new.partitions > old.partitions => {
@@ -170,6 +175,19 @@ pub fn of_topic(live: &KafkaTopic, wanted: &KafkaTopic, brokers: &Config) -> Res
         change.add(&difference, harm);
     }
     change
+}
+
+/// Why the operator wouldn't apply these settings to a tiered topic.
+fn tiering_rejection(live: &KafkaTopic, wanted: &Config) -> Option<String> {
+    let status = live.status.as_ref()?;
+    let applied: BTreeSet<String> = status.applied_config.iter().cloned().collect();
+    let mut current = live.spec.config.clone();
+    current.retain(|name, _| applied.contains(name));
+    current.extend(status.other_config.clone());
+
+    let rejection = topic_tiering::silent_deletion(wanted, &current, &applied)
+        .or_else(|| topic_tiering::local_retention_without_uploads(wanted))?;
+    Some(rejection.message().to_owned())
 }
 
 /// What a setting of the cluster takes away from the topics that inherit it.
@@ -314,6 +332,30 @@ mod tests {
 
         for rejected in ["partitions: 5", "topicName: b"] {
             assert_eq!(of_topic(&topic(""), &topic(rejected), &brokers).findings.len(), 1);
+        }
+    }
+
+    #[test]
+    fn an_edit_of_a_tiered_topic_is_rejected_as_the_operator_does() {
+        let tiered = "remote.storage.enable: true, retention.ms: -1";
+        let stopped = format!("{tiered}, remote.log.copy.disable: true");
+        let mut live = topic(&format!("config: {{{tiered}}}"));
+        live.status.as_mut().unwrap().applied_config = live.spec.config.keys().cloned().collect();
+
+        for (config, expected) in [
+            ("remote.storage.enable: true", "could delete records"),
+            ("retention.ms: -1", "deletes all records"),
+            (
+                &format!("{stopped}, local.retention.ms: 1"),
+                "remove local.retention.ms",
+            ),
+            (&stopped, ""),
+        ] {
+            let change = of_topic(&live, &topic(&format!("config: {{{config}}}")), &Config::new());
+
+            assert!(change.findings.concat().contains(expected), "{config}: {change:?}");
+            assert_eq!(change.findings.is_empty(), expected.is_empty(), "{config}");
+            assert!(change.destructive.is_empty(), "{config}");
         }
     }
 

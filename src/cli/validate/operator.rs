@@ -148,7 +148,8 @@ impl<'a> Check<'a> {
                 let rejection = match group.cluster {
                     Some(cluster) => teams::topic_rejection(topic, &cluster.teams)
                         .or_else(|| topic::rejection(topic, cluster, &owners))
-                        .or_else(|| topic_tiering::unconfigured_storage(&topic.spec.config, cluster)),
+                        .or_else(|| topic_tiering::unconfigured_storage(&topic.spec.config, cluster))
+                        .or_else(|| topic_tiering::local_retention_without_uploads(&topic.spec.config)),
                     None => topic::own_rejection(topic),
                 };
                 self.problems.add_rejection(id, "spec.topicName", rejection);
