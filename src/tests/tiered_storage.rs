@@ -184,6 +184,27 @@ fn one_upload_that_hangs_is_named_and_no_volume_is_replaced_although_reads_work(
 }
 
 #[test]
+fn the_condition_says_that_checks_are_pending_once_kafka_answers_again() {
+    on_one_thread(async {
+        let mut simulation = tiered_cluster().await;
+
+        edit(&simulation, |cluster| {
+            cluster["maintenance"]["hibernated"] = json!(true)
+        });
+        minutes(&mut simulation, 3).await;
+        edit(&simulation, |cluster| {
+            cluster["maintenance"]["hibernated"] = json!(false)
+        });
+
+        assert!(
+            simulation
+                .until(|now| health(now).to_string().contains("is checking each"))
+                .await
+        );
+    });
+}
+
+#[test]
 fn one_unreadable_partition_is_named() {
     on_one_thread(async {
         let mut simulation = tiered_cluster().await;

@@ -81,12 +81,15 @@ fn not_used(message: &str) -> Verdict {
 
 /// A new process of the operator or of a broker needs several checks. Meanwhile an alert neither ends nor begins.
 fn keep_last(input: &ClusterInput, tiered: TieredStorageStatus, status: &mut ProductionKafkaStatus) -> Option<Notice> {
+    let pending = Verdict::not_observed("the operator is checking each tiered partition, which takes up to 14 minutes");
     let old = input.status();
     let Some(mut condition) = old
         .and_then(|old| old.conditions.iter().find(|condition| condition.is(CONDITION)))
+        // The cause of an unknown state has ended by now.
+        .filter(|condition| condition.reason != pending.reason)
         .cloned()
     else {
-        Verdict::not_observed("the operator hasn't checked the brokers yet").set(status, CONDITION);
+        pending.set(status, CONDITION);
         status.tiered_storage = Some(tiered);
         return None;
     };
