@@ -51,6 +51,7 @@ pub(crate) fn text(plan: &Preview) -> String {
         .iter()
         .map(|finding| format!("{}: {}", finding.path, finding.message));
     section(&mut text, "invalid, so nothing of it is applied", findings);
+    section(&mut text, "warnings", plan.warnings.iter().cloned());
 
     section(&mut text, "objects", plan.objects.iter().map(object));
     section(
@@ -120,7 +121,10 @@ pub(crate) fn text(plan: &Preview) -> String {
         None => hold.why.clone(),
     });
     section(&mut text, "what blocks now", holds);
-    let unknown = plan.notes.iter().filter(|note| !plan.lost_access.contains(note));
+    let unknown = plan
+        .notes
+        .iter()
+        .filter(|note| !plan.lost_access.contains(note) && !plan.warnings.contains(note));
     section(&mut text, "not known", unknown.cloned());
     text
 }

@@ -128,7 +128,8 @@ pub async fn draft_with_request(
 
     preview.notes.extend(validate::empty_zones(&resource.spec, &facts));
     for warning in validate::tiered_storage_warnings(&resource.spec, &facts) {
-        preview.notes.push(warning.message);
+        preview.notes.push(warning.message.clone());
+        preview.warnings.push(warning.message);
     }
     if let Some(before) = &before {
         let users = context.stores.users.naming(&key).objects;

@@ -32,6 +32,9 @@ pub struct Preview {
     /// The notes about users that lose access.
     #[serde(skip)]
     pub lost_access: Vec<String>,
+    /// The notes about settings that are known to fail.
+    #[serde(skip)]
+    pub warnings: Vec<String>,
     /// The static quorum becomes dynamic.
     pub dynamic_quorum: bool,
     /// In the order in which they happen.

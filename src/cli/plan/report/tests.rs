@@ -194,3 +194,18 @@ fn the_json_document_contains_the_whole_plan() {
         "spec.template.spec.volumes[config].configMap.name"
     );
 }
+
+#[test]
+fn a_warning_comes_first_and_once() {
+    let notes = vec!["the plugin doesn't load".to_owned()];
+    let plan = Preview {
+        warnings: notes.clone(),
+        notes,
+        ..full()
+    };
+
+    let printed = text(&plan);
+
+    assert_eq!(printed.matches("doesn't load").count(), 1);
+    assert!(printed.find("doesn't load") < printed.find("\nobjects:"), "{printed}");
+}
