@@ -18,6 +18,7 @@ mod renewal;
 mod stacked;
 #[cfg(test)]
 mod tests;
+mod trusted_file;
 pub(crate) mod validity;
 
 pub use crate::secret::SecretPem;
@@ -31,3 +32,4 @@ pub use leaf::{Leaf, LeafRequest, issue};
 pub use pkcs12::{key_store, pkcs12, trust_store};
 pub use renewal::{ExistingLeaf, IssueReason, LeafDecision, Renewal, decide};
 pub use stacked::are_stacked;
+pub(crate) use trusted_file::check_trusted_file;

@@ -153,6 +153,43 @@ fn wrong_keys_halt_a_restart_unless_no_broker_can_read() {
     });
 }
 
+fn put_ca(simulation: &Simulation, text: &str) {
+    let data = json!({"ca.crt": STANDARD.encode(text)});
+    simulation.put(
+        "secrets",
+        "bucket-ca",
+        json!({"apiVersion": "v1", "kind": "Secret", "metadata": {}, "data": data}),
+    );
+}
+
+#[test]
+fn no_broker_restarts_for_an_unreadable_ca_of_the_bucket() {
+    on_one_thread(async {
+        let mut simulation = tiered_cluster().await;
+        let before = simulation.taken().len();
+        let is_reported = |now: &Simulation| status(now).contains("ca.crt of Secret bucket-ca is unusable");
+
+        put_ca(&simulation, "no certificate");
+        edit(&simulation, |cluster| {
+            cluster["tieredStorage"]["caSecretName"] = json!("bucket-ca")
+        });
+        minutes(&mut simulation, 2).await;
+        assert!(is_reported(&simulation), "{}", status(&simulation));
+        assert_eq!(simulation.taken().len(), before);
+
+        let pem = rcgen::generate_simple_self_signed(Vec::new()).unwrap().cert.pem();
+        put_ca(&simulation, &format!("\u{feff}{}", pem.replace('\n', "\r\n")));
+        minutes(&mut simulation, 2).await;
+        simulation.settle().await.unwrap();
+        assert_eq!(simulation.taken().len(), before + 3);
+
+        put_ca(&simulation, "");
+        minutes(&mut simulation, 3).await;
+        assert!(is_reported(&simulation), "{}", status(&simulation));
+        assert_eq!(simulation.taken().len(), before + 3);
+    });
+}
+
 fn change_storage_class(simulation: &Simulation) {
     let class = json!({"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {}, "provisioner": "x"});
     simulation.put("storageclasses", "fast", class);

@@ -16,8 +16,8 @@ const TIMEOUT: Duration = Duration::from_mins(1);
 /// Writes the trust store and the options for the JVM beside the file `config`.
 pub async fn write(ca: &Path, config: &Path) -> Result<(), NodeInitError> {
     let invalid = |error| unreadable(ca, io::Error::other(error));
-    let private = read(ca)?;
-    pki::inspect(&private).map_err(invalid)?;
+    let text = read(ca)?;
+    let private = pki::check_trusted_file(&text).map_err(invalid)?;
 
     // An OAuth provider, or a cloud's token service, still has a public certificate.
     let tool =

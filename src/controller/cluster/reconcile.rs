@@ -155,6 +155,10 @@ async fn reconcile_objects(
     let before = cache.rendered.is_some().then(|| cache.listeners.addresses.clone());
     let addresses = problems.or_before(addresses, before)?;
     cache.listeners.addresses.clone_from(&addresses);
+    if cache.listeners.has_unusable_ca {
+        // Validation reports it, but reads Secrets only once for each generation.
+        cache.spec.facts = None;
+    }
 
     let known = &mut cache.certificates;
     let certs = certificates::ensure(context, view, &addresses, RotationRequests::of(resource), known).await;

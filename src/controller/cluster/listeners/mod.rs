@@ -29,6 +29,8 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct ListenerCache {
     /// The last result.
     pub addresses: ObservedListeners,
+    /// Set by the reconciliation that has read an unusable CA of the bucket.
+    pub(crate) has_unusable_ca: bool,
     snapshot: ListenerSnapshot,
     files_read_at: Timestamp,
     /// Secrets that this process has found empty or has emptied.
@@ -182,6 +184,7 @@ impl ListenerCache {
 
         self.snapshot.files = plan.action.data().cloned();
         self.files_read_at = plan.read_at;
+        self.has_unusable_ca = plan.has_unusable_ca;
         Ok(plan.action)
     }
 

@@ -11,6 +11,7 @@ use crate::error::ReconcileError;
 use crate::k8s::request::{self, allowed, bounded};
 use crate::k8s::secrets;
 use crate::model::names::{ClusterKey, cluster_key};
+use crate::model::tiered_storage::CA_KEY;
 use crate::model::validate::facts::{AcceptedSpec, ExistingNode, StorageClassFact};
 use crate::model::validate::{listeners, pod_template};
 use crate::model::version::METADATA;
@@ -188,6 +189,8 @@ async fn secrets(context: &Context, resource: &ProductionKafka, key: &ClusterKey
         found.insert(name, data.into_keys().collect());
     }
 
+    let storage = resource.spec.tiered_storage.as_ref();
+    let bucket_ca = storage.and_then(|storage| storage.ca_secret_name.as_deref());
     for name in pod_template::secrets(&resource.spec) {
         let read = request::get(context, &secrets::secret_key(&key.namespace, name)).await;
         let Some(object) = allowed(read)? else {
@@ -203,6 +206,12 @@ async fn secrets(context: &Context, resource: &ProductionKafka, key: &ClusterKey
             own.insert(name.to_owned());
         }
         let SecretData(data) = SecretData::decoded(&object.data);
+        if bucket_ca == Some(name)
+            && let Some(text) = data.get(CA_KEY)
+            && let Err(error) = pki::check_trusted_file(text)
+        {
+            unusable.insert(name.to_owned(), error.to_string());
+        }
         found.insert(name.to_owned(), data.into_keys().collect());
     }
 

@@ -86,11 +86,18 @@ fn check_ca(name: &str, facts: &ValidationFacts, findings: &mut Findings) {
     let path = format!("{PATH}.caSecretName");
     workers::mounted_secret(name, &path, facts, findings);
 
-    let keys = facts.secrets.as_ref().and_then(|secrets| secrets.get(name));
-    if keys.is_some_and(|keys| !keys.contains(CA_KEY)) {
+    let Some(keys) = facts.secrets.as_ref().and_then(|secrets| secrets.get(name)) else {
+        return;
+    };
+    if !keys.contains(CA_KEY) {
         findings.add(
             path,
             format!("Secret {name} has no key {CA_KEY}: add the bucket's CA as PEM"),
+        );
+    } else if let Some(problem) = facts.unusable.get(name) {
+        findings.add(
+            path,
+            format!("{CA_KEY} of Secret {name} is unusable ({problem}): write the bucket's CA as PEM"),
         );
     }
 }

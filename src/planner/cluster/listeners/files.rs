@@ -10,8 +10,9 @@
 use super::secret_action::SecretAction;
 use crate::api::TieredStorage;
 use crate::model::age::is_recent;
+use crate::model::tiered_storage::CA_KEY;
 use crate::model::{ChainIssuers, ClientAuth, ClientListener, Cluster, ObservedListeners};
-use crate::pki::{inspect, issuers};
+use crate::pki::{check_trusted_file, inspect, issuers};
 use crate::planner::cluster::snapshot::objects::{KubernetesView, ObjectReads, Undecided, invalid_secret};
 use crate::render::{
     self, CERTIFICATE_KEYS, CERTIFICATE_SUFFIX, JAAS, KERBEROS_KEYS, OAUTH_KEYS, ObjectKind, certificate_file,
@@ -38,6 +39,8 @@ pub struct FilesPlan {
     pub read_at: Timestamp,
     /// A warning that a user's Secret is missing.
     pub missing: Option<String>,
+    /// The CA of the bucket can't be read. Validation has the message.
+    pub has_unusable_ca: bool,
 }
 
 /// The Secret that a listener's files come from.
@@ -126,6 +129,7 @@ pub fn plan_files(
         action,
         read_at: view.now,
         missing: None,
+        has_unusable_ca: false,
     };
 
     if let Some(action) = if_unneeded(view) {
@@ -142,6 +146,16 @@ pub fn plan_files(
         None => live.secret(&cluster.names.listener_files())?,
         known => known,
     };
+
+    // A broker wouldn't start with it, so the hash must not change.
+    if has_unusable_ca(cluster, live)?
+        && let Some(before) = before.as_ref().filter(|before| fits(cluster, before))
+    {
+        return Ok(FilesPlan {
+            has_unusable_ca: true,
+            ..plan(SecretAction::Write(before.clone()))
+        });
+    }
 
     let mut files = ListenerFiles::default();
     for (listener, source) in sources(cluster) {
@@ -175,6 +189,18 @@ pub fn plan_files(
     before.retain(|key, _| view.watched.may_need(|pod| pod.listener_keys.contains(key)));
     before.extend(data);
     Ok(plan(SecretAction::Write(SecretData(before))))
+}
+
+fn has_unusable_ca(cluster: &Cluster, live: &ObjectReads) -> Result<bool, Undecided> {
+    let storage = cluster.tiered_storage.as_ref();
+    let Some(name) = storage.and_then(|storage| storage.ca_secret_name.as_ref()) else {
+        return Ok(false);
+    };
+    let Some(SecretData(data)) = live.secret(name)? else {
+        return Ok(false);
+    };
+
+    Ok(data.get(CA_KEY).is_none_or(|text| check_trusted_file(text).is_err()))
 }
 
 /// Whether the Secret has all files that the pods mount. If not, for example after a listener was added, it's updated
