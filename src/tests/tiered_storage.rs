@@ -171,7 +171,7 @@ fn no_broker_restarts_for_an_unreadable_ca_of_the_bucket() {
 
         put_ca(&simulation, "no certificate");
         edit(&simulation, |cluster| {
-            cluster["tieredStorage"]["caSecretName"] = json!("bucket-ca")
+            cluster["tieredStorage"]["caSecretName"] = json!("bucket-ca");
         });
         minutes(&mut simulation, 2).await;
         assert!(is_reported(&simulation), "{}", status(&simulation));
@@ -226,11 +226,11 @@ fn the_condition_says_that_checks_are_pending_once_kafka_answers_again() {
         let mut simulation = tiered_cluster().await;
 
         edit(&simulation, |cluster| {
-            cluster["maintenance"]["hibernated"] = json!(true)
+            cluster["maintenance"]["hibernated"] = json!(true);
         });
         minutes(&mut simulation, 3).await;
         edit(&simulation, |cluster| {
-            cluster["maintenance"]["hibernated"] = json!(false)
+            cluster["maintenance"]["hibernated"] = json!(false);
         });
 
         assert!(
