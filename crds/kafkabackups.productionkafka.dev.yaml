@@ -38,7 +38,7 @@ spec:
     schema:
       openAPIV3Schema:
         description: >-
-          Saves the records, topic settings and group positions of a ProductionKafka to
+          Saves the records, topic settings and committed offsets of a ProductionKafka to
           S3, Azure Blob Storage or Google Cloud Storage.
         properties:
           spec:
@@ -71,7 +71,7 @@ spec:
                         description: "A NetworkPolicy peer: pods by label, optionally in namespaces by label, or addresses."
                         properties:
                           ipBlock:
-                            description: Network of clients outside of this Kubernetes cluster.
+                            description: Range of IP addresses outside of this Kubernetes cluster.
                             nullable: true
                             properties:
                               cidr:
@@ -203,7 +203,7 @@ spec:
                 default:
                 - name: "*"
                   patternType: Literal
-                description: Consumer groups whose positions in these topics are saved.
+                description: Consumer groups whose committed offsets in these topics are saved.
                 items:
                   description: One name, or all names with a prefix.
                   properties:
@@ -267,8 +267,8 @@ spec:
               retention:
                 default: 30d
                 description: >-
-                  Every moment of this period can be restored. Objects that no such moment needs
-                  are deleted.
+                  Every point in time of this period can be restored. Objects that no such
+                  restore needs are deleted.
                 maxLength: 12
                 pattern: ^[1-9][0-9]{0,9}(s|m|h|d|y)$
                 type: string

@@ -41,8 +41,9 @@ spec:
     schema:
       openAPIV3Schema:
         description: >-
-          Copies topics, records and positions of consumer groups from another Kafka
-          cluster into a ProductionKafka, and can take over when the other cluster fails.
+          Copies topics, records and committed offsets of consumer groups from another
+          Kafka cluster into a ProductionKafka, and can take over when the source cluster
+          fails.
         properties:
           spec:
             description: A copy of topics of another Kafka cluster.
@@ -60,7 +61,7 @@ spec:
                 pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                 type: string
               groups:
-                description: "Consumer groups whose positions follow, so that their applications can continue here. `{name: \"*\"}` means all."
+                description: "Consumer groups whose committed offsets are copied, so that their applications can continue here. `{name: \"*\"}` means all."
                 items:
                   description: One name, or all names with a prefix.
                   properties:
@@ -1521,7 +1522,7 @@ spec:
                   Records to leave out, because their partition stops at them. `status.problems`
                   has the values. They count as lost.
                 items:
-                  description: Consecutive offsets of a partition of the other cluster.
+                  description: Consecutive offsets of a partition of the source cluster.
                   properties:
                     from:
                       description: The first offset to leave out.
@@ -1539,7 +1540,7 @@ spec:
                       minimum: 0.0
                       type: integer
                     topic:
-                      description: Name of the topic on the other cluster.
+                      description: Name of the topic on the source cluster.
                       maxLength: 249
                       minLength: 1
                       type: string
@@ -1552,10 +1553,10 @@ spec:
                 maxItems: 100
                 type: array
               source:
-                description: "The other cluster: Apache Kafka 2.8 or newer."
+                description: "The source cluster: Apache Kafka 2.8 or newer."
                 properties:
                   authentication:
-                    description: How the mirror logs in to the other cluster.
+                    description: How the mirror logs in to the source cluster.
                     properties:
                       extensions:
                         additionalProperties:
@@ -1576,7 +1577,7 @@ spec:
                       secretName:
                         description: |-
                           Secret in the same namespace with the credentials, and with the certificates to trust in `ca.crt`. The Secret of a
-                          KafkaUser of the other cluster has all keys. It needs the annotation `productionkafka.dev/credentials-of: <metadata.name>`.
+                          KafkaUser of the source cluster has all keys. It needs the annotation `productionkafka.dev/credentials-of: <metadata.name>`.
                         maxLength: 253
                         minLength: 1
                         nullable: true
@@ -1650,7 +1651,7 @@ spec:
                   rule: self.authentication.type != 'Mtls' || !has(self.tls) || self.tls != 'Disabled'
               startAt:
                 description: |-
-                  Where a new mirror begins in the partitions that the other cluster has already. Default: `Oldest`. Later partitions
+                  Where a new mirror begins in the partitions that the source cluster has already. Default: `Oldest`. Later partitions
                   are copied whole.
                 enum:
                 - Oldest
@@ -1668,7 +1669,7 @@ spec:
               topicPrefix:
                 description: |-
                   Text before the name of each copy, for example `east.`. By default, copies keep their names. A mirror with a prefix has
-                  no way back to the other cluster.
+                  no way back to the source cluster.
                 maxLength: 40
                 minLength: 1
                 nullable: true
@@ -1676,7 +1677,7 @@ spec:
                 type: string
               topics:
                 description: |-
-                  Topics to copy, by their names on the other cluster. `{name: "*"}` means all except those whose names begin with `__`.
+                  Topics to copy, by their names on the source cluster. `{name: "*"}` means all except those whose names begin with `__`.
                   Name those yourself, for example `__connect-NAME.offset` for the offsets of source connectors.
                 items:
                   description: One name, or all names with a prefix.
@@ -1728,7 +1729,7 @@ spec:
                   type: object
                 type: array
               completeUntil:
-                description: Everything that was written to the other cluster before this time is here.
+                description: Everything that was written to the source cluster before this time is here.
                 nullable: true
                 type: string
               conditions:
@@ -1773,7 +1774,7 @@ spec:
                 nullable: true
                 properties:
                   groups:
-                    description: Consumer groups with a position in these partitions.
+                    description: Consumer groups with a committed offset in these partitions.
                     format: int64
                     type: integer
                   partitions:
@@ -1791,7 +1792,7 @@ spec:
                 type: object
               countedAt:
                 description: >-
-                  When the records of the other cluster were last counted. A failover also loses
+                  When the records of the source cluster were last counted. A failover also loses
                   everything that was written later.
                 nullable: true
                 type: string
@@ -1808,8 +1809,8 @@ spec:
                 properties:
                   lostRecords:
                     description: >-
-                      At least this many records exist only on the other cluster. Everything that was
-                      written after `countedAt` comes on top.
+                      At least this many records exist only on the source cluster. Everything that
+                      was written after `countedAt` comes on top.
                     format: int64
                     type: integer
                   rereadRecords:
@@ -1875,7 +1876,7 @@ spec:
                   type: string
                 type: array
               sourceClusterId:
-                description: Id of the other cluster.
+                description: Id of the source cluster.
                 nullable: true
                 type: string
               writes:

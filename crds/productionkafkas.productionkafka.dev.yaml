@@ -303,7 +303,7 @@ spec:
                         description: "A NetworkPolicy peer: pods by label, optionally in namespaces by label, or addresses."
                         properties:
                           ipBlock:
-                            description: Network of clients outside of this Kubernetes cluster.
+                            description: Range of IP addresses outside of this Kubernetes cluster.
                             nullable: true
                             properties:
                               cidr:
@@ -917,7 +917,7 @@ spec:
                       description: "A NetworkPolicy peer: pods by label, optionally in namespaces by label, or addresses."
                       properties:
                         ipBlock:
-                          description: Network of clients outside of this Kubernetes cluster.
+                          description: Range of IP addresses outside of this Kubernetes cluster.
                           nullable: true
                           properties:
                             cidr:
@@ -3123,7 +3123,7 @@ spec:
                             description: "A NetworkPolicy peer: pods by label, optionally in namespaces by label, or addresses."
                             properties:
                               ipBlock:
-                                description: Network of clients outside of this Kubernetes cluster.
+                                description: Range of IP addresses outside of this Kubernetes cluster.
                                 nullable: true
                                 properties:
                                   cidr:
@@ -4194,8 +4194,8 @@ spec:
                     type: string
                   leadersElectedAt:
                     description: >-
-                      When preferred leaders were last elected since that restart. Clients get a
-                      moment to follow before the next step.
+                      When preferred leaders were last elected since that restart. Clients get time
+                      to follow before the next step.
                     nullable: true
                     type: string
                   phase:

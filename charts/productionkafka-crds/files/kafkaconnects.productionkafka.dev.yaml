@@ -160,7 +160,7 @@ spec:
                         description: "A NetworkPolicy peer: pods by label, optionally in namespaces by label, or addresses."
                         properties:
                           ipBlock:
-                            description: Network of clients outside of this Kubernetes cluster.
+                            description: Range of IP addresses outside of this Kubernetes cluster.
                             nullable: true
                             properties:
                               cidr:

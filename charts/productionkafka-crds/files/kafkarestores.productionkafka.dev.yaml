@@ -41,8 +41,8 @@ spec:
     schema:
       openAPIV3Schema:
         description: >-
-          Restores topics and group positions from a backup into a ProductionKafka, as
-          they were at one moment.
+          Restores topics and committed offsets from a backup into a ProductionKafka, as
+          they were at one point in time.
         properties:
           spec:
             description: >-
@@ -96,7 +96,7 @@ spec:
                         description: "A NetworkPolicy peer: pods by label, optionally in namespaces by label, or addresses."
                         properties:
                           ipBlock:
-                            description: Network of clients outside of this Kubernetes cluster.
+                            description: Range of IP addresses outside of this Kubernetes cluster.
                             nullable: true
                             properties:
                               cidr:
@@ -214,7 +214,7 @@ spec:
                 type: array
               endAtCheckpoint:
                 description: |-
-                  Ends at the last checkpoint before that moment, where the positions of the groups fit the records. Set it for applications
+                  Ends at the last checkpoint before that time, where the committed offsets match the records. Set it for applications
                   with exactly-once.
                 nullable: true
                 type: boolean
@@ -236,7 +236,7 @@ spec:
                 default:
                 - name: "*"
                   patternType: Literal
-                description: Consumer groups that get their positions in these topics.
+                description: Consumer groups whose committed offsets in these topics are restored.
                 items:
                   description: One name, or all names with a prefix.
                   properties:
@@ -1694,7 +1694,7 @@ spec:
                 minItems: 1
                 type: array
               until:
-                description: "The moment to return to, for example `2026-12-01T09:30:00Z`. Default: all that the backup had at the dry run."
+                description: "The point in time to restore, for example `2026-12-01T09:30:00Z`. Default: all that the backup had at the dry run."
                 format: date-time
                 maxLength: 40
                 nullable: true
@@ -1717,7 +1717,7 @@ spec:
             nullable: true
             properties:
               checkpoint:
-                description: Time of the checkpoint from which settings and group positions come.
+                description: Time of the checkpoint from which settings and committed offsets come.
                 nullable: true
                 type: string
               conditions:
@@ -1816,7 +1816,7 @@ spec:
                         type: string
                       type: array
                     groups:
-                      description: Number of groups that get positions in it.
+                      description: Number of groups whose committed offsets in it are restored.
                       format: int64
                       type: integer
                     name:
