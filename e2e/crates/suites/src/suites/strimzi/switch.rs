@@ -44,6 +44,8 @@ pub fn failed_checks_change_nothing(plugin: &Plugin<'_>) -> Result<()> {
 }
 
 pub fn rolls_back(plugin: &Plugin<'_>, applications: &Applications<'_>, has_one_broker: bool) -> Result<()> {
+    // The mirror can fall behind while the applications start.
+    guide::wait_for_checks(plugin)?;
     plugin.expect(&format!("{SWITCH} --yes --stop-after close"), 0, &[])?;
     applications.expect_rejected_write()?;
 
