@@ -56,7 +56,7 @@ secrets() {
 
 service() {
   kube apply --server-side --force-conflicts --field-manager=strimzi-kafka-operator -f - <<END
-{"apiVersion": "v1", "kind": "Service", "metadata": {"name": "$1", $(owned_by $kafka)},
+{"apiVersion": "v1", "kind": "Service", "metadata": {"name": "$1", $ownership},
  "spec": {"type": "$2", "selector": {"strimzi.io/name": "orders-kafka"}, "ports": $3}}
 END
 }
@@ -66,6 +66,9 @@ reconcile() {
   if [ -e busy ]; then
     return
   fi
+
+  # It fails once the Kafka is deleted, for which Strimzi writes no Service either.
+  ownership=$(owned_by $kafka)
 
   if [ "$(kube get $kafka -o jsonpath='{.metadata.annotations.strimzi\.io/pause-reconciliation}')" = true ]; then
     condition=ReconciliationPaused
