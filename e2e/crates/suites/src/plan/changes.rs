@@ -131,7 +131,11 @@ checks: [src/tests]
 
         for file in files_in("e2e/crates/suites/src/suites") {
             let code = fs::read_to_string(paths::repository().join(&file)).unwrap();
-            let texts = code.split('"').map(|text| text.trim_start_matches("../"));
+            // Pictures are written, not read.
+            let texts = code
+                .split('"')
+                .map(|text| text.trim_start_matches("../"))
+                .filter(|text| !text.starts_with("docs/images/"));
 
             for page in texts.filter(|text| text.starts_with("docs/") && !text.contains(' ')) {
                 let readers = suites_of(&table, &file);
