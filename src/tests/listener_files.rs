@@ -171,6 +171,89 @@ fn a_listener_uses_its_own_certificate_and_the_status_names_the_ca() {
     });
 }
 
+/// Returns the certificate.
+fn renew(simulation: &Simulation, secret: &str) -> String {
+    let (chain, key) = self_signed();
+    put(
+        simulation,
+        secret,
+        &[("tls.crt", chain.as_bytes()), ("tls.key", key.as_bytes())],
+    );
+    chain
+}
+
+/// A cluster with a rejected Secret never settles. Returns its status.
+async fn after_three_minutes(simulation: &mut Simulation) -> String {
+    for _ in 0..18 {
+        clock::advance(10);
+        simulation.tick().await;
+    }
+    simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"].to_string()
+}
+
+#[test]
+fn a_broken_renewal_is_reported_and_does_not_reach_the_brokers() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        let files = |now: &Simulation| secrets::texts(&now.get("secrets", "orders-listener-files").unwrap());
+        for (name, port) in [("edge", 9097), ("other", 9098)] {
+            renew(&simulation, name);
+            let scram = json!({"type": "ScramSha512"});
+            add(
+                &simulation,
+                json!({"name": name, "port": port, "authentication": scram, "certificate": {"secretName": name}}),
+            );
+        }
+        simulation.settle().await.unwrap();
+        let before = files(&simulation);
+
+        let other = renew(&simulation, "other");
+        let (_, wrong_key) = self_signed();
+        put(
+            &simulation,
+            "edge",
+            &[("tls.crt", other.as_bytes()), ("tls.key", wrong_key.as_bytes())],
+        );
+        let status = after_three_minutes(&mut simulation).await;
+
+        assert_eq!(files(&simulation)["edge.pem"], before["edge.pem"]);
+        assert!(files(&simulation)["other.pem"].contains(other.trim()));
+        assert!(status.contains("Secret edge can't be served"), "{status}");
+
+        let repaired = renew(&simulation, "edge");
+        later(&mut simulation).await;
+
+        assert!(files(&simulation)["edge.pem"].contains(repaired.trim()));
+        assert_eq!(simulation.taken(), BROKERS);
+        simulation.assert_no_violations();
+    });
+}
+
+#[test]
+fn no_broker_restarts_for_a_secret_that_has_lost_a_mounted_key() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        put(
+            &simulation,
+            "realm",
+            &[("kafka.keytab", &[5, 2]), ("krb5.conf", b"[libdefaults]")],
+        );
+        let authentication = json!({"type": "Kerberos", "kerberos": {"secretName": "realm", "realm": "EXAMPLE.ORG"}});
+        add(
+            &simulation,
+            json!({"name": "krb", "port": 9097, "authentication": authentication}),
+        );
+        simulation.settle().await.unwrap();
+        let before = simulation.taken();
+
+        put(&simulation, "realm", &[("kafka.keytab", &[5, 3])]);
+        let status = after_three_minutes(&mut simulation).await;
+
+        assert_eq!(simulation.taken(), before);
+        assert!(status.contains("Secret realm has no key krb5.conf"), "{status}");
+    });
+}
+
 #[test]
 fn clients_trust_their_system_once_all_brokers_have_a_certificate_without_a_ca() {
     on_one_thread(async {

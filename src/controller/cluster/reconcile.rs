@@ -155,7 +155,7 @@ async fn reconcile_objects(
     let before = cache.rendered.is_some().then(|| cache.listeners.addresses.clone());
     let addresses = problems.or_before(addresses, before)?;
     cache.listeners.addresses.clone_from(&addresses);
-    if cache.listeners.has_unusable_ca {
+    if cache.listeners.has_unusable_secret {
         // Validation reports it, but reads Secrets only once for each generation.
         cache.spec.facts = None;
     }

@@ -13,7 +13,7 @@ use crate::planner::cluster::listeners::addresses::{
     ListenerSnapshot, ServiceSnapshot, plan_addresses, services_to_read,
 };
 use crate::planner::cluster::listeners::delegation_key::plan_delegation_key;
-use crate::planner::cluster::listeners::files::plan_files;
+use crate::planner::cluster::listeners::files::{has_unusable_secret, plan_files};
 use crate::planner::cluster::listeners::secret_action::SecretAction;
 use crate::planner::cluster::snapshot::objects::KubernetesView;
 use crate::render;
@@ -29,8 +29,8 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct ListenerCache {
     /// The last result.
     pub addresses: ObservedListeners,
-    /// Set by the reconciliation that has read an unusable CA of the bucket.
-    pub(crate) has_unusable_ca: bool,
+    /// Set by the reconciliation that has read an unusable Secret of a user.
+    pub(crate) has_unusable_secret: bool,
     snapshot: ListenerSnapshot,
     files_read_at: Timestamp,
     /// Secrets that this process has found empty or has emptied.
@@ -178,13 +178,14 @@ impl ListenerCache {
         let read_at = self.files_read_at;
         let plan = ask_planner(context, view.cluster, |live| plan_files(view, known, read_at, live)).await?;
 
+        self.has_unusable_secret = plan.missing.is_some()
+            && ask_planner(context, view.cluster, |live| has_unusable_secret(view, live)).await?;
         if let Some(warning) = plan.missing {
             tracing::warn!(cluster = %view.cluster.names.cluster, "{warning}");
         }
 
         self.snapshot.files = plan.action.data().cloned();
         self.files_read_at = plan.read_at;
-        self.has_unusable_ca = plan.has_unusable_ca;
         Ok(plan.action)
     }
 

@@ -4,15 +4,15 @@
 //! else when it starts, so a hash of that is part of what restarts the brokers one by one. The Secrets of the plugin for
 //! tiered storage are part of that hash, too.
 //!
-//! If a user's Secret is deleted, brokers keep what they have. This module must not put a password, or a hash of one
-//! without salt, anywhere but in a Secret.
+//! If a user's Secret is deleted or becomes unusable, brokers keep what they have. This module must not put a password,
+//! or a hash of one without salt, anywhere but in a Secret.
 
 use super::secret_action::SecretAction;
 use crate::api::TieredStorage;
 use crate::model::age::is_recent;
 use crate::model::tiered_storage::CA_KEY;
 use crate::model::{ChainIssuers, ClientAuth, ClientListener, Cluster, ObservedListeners};
-use crate::pki::{check_trusted_file, inspect, issuers};
+use crate::pki::{check_trusted_file, inspect, issuers, own_certificate_problem};
 use crate::planner::cluster::snapshot::objects::{KubernetesView, ObjectReads, Undecided, invalid_secret};
 use crate::render::{
     self, CERTIFICATE_KEYS, CERTIFICATE_SUFFIX, JAAS, KERBEROS_KEYS, OAUTH_KEYS, ObjectKind, certificate_file,
@@ -37,10 +37,8 @@ pub struct FilesPlan {
     pub action: SecretAction,
     /// When the users' Secrets were read.
     pub read_at: Timestamp,
-    /// A warning that a user's Secret is missing.
+    /// A warning that a user's Secret is missing or unusable.
     pub missing: Option<String>,
-    /// The CA of the bucket can't be read. Validation has the message.
-    pub has_unusable_ca: bool,
 }
 
 /// The Secret that a listener's files come from.
@@ -129,7 +127,6 @@ pub fn plan_files(
         action,
         read_at: view.now,
         missing: None,
-        has_unusable_ca: false,
     };
 
     if let Some(action) = if_unneeded(view) {
@@ -146,16 +143,6 @@ pub fn plan_files(
         None => live.secret(&cluster.names.listener_files())?,
         known => known,
     };
-
-    // A broker wouldn't start with it, so the hash must not change.
-    if has_unusable_ca(cluster, live)?
-        && let Some(before) = before.as_ref().filter(|before| fits(cluster, before))
-    {
-        return Ok(FilesPlan {
-            has_unusable_ca: true,
-            ..plan(SecretAction::Write(before.clone()))
-        });
-    }
 
     let mut files = ListenerFiles::default();
     for (listener, source) in sources(cluster) {
@@ -183,24 +170,82 @@ pub fn plan_files(
         Some(salt) if !salt.is_empty() => salt,
         _ => live.random_text()?,
     };
-    let SecretData(data) = files.finish(salt);
+    let SecretData(mut data) = files.finish(salt);
+
+    let mut warning = None;
+    for (listener, source) in sources(cluster) {
+        if is_unusable(view, &source, live)? {
+            keep_previous(listener, &source, &before, &mut data);
+            warning = Some(format!(
+                "Secret {} is unusable; brokers keep their files",
+                source.secret()
+            ));
+        }
+    }
 
     // A pod doesn't start without a file that it mounts.
     before.retain(|key, _| view.watched.may_need(|pod| pod.listener_keys.contains(key)));
     before.extend(data);
-    Ok(plan(SecretAction::Write(SecretData(before))))
+    Ok(FilesPlan {
+        missing: warning,
+        ..plan(SecretAction::Write(SecretData(before)))
+    })
 }
 
-fn has_unusable_ca(cluster: &Cluster, live: &ObjectReads) -> Result<bool, Undecided> {
-    let storage = cluster.tiered_storage.as_ref();
-    let Some(name) = storage.and_then(|storage| storage.ca_secret_name.as_ref()) else {
-        return Ok(false);
-    };
-    let Some(SecretData(data)) = live.secret(name)? else {
-        return Ok(false);
-    };
+/// Whether validation would reject the present content of a user's Secret.
+pub(crate) fn has_unusable_secret(view: KubernetesView<'_>, live: &ObjectReads) -> Result<bool, Undecided> {
+    for (_, source) in sources(view.cluster) {
+        if is_unusable(view, &source, live)? {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
 
-    Ok(data.get(CA_KEY).is_none_or(|text| check_trusted_file(text).is_err()))
+fn is_unusable(view: KubernetesView<'_>, source: &Source<'_>, live: &ObjectReads) -> Result<bool, Undecided> {
+    let Some(SecretData(data)) = live.secret(source.secret())? else {
+        return Ok(false);
+    };
+    let text = |key: &str| data.get(key).map(String::as_str).unwrap_or_default();
+
+    Ok(match source {
+        // The removal of the last user must take effect, too.
+        Source::PlainUsers(_) => false,
+        Source::Certificate(_) => {
+            let [chain, key, _] = CERTIFICATE_KEYS.map(text);
+            own_certificate_problem(chain, key, view.now).is_some()
+        }
+        Source::Mounted(_, keys) => keys.iter().any(|key| !data.contains_key(*key)),
+        Source::Plugin(name) => {
+            let storage = view.cluster.tiered_storage.as_ref();
+            let bucket_ca = storage.and_then(|storage| storage.ca_secret_name.as_deref());
+            bucket_ca == Some(*name) && check_trusted_file(text(CA_KEY)).is_err()
+        }
+    })
+}
+
+/// Undoes the effect of an unusable Secret on `data`. The certificates of other listeners are still renewed.
+fn keep_previous(
+    listener: &str,
+    source: &Source<'_>,
+    before: &BTreeMap<String, String>,
+    data: &mut BTreeMap<String, String>,
+) {
+    let keys = match source {
+        Source::Certificate(_) => vec![certificate_file(listener), format!("{AUTHORITY}{listener}")],
+        // A broker wouldn't start, so the hash must not restart it.
+        Source::PlainUsers(_) | Source::Mounted(..) | Source::Plugin(_) => vec![MARK.to_owned()],
+    };
+    if !keys.iter().any(|key| before.contains_key(key)) {
+        return;
+    }
+
+    for key in keys {
+        match before.get(&key) {
+            Some(text) => data.insert(key, text.clone()),
+            None => data.remove(&key),
+        };
+    }
 }
 
 /// Whether the Secret has all files that the pods mount. If not, for example after a listener was added, it's updated
