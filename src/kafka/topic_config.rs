@@ -163,7 +163,12 @@ impl TopicConfig {
         CleanupPolicy::of(&self.values)
     }
 
-    /// Whether the cleanup policy deletes old records. Kafka rejects `DeleteRecords` for other topics.
+    /// Whether records beyond the retention are deleted. An empty policy keeps them.
+    pub(crate) fn applies_retention(&self) -> bool {
+        self.cleanup_policy().is_some_and(CleanupPolicy::applies_retention)
+    }
+
+    /// Whether records can be deleted. Kafka rejects `DeleteRecords` for a topic that is only compacted.
     pub fn deletes(&self) -> bool {
         self.cleanup_policy().is_some_and(|policy| !policy.only_compacts())
     }

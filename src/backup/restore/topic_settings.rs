@@ -124,7 +124,7 @@ pub fn differences_of_existing(saved: &Topic, current: &TopicConfig, oldest_age_
     let is_temporary = |setting: &str| is_unfinished(current) && ACCEPT_ALL.iter().any(|(name, _)| *name == setting);
 
     let mut differences = Vec::new();
-    if current.deletes() && oldest_age_ms > Some(limit(current.get(RETENTION_MS))) {
+    if current.applies_retention() && oldest_age_ms > Some(limit(current.get(RETENTION_MS))) {
         differences.push(format!(
             "Kafka deletes the records that are older than its {RETENTION_MS}: raise that to keep them"
         ));
@@ -162,7 +162,7 @@ pub fn harmful_setting(saved: &Topic, current: &TopicConfig, checkpoint_age_ms: 
     }
 
     // Retention only applies with the policy `delete`.
-    if !current.deletes() {
+    if !current.applies_retention() {
         return None;
     }
 
@@ -176,4 +176,33 @@ pub fn harmful_setting(saved: &Topic, current: &TopicConfig, checkpoint_age_ms: 
     }
 
     None
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::kafka::ConfigOp;
+
+    #[test]
+    fn a_short_retention_only_harms_with_the_policy_delete() {
+        for (policy, deletes) in [
+            ("delete", true),
+            ("compact,delete", true),
+            ("compact", false),
+            ("", false),
+        ] {
+            let settings = [(CLEANUP_POLICY, policy), (RETENTION_MS, "1000")].map(|(name, value)| ConfigOp::Set {
+                name: name.to_owned(),
+                value: value.to_owned(),
+            });
+            let mut current = TopicConfig::default();
+            current.apply(&settings);
+
+            let harmful = harmful_setting(&Topic::default(), &current, 2_000);
+            let differences = differences_of_existing(&Topic::default(), &current, Some(2_000));
+
+            assert_eq!(harmful, deletes.then_some(RETENTION_MS), "{policy}");
+            assert_eq!(differences.len(), usize::from(deletes), "{policy}");
+        }
+    }
 }
