@@ -218,9 +218,7 @@ pub fn next_step(
             "Kafka doesn't describe the topic yet",
         ));
     };
-    let rejection = topic_tiering::silent_deletion(&topic.spec.config, config, applied)
-        .or_else(|| topic_tiering::local_retention_without_uploads(&topic.spec.config));
-    if let Some(rejected) = rejection {
+    if let Some(rejected) = topic_tiering::edit_rejection(&topic.spec.config, config, applied) {
         return Step::Report(rejected);
     }
     if let Some(change) = topic_config::topic_edits(&name, &topic.spec.config, config, applied) {

@@ -40,6 +40,11 @@ pub(crate) fn unconfigured_storage(wanted: &Config, cluster: &Cluster) -> Option
     })
 }
 
+/// Why the settings `wanted` aren't applied to an existing topic. `applied`: the keys that the resource has set.
+pub(crate) fn edit_rejection(wanted: &Config, current: &Config, applied: &BTreeSet<String>) -> Option<ReadyState> {
+    silent_deletion(wanted, current, applied).or_else(|| local_retention_without_uploads(wanted))
+}
+
 /// Rejects an edit that would delete remote records without saying so. `applied`: the keys that the resource has set.
 pub fn silent_deletion(wanted: &Config, current: &Config, applied: &BTreeSet<String>) -> Option<ReadyState> {
     if !has(current, ENABLE) {

@@ -185,8 +185,7 @@ fn tiering_rejection(live: &KafkaTopic, wanted: &Config) -> Option<String> {
     current.retain(|name, _| applied.contains(name));
     current.extend(status.other_config.clone());
 
-    let rejection = topic_tiering::silent_deletion(wanted, &current, &applied)
-        .or_else(|| topic_tiering::local_retention_without_uploads(wanted))?;
+    let rejection = topic_tiering::edit_rejection(wanted, &current, &applied)?;
     Some(rejection.message().to_owned())
 }
 
