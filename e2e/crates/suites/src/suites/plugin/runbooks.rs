@@ -12,6 +12,8 @@ use std::fs;
 const LEFT_OUT: [&str; 2] = ["mirror.md", "tiered-storage.md"];
 /// The exit code with which a command of the plugin reports a problem of the cluster.
 const PROBLEM_FOUND: i32 = 3;
+/// The status has this field only after an alias was lost.
+const LOST_ALIASES: &str = "{.status.lostAliases}";
 
 /// The group `billing` must exist.
 pub fn diagnose(plugin: &Plugin<'_>) -> Result<()> {
@@ -38,10 +40,12 @@ pub fn diagnose(plugin: &Plugin<'_>) -> Result<()> {
         let ended = plugin.shell(&command)?.output()?;
 
         let errors = String::from_utf8_lossy(&ended.stderr);
+        let has_expected_output = ended.stdout.is_empty() == command.contains(LOST_ALIASES);
         ensure!(
-            matches!(ended.status.code(), Some(0 | PROBLEM_FOUND)) && !ended.stdout.is_empty(),
-            "`{command}` has failed or printed nothing: {}\n{errors}",
-            ended.status
+            matches!(ended.status.code(), Some(0 | PROBLEM_FOUND)) && has_expected_output,
+            "`{command}` has failed, or its output is unexpected: {}\n{}{errors}",
+            ended.status,
+            String::from_utf8_lossy(&ended.stdout)
         );
     }
     Ok(())
