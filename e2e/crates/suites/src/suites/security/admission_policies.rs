@@ -12,6 +12,7 @@ use attempts::{LABELS, OPEN, harmless_pod, job, object, tries, with};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 pub fn run(context: &Context, report: &mut Report) {
     report.test("a protected cluster and what it needs can't be deleted", || {
@@ -198,6 +199,7 @@ struct Policy {
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct PolicyStatus {
+    observed_generation: Option<i64>,
     type_checking: Option<TypeChecking>,
 }
 
@@ -213,12 +215,24 @@ fn checked(context: &Context) -> Result<()> {
 
     ensure!(policies.len() >= 5, "{} policies", policies.len());
     for policy in policies {
-        let warnings = policy
-            .status
-            .and_then(|status| status.type_checking?.expression_warnings);
-        ensure!(warnings.is_none(), "{}: {warnings:?}", policy.metadata.name);
+        let name = policy.metadata.name;
+        let status = wait_type_checked(context, &name)?;
+
+        let warnings = status.type_checking.and_then(|result| result.expression_warnings);
+        ensure!(warnings.is_none(), "{name}: {warnings:?}");
     }
     Ok(())
+}
+
+/// Kubernetes sets `observedGeneration` together with the result of the type check.
+fn wait_type_checked(context: &Context, name: &str) -> Result<PolicyStatus> {
+    context.wait_until(&format!("{name} is type-checked"), Duration::from_mins(1), || {
+        let policy: Policy = context.get_global(&["validatingadmissionpolicy", name])?;
+        let generation = policy.metadata.generation.context("the policy has a generation")?;
+        Ok(policy
+            .status
+            .filter(|status| status.observed_generation == Some(generation)))
+    })
 }
 
 fn confined(context: &Context) -> Result<()> {
