@@ -195,7 +195,9 @@ fn stays_leaderless(context: &Context) -> Result<()> {
         ensure!(leader.is_none(), "somebody leads: {}", resource.summary());
         sleep(Duration::from_secs(1));
     }
-    Ok(())
+
+    // The status also lacks a leader while the operator can't observe the quorum.
+    leaderless(context).map(drop)
 }
 
 /// Waits until there are `count` voters and no change is in progress.
