@@ -109,7 +109,9 @@ pub fn describe(plugin: &Plugin<'_>) -> Result<()> {
 pub fn produce(plugin: &Plugin<'_>) -> Result<()> {
     let mut of_java = records(plugin, "")?;
     of_java.retain(|record| record.key.is_string());
-    for record in of_java.iter().step_by(of_java.len().div_ceil(6).max(1)) {
+    ensure!(!of_java.is_empty(), "no record has a key");
+
+    for record in of_java.iter().step_by(of_java.len().div_ceil(6)) {
         let key = &record.key;
         let written = produce_line(plugin, "again", &format!("-k {key}"))?;
         ensure!(
