@@ -25,7 +25,7 @@ async function inspect(page, name) {
       assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), width, "the page scrolls sideways");
     }
     const { violations } = await page.evaluate(() => axe.run({ runOnly: ["wcag2a", "wcag2aa"] }));
-    assert.deepEqual(violations.map((one) => `${one.id}: ${one.nodes[0]?.html} ${one.nodes[0]?.failureSummary}`), []);
+    assert.deepEqual(violations.map((rule) => `${rule.id}: ${rule.nodes[0]?.html} ${rule.nodes[0]?.failureSummary}`), []);
   }
   assert.equal(await page.$("#injected"), null, "text has become markup");
 }

@@ -21,7 +21,7 @@ public final class Acls {
 
     public static List<AclBinding> allowing(String user, ResourceType type, String name, AclOperation... operations) {
         return Arrays.stream(operations)
-                .map(one -> binding(user, type, name, one, AclPermissionType.ALLOW))
+                .map(operation -> binding(user, type, name, operation, AclPermissionType.ALLOW))
                 .toList();
     }
 

@@ -44,14 +44,16 @@ public final class BrokerSettings {
 
     private String eachListener(Function<Listener, String> text) {
         var listeners = Arrays.stream(Listener.values());
-        var used = listeners.filter(one -> !cluster.release.needsZooKeeper() || !one.protocol.startsWith("SASL"));
+        var used = listeners.filter(kind -> !cluster.release.needsZooKeeper() || !kind.protocol.startsWith("SASL"));
         return used.map(text).collect(Collectors.joining(","));
     }
 
     private void listeners() {
-        set("listeners", eachListener(one -> one + "://:" + broker.port(one)));
-        set("advertised.listeners", eachListener(one -> one + "://" + broker.address(one)));
-        set("listener.security.protocol.map", eachListener(one -> one + ":" + one.protocol) + ",CONTROLLER:PLAINTEXT");
+        set("listeners", eachListener(kind -> kind + "://:" + broker.port(kind)));
+        set("advertised.listeners", eachListener(kind -> kind + "://" + broker.address(kind)));
+        set(
+                "listener.security.protocol.map",
+                eachListener(kind -> kind + ":" + kind.protocol) + ",CONTROLLER:PLAINTEXT");
         set("inter.broker.listener.name", Listener.INTERNAL);
         set("super.users", "User:ANONYMOUS;User:localhost");
         set("num.network.threads", cluster.release == Release.OPTIMISED ? 3 : 1);

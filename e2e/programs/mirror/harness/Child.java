@@ -82,7 +82,7 @@ public final class Child {
     public double peakMebibytes() throws IOException {
         List<String> status = Files.readAllLines(Path.of("/proc/" + process.pid() + "/status"));
         String line = status.stream()
-                .filter(one -> one.startsWith("VmHWM:"))
+                .filter(entry -> entry.startsWith("VmHWM:"))
                 .findFirst()
                 .orElseThrow();
         return Long.parseLong(line.replaceAll("\\D", "")) / 1024.0;

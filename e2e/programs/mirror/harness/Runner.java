@@ -41,7 +41,7 @@ public final class Runner {
 
     private List<Scenario> chosen(Scenario.Kind... kinds) {
         return scenarios.stream()
-                .filter(one -> List.of(kinds).contains(one.kind()) && world.options.selects(one))
+                .filter(scenario -> List.of(kinds).contains(scenario.kind()) && world.options.selects(scenario))
                 .toList();
     }
 
@@ -72,7 +72,7 @@ public final class Runner {
         var own = Arrays.stream(error.getStackTrace())
                 .filter(frame -> frame.getClassName().matches("Main|(harness|mirror|backup)\\..*"));
         return own.map(frame -> frame.getFileName() + ":" + frame.getLineNumber())
-                .filter(one -> !one.matches("(Wait|Runner).*"))
+                .filter(place -> !place.matches("(Wait|Runner).*"))
                 .toList();
     }
 

@@ -75,7 +75,7 @@ public final class Topics {
 
     public List<TopicPartition> partitions(String topic) throws Exception {
         return describe(topic).stream()
-                .map(one -> new TopicPartition(topic, one.partition()))
+                .map(info -> new TopicPartition(topic, info.partition()))
                 .toList();
     }
 
@@ -87,7 +87,7 @@ public final class Topics {
 
     /** Changes settings. Brokers apply them a moment later. */
     public void set(String topic, String... settings) throws Exception {
-        var entries = parse(settings).entrySet().stream().map(one -> new ConfigEntry(one.getKey(), one.getValue()));
+        var entries = parse(settings).entrySet().stream().map(pair -> new ConfigEntry(pair.getKey(), pair.getValue()));
         var changes = entries.map(entry -> new AlterConfigOp(entry, AlterConfigOp.OpType.SET))
                 .toList();
         admin.incrementalAlterConfigs(Map.of(resource(topic), changes)).all().get();
@@ -175,6 +175,6 @@ public final class Topics {
                 .get();
         var topics = admin.describeTopics(names).allTopicNames().get().values().stream();
         return topics.flatMap(topic -> topic.partitions().stream())
-                .allMatch(one -> one.isr().size() == one.replicas().size());
+                .allMatch(info -> info.isr().size() == info.replicas().size());
     }
 }

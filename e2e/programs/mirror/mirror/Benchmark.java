@@ -41,7 +41,7 @@ public final class Benchmark {
     }
 
     public void run() throws Exception {
-        if (CASES.stream().anyMatch(one -> one.listener == Listener.DISTANT && world.options.selects(one.name))) {
+        if (CASES.stream().anyMatch(test -> test.listener == Listener.DISTANT && world.options.selects(test.name))) {
             Network.addDistance(world.options.delay, ROUND_TRIP_MILLIS, world.options.work.resolve("delay.log"));
         }
         target = new Cluster(world, "target", Release.OPTIMISED, 1, Map.of())
@@ -51,7 +51,7 @@ public final class Benchmark {
             compareAll(
                     buffer,
                     CASES.stream()
-                            .filter(one -> one.sendBuffer == buffer && world.options.selects(one.name))
+                            .filter(test -> test.sendBuffer == buffer && world.options.selects(test.name))
                             .toList());
         }
         if (world.options.selects(MANY_PARTITIONS)) {

@@ -81,7 +81,7 @@ public final class StatusScenarios {
         scene.east.records.write(topic, 1000);
         Report report = mirror.status.await(
                 "waits",
-                one -> one.phase().equals("WaitingForSource") && one.time("at").isAfter(written));
+                now -> now.phase().equals("WaitingForSource") && now.time("at").isAfter(written));
         expect(!report.isGreen(), "it is green");
         expect(report.time("completeUntil").isBefore(written), "completeUntil covers records that aren't copied");
         expect(

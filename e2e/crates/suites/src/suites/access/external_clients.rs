@@ -31,7 +31,7 @@ pub fn bootstrap(context: &Context, listener: &str) -> Result<String> {
     let all = resource.status.listeners;
 
     all.iter()
-        .find(|one| one.name == listener)
+        .find(|status| status.name == listener)
         .map(|own| own.bootstrap_servers.clone())
         .with_context(|| format!("listener {listener} in {all:?}"))
 }

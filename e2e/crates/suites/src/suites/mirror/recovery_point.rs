@@ -58,8 +58,8 @@ fn reported(sites: &Sites<'_>) -> Result<()> {
         let there: BTreeSet<String> = there.into_iter().collect();
         let missing: Vec<i64> = all
             .iter()
-            .filter(|one| !there.contains(*one))
-            .filter_map(|one| time(one))
+            .filter(|record| !there.contains(*record))
+            .filter_map(|record| time(record))
             .collect();
         Ok((until, missing))
     })?;

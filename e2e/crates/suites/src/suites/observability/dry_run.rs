@@ -240,8 +240,8 @@ fn same_objects(plan: &Planned, before: &Objects, after: &Objects) -> Result<()>
 
     planned.sort();
     happened.sort();
-    let missing: Vec<&String> = happened.iter().filter(|one| !planned.contains(one)).collect();
-    let more: Vec<&String> = planned.iter().filter(|one| !happened.contains(one)).collect();
+    let missing: Vec<&String> = happened.iter().filter(|change| !planned.contains(change)).collect();
+    let more: Vec<&String> = planned.iter().filter(|change| !happened.contains(change)).collect();
     ensure!(
         missing.is_empty() && more.is_empty(),
         "not planned: {missing:?}; planned, and not happened: {more:?}"

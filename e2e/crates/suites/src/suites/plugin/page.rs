@@ -174,10 +174,14 @@ fn create_resources(context: &Context) -> Result<()> {
     let mut all = read_situations()?;
     let healthy = all
         .iter()
-        .find(|one| one.get("metadata").and_then(|metadata| metadata.get("name")) == Some(&json!("orders")))
+        .find(|resource| resource.get("metadata").and_then(|metadata| metadata.get("name")) == Some(&json!("orders")))
         .context("orders")?
         .clone();
-    for index in all.iter().filter(|one| one.get("kind") == healthy.get("kind")).count()..100 {
+    for index in all
+        .iter()
+        .filter(|resource| resource.get("kind") == healthy.get("kind"))
+        .count()..100
+    {
         let mut copy = healthy.clone();
         resources::merge(&mut copy, &json!({"metadata": {"name": format!("cluster-{index}")}}));
         all.push(copy);

@@ -133,9 +133,9 @@ pub fn voters_by(context: &Context, broker: &str) -> Result<Voters> {
     let status = admin.tool("kafka-metadata-quorum.sh", "describe --status")?;
     let line = status.lines().find_map(|line| line.strip_prefix("CurrentVoters:"));
     let list: Value = serde_json::from_str(line.context("CurrentVoters is listed")?.trim())?;
-    let voter = |one: &Value| {
-        let disk = one.get("directoryId").and_then(Value::as_str);
-        Some((one.get("id")?.as_i64()?, disk.unwrap_or_default().to_owned()))
+    let voter = |entry: &Value| {
+        let disk = entry.get("directoryId").and_then(Value::as_str);
+        Some((entry.get("id")?.as_i64()?, disk.unwrap_or_default().to_owned()))
     };
     Ok(list.as_array().into_iter().flatten().filter_map(voter).collect())
 }

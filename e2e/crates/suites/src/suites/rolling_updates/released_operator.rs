@@ -147,5 +147,5 @@ fn is_about(reason: &str, node: &str) -> bool {
     let parts = reason
         .strip_prefix("restart node ")
         .and_then(|rest| rest.split_once(": "));
-    parts.is_some_and(|(nodes, why)| !why.is_empty() && nodes.split(", ").any(|one| one == node))
+    parts.is_some_and(|(nodes, why)| !why.is_empty() && nodes.split(", ").any(|id| id == node))
 }

@@ -33,7 +33,7 @@ pub fn run(context: &Context, report: &mut Report) {
 /// Number of clusters outside of this suite.
 fn others(context: &Context) -> Result<usize> {
     let all: Vec<Object> = context.list_global(&["pk", "-A"])?;
-    let foreign = |one: &&Object| one.metadata.namespace.as_deref() != Some(NAMESPACE);
+    let foreign = |cluster: &&Object| cluster.metadata.namespace.as_deref() != Some(NAMESPACE);
     Ok(all.iter().filter(foreign).count())
 }
 

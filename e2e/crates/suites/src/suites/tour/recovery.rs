@@ -30,7 +30,11 @@ pub fn with_waiting_edit(context: &Context, application: &Application<'_>) -> Re
         resource.status.survivors().len() == 3
     })?;
 
-    let survivor = resource.status.survivors().iter().find(|one| one.id == SURVIVOR);
+    let survivor = resource
+        .status
+        .survivors()
+        .iter()
+        .find(|survivor| survivor.id == SURVIVOR);
     let survivor = survivor.context("the survivor's log")?;
     let decision = format!(
         "productionkafka.dev/recover-quorum=controller={SURVIVOR} epoch={} offset={}",
