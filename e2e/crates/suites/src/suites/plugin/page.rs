@@ -177,11 +177,11 @@ fn create_resources(context: &Context) -> Result<()> {
         .find(|resource| resource.get("metadata").and_then(|metadata| metadata.get("name")) == Some(&json!("orders")))
         .context("orders")?
         .clone();
-    for index in all
+
+    let clusters = all
         .iter()
-        .filter(|resource| resource.get("kind") == healthy.get("kind"))
-        .count()..100
-    {
+        .filter(|resource| resource.get("kind") == healthy.get("kind"));
+    for index in clusters.count()..100 {
         let mut copy = healthy.clone();
         resources::merge(&mut copy, &json!({"metadata": {"name": format!("cluster-{index}")}}));
         all.push(copy);

@@ -72,7 +72,7 @@ pub fn protected(context: &Context) -> Result<()> {
     protect(context, true)?;
     holds(context, true)?;
     // The policy sees the new setting only after the API server's own watch has delivered it.
-    context.wait_until("the protection is in force", std::time::Duration::from_secs(30), || {
+    context.wait_until("the protection is in force", Duration::from_secs(30), || {
         let words = delete(needed.first().map_or("", String::as_str));
         Ok(context
             .kubectl(&words.each_ref().map(String::as_str))
@@ -172,22 +172,18 @@ fn kept_from_updates(context: &Context) -> Result<()> {
 /// Waits until the cluster has the finalizer of the deletion protection, or doesn't have it.
 pub fn holds(context: &Context, wanted: bool) -> Result<()> {
     let resource = format!("pk/{CLUSTER}");
-    context.wait_until(
-        "the finalizer follows the protection",
-        std::time::Duration::from_secs(30),
-        || {
-            let words = [
-                "-n",
-                NAMESPACE,
-                "get",
-                &resource,
-                "-o",
-                "jsonpath={.metadata.finalizers}",
-            ];
-            let has = context.kubectl(&words)?.contains(FINALIZER);
-            Ok((has == wanted).then_some(()))
-        },
-    )
+    context.wait_until("the finalizer follows the protection", Duration::from_secs(30), || {
+        let words = [
+            "-n",
+            NAMESPACE,
+            "get",
+            &resource,
+            "-o",
+            "jsonpath={.metadata.finalizers}",
+        ];
+        let has = context.kubectl(&words)?.contains(FINALIZER);
+        Ok((has == wanted).then_some(()))
+    })
 }
 
 #[derive(Deserialize)]
@@ -368,7 +364,7 @@ fn images(context: &Context) -> Result<()> {
     let digest = "a".repeat(64);
     let others = "images of these registries and repositories only";
 
-    context.wait_until("the list is in force", std::time::Duration::from_secs(30), || {
+    context.wait_until("the list is in force", Duration::from_secs(30), || {
         Ok(run("docker.io/other/kafka").is_err().then_some(()))
     })?;
 
