@@ -162,6 +162,18 @@ fn spread<'a>(
         );
     }
 
+    if let Some(domains) = constraint.min_domains {
+        let field = format!("{path}.minDomains");
+        if constraint.when_unsatisfiable == "ScheduleAnyway" {
+            findings.add(
+                field,
+                "can't be used with ScheduleAnyway: remove it, or write DoNotSchedule",
+            );
+        } else if domains < 1 {
+            findings.add(field, "must be at least 1");
+        }
+    }
+
     let is_duplicate = before.any(|other| {
         other.topology_key == constraint.topology_key && other.when_unsatisfiable == constraint.when_unsatisfiable
     });

@@ -89,6 +89,19 @@ pub const WRONG: &[Case] = &[
         ],
     ),
     case(
+        "minDomains that Kubernetes rejects",
+        template!(
+            "{topologySpreadConstraints: [\
+             {maxSkew: 1, minDomains: 3, topologyKey: a, whenUnsatisfiable: ScheduleAnyway}, \
+             {maxSkew: 1, minDomains: 0, topologyKey: b, whenUnsatisfiable: DoNotSchedule}, \
+             {maxSkew: 1, minDomains: 1, topologyKey: c, whenUnsatisfiable: DoNotSchedule}]}"
+        ),
+        &[
+            ("topologySpreadConstraints[0].minDomains", "write DoNotSchedule"),
+            ("topologySpreadConstraints[1].minDomains", "at least 1"),
+        ],
+    ),
+    case(
         "names that aren't resolved",
         template!(
             "{hostAliases: [{ip: 192.0.2, hostnames: ['a b']}, {ip: '2001:db8::1'}], dnsConfig: {searches: [a_b], \
