@@ -43,6 +43,7 @@ fn cluster(id: ResourceId, resource: &ProductionKafka, problems: &mut Problems) 
         Some(rack) if !rack.zones.is_empty() => rack.zones.clone(),
         _ => ["a", "b", "c"].map(str::to_owned).into(),
     };
+    let zone_count = zones.len();
     let facts = offline::facts("cluster.local", zones);
     for warning in tiered_storage_warnings(&resource.spec, &facts) {
         problems.add_message(id, Severity::Warning, "spec.tieredStorage", &warning.message);
@@ -51,6 +52,10 @@ fn cluster(id: ResourceId, resource: &ProductionKafka, problems: &mut Problems) 
     let cluster = offline::validated(resource, &facts)
         .map_err(|findings| problems.add_findings(id, findings))
         .ok()?;
+
+    if let Some(message) = too_few_zones(&cluster, zone_count) {
+        problems.add(id, Severity::Warning, "spec.highAvailability.rack.zones", message);
+    }
 
     let chart_defaults = ValidationFacts {
         may_delete_volumes: false,
@@ -69,6 +74,20 @@ fn cluster(id: ResourceId, resource: &ProductionKafka, problems: &mut Problems) 
         problems.add(id, Severity::NotChecked, finding.path, message);
     }
     Some(cluster)
+}
+
+/// Of two zones, one has at least half of the controllers. Like the status, this ignores a quorum of fewer than three,
+/// which survives no failure in any layout.
+fn too_few_zones(cluster: &Cluster, zone_count: usize) -> Option<String> {
+    let pools = cluster.pools.iter().filter(|pool| pool.roles.controller);
+    let controllers: i32 = pools.map(|pool| pool.replicas).sum();
+
+    (controllers >= 3 && zone_count < 3).then(|| {
+        format!(
+            "one zone gets at least half of the {controllers} controllers, and without it there is no quorum: \
+             name three zones"
+        )
+    })
 }
 
 const fn to_cluster<'a>(name: &'a str, namespace: Option<&'a str>) -> Reference<'a> {

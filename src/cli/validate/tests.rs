@@ -45,6 +45,29 @@ fn every_example_is_valid() {
 }
 
 #[test]
+fn a_quorum_that_depends_on_one_zone_gets_a_warning() {
+    for (controllers, zones, warnings) in [
+        (3, "a", 1),
+        (3, "a, b", 1),
+        (3, "a, b, c", 0),
+        (3, "", 0),
+        (1, "a, b", 0),
+    ] {
+        let spec = format!(
+            "nodePools: [\
+             {{name: controllers, roles: [Controller], replicas: {controllers}, storage: {{volumes: [{{size: 10Gi}}]}}}}, \
+             {{name: brokers, roles: [Broker], replicas: 3, storage: {{volumes: [{{size: 100Gi}}]}}}}], \
+             listeners: [{{name: scram, port: 9094, authentication: {{type: ScramSha512}}}}], \
+             highAvailability: {{rack: {{topologyKey: topology.kubernetes.io/zone, zones: [{zones}]}}}}"
+        );
+        let report = of_files(&[("orders.yaml", &resource("ProductionKafka", "orders", &spec))]);
+
+        assert_eq!(report.count(Severity::Error), 0, "{}", report.text());
+        assert_eq!(report.count(Severity::Warning), warnings, "{controllers} in [{zones}]");
+    }
+}
+
+#[test]
 fn a_mistake_is_reported_at_its_line() {
     for (right, wrong, expected) in [
         (
