@@ -86,6 +86,10 @@ pub(crate) fn parse(text: &str) -> Parsed {
             value: Ok(value),
             problem_line: repeated,
         },
+        Err(error) if matches!(error.without_snippet(), serde_saphyr::Error::Budget { .. }) => Parsed {
+            value: Err(YamlError::TooLarge.to_string()),
+            problem_line: line(&error),
+        },
         Err(error) => {
             let message = error.without_snippet().to_string();
             let cause = message.split(" at line ").next().unwrap_or_default();
@@ -118,6 +122,13 @@ mod tests {
         let file = |count| documents::<Value>(&"---\na: 1\n".repeat(count));
         assert_eq!(file(20_000).unwrap().len(), 20_000);
         assert!(matches!(file(MAX_DOCUMENTS + 1), Err(YamlError::TooLarge)));
+    }
+
+    #[test]
+    fn a_document_beyond_a_limit_is_reported_with_the_limits() {
+        // Anchors have the limit that is the cheapest to reach.
+        let anchors = "- &a 1\n".repeat(60_000);
+        assert_eq!(parse(&anchors).value, Err(YamlError::TooLarge.to_string()));
     }
 
     #[test]
