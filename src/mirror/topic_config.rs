@@ -174,7 +174,7 @@ pub fn keeps_less(target: &TopicConfig, ops: &[ConfigOp]) -> bool {
         if name == CLEANUP_POLICY {
             CleanupPolicy::new(current).removes_records_kept_by(CleanupPolicy::new(&wanted))
         } else {
-            RETENTION.contains(&name.as_str()) && target.deletes() && limit(current) < limit(&wanted)
+            RETENTION.contains(&name.as_str()) && target.applies_retention() && limit(current) < limit(&wanted)
         }
     })
 }
@@ -237,6 +237,7 @@ mod tests {
             ("retention.ms=6 cleanup.policy=delete", true),
             ("retention.ms=-1 cleanup.policy=delete", false),
             ("retention.ms=7 cleanup.policy=compact", true),
+            ("retention.ms=6 cleanup.policy=", false),
         ] {
             let target = config(target);
             assert_eq!(
