@@ -13,7 +13,7 @@ pub enum YamlError {
     Read(String),
     #[error(
         "the file is too large: it can have {MAX_DOCUMENTS} resources with {MAX_VALUES} values together, 64 MiB of \
-         text, and 64 levels; split it"
+         text, 64 levels, and {MAX_ALIASES} YAML anchors and aliases each; split it"
     )]
     TooLarge,
 }
@@ -21,6 +21,7 @@ pub enum YamlError {
 /// Above what one namespace can have (docs/limits.md).
 const MAX_DOCUMENTS: usize = 50_000;
 const MAX_VALUES: usize = 5_000_000;
+const MAX_ALIASES: usize = 50_000;
 
 /// Writes a value as a YAML document. Strings that other parsers could read as booleans or dates are quoted.
 pub fn to_string<T: Serialize>(value: &T) -> Result<String, YamlError> {
@@ -108,6 +109,11 @@ fn options(duplicate_keys: DuplicateKeyPolicy) -> serde_saphyr::Options {
             max_documents: MAX_DOCUMENTS,
             max_nodes: MAX_VALUES,
             max_events: 2 * MAX_VALUES,
+            max_anchors: MAX_ALIASES,
+            max_aliases: MAX_ALIASES,
+            max_merge_keys: MAX_ALIASES,
+            // Hundreds of topics may share one anchor. The parser still limits how much all aliases expand to.
+            enforce_alias_anchor_ratio: false,
         },
     }
 }
@@ -129,6 +135,24 @@ mod tests {
         // Anchors have the limit that is the cheapest to reach.
         let anchors = "- &a 1\n".repeat(60_000);
         assert_eq!(parse(&anchors).value, Err(YamlError::TooLarge.to_string()));
+    }
+
+    #[test]
+    fn many_items_can_share_one_anchor() {
+        let text = format!("- &shared {{partitions: 3}}\n{}", "- <<: *shared\n".repeat(500));
+
+        assert_eq!(parse(&text).value, Ok(json!(vec![json!({"partitions": 3}); 501])));
+    }
+
+    #[test]
+    fn aliases_that_expand_exponentially_are_rejected() {
+        let mut lines = vec!["- &level0 x".to_owned()];
+        for level in 1..10 {
+            let aliases = vec![format!("*level{}", level - 1); 10];
+            lines.push(format!("- &level{level} [{}]", aliases.join(", ")));
+        }
+
+        assert!(parse(&lines.join("\n")).value.is_err());
     }
 
     #[test]
