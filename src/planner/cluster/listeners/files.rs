@@ -192,7 +192,7 @@ pub fn plan_files(
     })
 }
 
-/// Whether validation would reject the present content of a user's Secret.
+/// Whether a user's Secret has content that brokers can't use. A Secret of PLAIN users may be empty.
 pub(crate) fn has_unusable_secret(view: KubernetesView<'_>, live: &ObjectReads) -> Result<bool, Undecided> {
     for (_, source) in sources(view.cluster) {
         if is_unusable(view, &source, live)? {
