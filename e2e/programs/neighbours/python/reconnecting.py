@@ -8,8 +8,9 @@ import sys
 import time
 from pathlib import Path
 
-import clients
 from confluent_kafka import KafkaException, Producer
+
+import clients
 
 TIMEOUT_SECONDS = 3
 
