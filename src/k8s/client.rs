@@ -18,8 +18,8 @@ use super::{proxy, yaml_escapes};
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// The API server ends requests after 60 s. A healthy one responds much faster.
 const READ_TIMEOUT: Duration = Duration::from_secs(15);
-/// On an open watch the API server sends a bookmark about once a minute, even if nothing changes (`bookmarkFrequency`
-/// of its watch cache). If two of them are missing, the connection is dead although neither side has closed it.
+/// On most watches the API server sends a bookmark about once a minute (`bookmarkFrequency` of its watch cache). If two
+/// of them are missing, the connection may be dead although neither side has closed it. See `runtime::watch_stream`.
 const WATCH_READ_TIMEOUT: Duration = Duration::from_secs(150);
 const WRITE_TIMEOUT: Duration = Duration::from_secs(15);
 
@@ -183,9 +183,14 @@ pub fn read_only(client: kube::Client) -> kube::Client {
 
 #[cfg(test)]
 mod tests {
+    use kube::runtime::watcher;
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
+    use tokio::sync::mpsc::UnboundedReceiver;
+    use tokio::task::JoinHandle;
 
     use super::*;
+    use crate::controller::watch::watches::WATCH_SECONDS;
+    use crate::runtime::watch_stream;
 
     /// A server that answers every list request with an empty list, and sends nothing on a watch after the response
     /// headers.
@@ -214,39 +219,66 @@ mod tests {
         }
     }
 
-    /// The API server's Kubernetes node fails while a watch is open, so nothing closes the connection.
-    #[tokio::test]
-    async fn a_silent_watch_is_opened_again_within_minutes() {
+    struct SilentWatch {
+        server: JoinHandle<()>,
+        opened: UnboundedReceiver<()>,
+        errors: UnboundedReceiver<watcher::Error>,
+    }
+
+    /// Opens a watch, and pauses the clock.
+    async fn silent_watch() -> SilentWatch {
         use futures::StreamExt;
         use k8s_openapi::api::core::v1::ConfigMap;
-        use kube::runtime::watcher;
 
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
         let (open, mut opened) = tokio::sync::mpsc::unbounded_channel();
-        tokio::spawn(silent_watches(listener, open));
+        let server = tokio::spawn(silent_watches(listener, open));
 
         let clients = from_config(Config::new(url.parse().unwrap())).unwrap();
         let maps: kube::Api<ConfigMap> = kube::Api::all(clients.watches);
+        let (report, errors) = tokio::sync::mpsc::unbounded_channel();
         tokio::spawn(async move {
-            let config = watcher::Config::default().timeout(crate::controller::watch::watches::WATCH_SECONDS);
-            let mut events = std::pin::pin!(watcher::watcher(maps, config));
-            while events.next().await.is_some() {}
+            let mut stream = watch_stream::events(maps, watcher::Config::default().timeout(WATCH_SECONDS)).boxed();
+            while let Some(event) = stream.next().await {
+                if let Err(error) = event {
+                    report.send(error).unwrap();
+                }
+            }
         });
 
         opened.recv().await.unwrap();
         // Gives the client time to read the response headers before the clock is advanced.
         tokio::time::sleep(Duration::from_millis(200)).await;
-
         tokio::time::pause();
+
+        SilentWatch { server, opened, errors }
+    }
+
+    /// The API server's Kubernetes node may have failed, so that nothing closes the connection.
+    #[tokio::test]
+    async fn a_silent_watch_is_opened_again_within_minutes() {
+        let mut watch = silent_watch().await;
         let since = tokio::time::Instant::now();
-        opened.recv().await.unwrap();
+
+        watch.opened.recv().await.unwrap();
 
         let silent = since.elapsed().as_secs();
         assert!(
             (120..=300).contains(&silent),
             "the next watch was opened after {silent} s"
         );
+    }
+
+    #[tokio::test]
+    async fn silence_is_no_error_but_a_failure_to_resume_is() {
+        let mut watch = silent_watch().await;
+
+        // The open connection stays, and new ones are refused.
+        watch.server.abort();
+
+        let first = watch.errors.recv().await.unwrap();
+        assert!(matches!(first, watcher::Error::WatchStartFailed(_)), "{first:?}");
     }
 
     #[tokio::test]

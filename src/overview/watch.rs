@@ -7,6 +7,7 @@ use crate::api::json;
 use crate::api::{GROUP, VERSION};
 use crate::render::labels::operator_selector;
 use crate::runtime::telemetry::with_causes;
+use crate::runtime::watch_stream;
 use futures::TryStreamExt as _;
 use k8s_openapi::api::apps::v1::Deployment;
 use k8s_openapi::api::core::v1::Event;
@@ -120,9 +121,7 @@ impl Source {
         let all = watcher::Config::default();
         match self {
             Self::Resources(_) | Self::Dependents(_) => all,
-            // The API server sends no bookmarks for events, so it must end a quiet watch before the client's read
-            // timeout does.
-            Self::Events => all.timeout(120).fields(&format!(
+            Self::Events => all.fields(&format!(
                 "involvedObject.apiVersion={GROUP}/{VERSION},involvedObject.kind!=KafkaTopic,\
                  involvedObject.kind!=KafkaUser"
             )),
@@ -218,7 +217,7 @@ async fn keep_watching(source: Source, api: Api<DynamicObject>, listings: Listin
 }
 
 async fn follow(source: Source, api: Api<DynamicObject>, listings: &Listings) -> Result<(), watcher::Error> {
-    let mut events = Box::pin(watcher(api, source.selection()));
+    let mut events = Box::pin(watch_stream::events(api, source.selection()));
     let mut listed = BTreeMap::new();
     let row = |object: DynamicObject| [(object.uid().unwrap_or_default(), source.item(object))];
 

@@ -14,3 +14,4 @@ pub mod server;
 pub mod shutdown;
 pub mod telemetry;
 pub(crate) mod version;
+pub(crate) mod watch_stream;

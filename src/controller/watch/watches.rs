@@ -17,6 +17,7 @@ use crate::render::labels::{CLUSTER, COMPONENT, Component, MANAGED_BY, OPERATOR}
 use crate::render::{ObjectKind, deletion_marker_name};
 use crate::runtime::metrics::Metrics;
 use crate::runtime::telemetry::with_causes;
+use crate::runtime::watch_stream;
 use futures::StreamExt;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::batch::v1::Job;
@@ -233,7 +234,7 @@ impl WatchContext {
         self.stores.expect(&name);
 
         let config = config.timeout(WATCH_SECONDS).page_size(PAGE_SIZE);
-        let start_watch = move || Box::pin(watcher::watcher(api.clone(), config.clone()));
+        let start_watch = move || Box::pin(watch_stream::events(api.clone(), config.clone()));
         tokio::spawn(async move {
             let mut events = start_watch();
             let mut backoff = WatchBackoff::default();

@@ -17,6 +17,7 @@ use crate::planner::access::workload::{self, Workload};
 use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::render::labels::BROKER;
 use crate::runtime::telemetry::with_causes;
+use crate::runtime::watch_stream;
 use futures::AsyncBufReadExt as _;
 use futures::StreamExt as _;
 use futures::future::join_all;
@@ -198,7 +199,10 @@ impl<'a> Observer<'a> {
         let client = &self.cluster.clients.watches;
         for api in [Api::<Pod>::all(client.clone()), Api::default_namespaced(client.clone())] {
             let config = watcher::Config::default().fields(RUNNING);
-            let mut pods = watcher(api, config).default_backoff().applied_objects().boxed();
+            let mut pods = watch_stream::events(api, config)
+                .default_backoff()
+                .applied_objects()
+                .boxed();
 
             while let Some(pod) = pods.next().await {
                 match pod {

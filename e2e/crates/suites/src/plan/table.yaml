@@ -205,7 +205,8 @@ suites:
     code: [neighbours]
     sources: [src/model/log_line.rs, src/overview/problems.rs, src/pki/issuers.rs, src/planner/acl/roles.rs,
       src/planner/cluster/listeners/public_trust.rs, src/render/client_properties.rs, src/render/log4j2.rs,
-      e2e/programs/neighbours, e2e/crates/local-cluster/src/build/neighbours.rs, docs/neighbours.md]
+      src/runtime/watch_stream.rs, e2e/programs/neighbours,
+      e2e/crates/local-cluster/src/build/neighbours.rs, docs/neighbours.md]
 
   networks:
     minutes: 15

@@ -90,11 +90,7 @@ pub fn access_names_a_denial(plugin: &Plugin<'_>) -> Result<()> {
 }
 
 pub fn operator_has_no_debug_format(plugin: &Plugin<'_>) -> Result<()> {
-    let deployment = format!("deployment/{RELEASE}");
-
-    let log = plugin
-        .context
-        .kubectl(&["-n", install::NAMESPACE, "logs", &deployment])?;
+    let log = operator_log(plugin.context)?;
 
     let found: Vec<&str> = log.lines().filter(|line| has_debug_format(line)).take(10).collect();
     ensure!(
@@ -103,6 +99,34 @@ pub fn operator_has_no_debug_format(plugin: &Plugin<'_>) -> Result<()> {
     );
     ensure!(found.is_empty(), "{}", found.join("\n"));
     Ok(())
+}
+
+/// The suite has no mirror and no backup, so the watches of these kinds get no events, and at first no bookmarks.
+pub fn operator_accepts_quiet_watches(plugin: &Plugin<'_>) -> Result<()> {
+    /// The operator's read timeout for watches is 150 seconds.
+    const AFTER_READ_TIMEOUT: Duration = Duration::from_secs(165);
+
+    #[derive(Deserialize)]
+    struct Line {
+        timestamp: jiff::Timestamp,
+    }
+
+    let log = operator_log(plugin.context)?;
+    let first: Line = serde_json::from_str(log.lines().next().context("the operator's first line")?)?;
+    let uptime = jiff::Timestamp::now().duration_since(first.timestamp).unsigned_abs();
+
+    std::thread::sleep(AFTER_READ_TIMEOUT.saturating_sub(uptime));
+
+    let log = operator_log(plugin.context)?;
+    let is_timeout = |line: &&str| line.contains("a watch was interrupted") && line.contains("timed out");
+    let warnings: Vec<&str> = log.lines().filter(is_timeout).collect();
+    ensure!(warnings.is_empty(), "{}", warnings.join("\n"));
+    Ok(())
+}
+
+fn operator_log(context: &Context) -> Result<String> {
+    let deployment = format!("deployment/{RELEASE}");
+    context.kubectl(&["-n", install::NAMESPACE, "logs", &deployment])
 }
 
 /// Fails at the first line that isn't JSON.

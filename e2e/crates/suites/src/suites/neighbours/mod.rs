@@ -35,7 +35,7 @@ pub const SUITE: Suite = Suite {
 type Test = fn(&Plugin<'_>) -> Result<()>;
 
 /// The checks of whole logs come last, so that they see what the other tests have caused.
-const TESTS: [(&str, Test); 14] = [
+const TESTS: [(&str, Test); 15] = [
     ("public certificate: the status names no CA", public_certificate::status),
     (
         "public certificate: Java uses the system's CAs",
@@ -71,6 +71,7 @@ const TESTS: [(&str, Test); 14] = [
         "the operator's log has no debug format of Rust",
         logs::operator_has_no_debug_format,
     ),
+    ("a quiet watch causes no warning", logs::operator_accepts_quiet_watches),
 ];
 
 fn run(context: &Context) -> Result<Report> {
