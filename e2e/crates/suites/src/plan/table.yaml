@@ -163,9 +163,7 @@ suites:
       src/planner/broker_start.rs, src/planner/start_decision, src/planner/unclean_election.rs]
 
   ledger:
-    # One cluster starts, and one test runs.
-    minutes: 5
-    estimated: true
+    minutes: 3
     code: [ledger]
     sources: [e2e/programs/ledger, e2e/crates/local-cluster/src/build/ledger.rs, e2e/crates/suites/src/ledger]
 
@@ -312,8 +310,7 @@ suites:
     sources: [src/api/team.rs, src/controller/not_allowed.rs, src/planner/teams.rs, examples/dev.yaml, e2e/inputs/teams]
 
   tiered-faults:
-    minutes: 25
-    estimated: true
+    minutes: 26
     code: [tiered_storage, incidents/fixture.rs]
     sources: [src/controller/cluster/snapshot/tiered_broker.rs, src/controller/cluster/snapshot/tiered_metrics.rs,
       src/kafka/remote_reads.rs, src/planner/cluster/snapshot/remote_read_turns.rs,
