@@ -13,7 +13,8 @@ pub enum YamlError {
     Read(String),
     #[error(
         "the file is too large: it can have {MAX_DOCUMENTS} resources with {MAX_VALUES} values together, 64 MiB of \
-         text, 64 levels, and {MAX_ALIASES} YAML anchors and aliases each; split it"
+         text, 64 levels, and {MAX_ALIASES} YAML anchors and aliases each, which may expand to about a million \
+         values; split it"
     )]
     TooLarge,
 }
@@ -55,9 +56,12 @@ pub fn documents<T: DeserializeOwned>(text: &str) -> Result<Vec<T>, YamlError> {
         read(DuplicateKeyPolicy::LastWins)
     });
 
-    result.map_err(|error| match error.without_snippet() {
-        serde_saphyr::Error::Budget { .. } => YamlError::TooLarge,
-        _ => YamlError::Read(error.to_string()),
+    result.map_err(|error| {
+        if exceeds_limit(&error) {
+            YamlError::TooLarge
+        } else {
+            YamlError::Read(error.to_string())
+        }
     })
 }
 
@@ -87,7 +91,7 @@ pub(crate) fn parse(text: &str) -> Parsed {
             value: Ok(value),
             problem_line: repeated,
         },
-        Err(error) if matches!(error.without_snippet(), serde_saphyr::Error::Budget { .. }) => Parsed {
+        Err(error) if exceeds_limit(&error) => Parsed {
             value: Err(YamlError::TooLarge.to_string()),
             problem_line: line(&error),
         },
@@ -99,6 +103,15 @@ pub(crate) fn parse(text: &str) -> Parsed {
                 problem_line: line(&error),
             }
         }
+    }
+}
+
+fn exceeds_limit(error: &serde_saphyr::Error) -> bool {
+    match error.without_snippet() {
+        serde_saphyr::Error::Budget { .. } | serde_saphyr::Error::AliasReplayLimitExceeded { .. } => true,
+        // The parser wraps each error that occurs while it expands an alias.
+        serde_saphyr::Error::AliasError { error, .. } => exceeds_limit(error),
+        _ => false,
     }
 }
 
@@ -152,7 +165,15 @@ mod tests {
             lines.push(format!("- &level{level} [{}]", aliases.join(", ")));
         }
 
-        assert!(parse(&lines.join("\n")).value.is_err());
+        assert_eq!(parse(&lines.join("\n")).value, Err(YamlError::TooLarge.to_string()));
+    }
+
+    #[test]
+    fn aliases_that_expand_to_too_much_text_are_reported_with_the_limits() {
+        let text = format!("- &long {{key: {}}}\n{}", "x".repeat(100_000), "- *long\n".repeat(1000));
+
+        assert_eq!(parse(&text).value, Err(YamlError::TooLarge.to_string()));
+        assert!(matches!(documents::<Value>(&text), Err(YamlError::TooLarge)));
     }
 
     #[test]
