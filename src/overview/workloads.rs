@@ -73,11 +73,14 @@ fn complete_until(time: Option<&String>, now: Timestamp) -> String {
 
 pub fn mirror(resource: &KafkaMirror, now: Timestamp) -> Entry {
     let status = resource.status.clone().unwrap_or_default();
+    let is_caught_up = crate::api::conditions::is_true(&status.conditions, ConditionType::CaughtUp);
     let summary = match (status.phase, &status.if_promoted_now) {
         (Some(MirrorPhase::Primary), _) => "applications write here".into(),
         (_, Some(effect)) if effect.lost_records > 0 => {
             format!("at least {} behind", count(effect.lost_records, "record"))
         }
+        // In this phase the status has no `completeUntil`, so that a healthy mirror causes no writes.
+        (Some(MirrorPhase::Mirroring), _) if is_caught_up => "caught up".into(),
         _ => complete_until(status.complete_until.as_ref(), now),
     };
 

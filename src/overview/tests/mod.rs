@@ -99,6 +99,25 @@ fn the_disk_usage_of_a_broker_that_is_down_is_marked_as_outdated() {
 }
 
 #[test]
+fn a_mirror_is_shown_as_caught_up_only_if_its_condition_proves_that() {
+    for (caught_up, expected) in [
+        ("True", "caught up"),
+        ("Unknown", "delay unknown"),
+        ("False", "delay unknown"),
+    ] {
+        let mut mirror = resource("east");
+        let mut condition = mirror["status"]["conditions"][0].clone();
+        condition["type"] = json!("CaughtUp");
+        condition["status"] = json!(caught_up);
+        mirror["status"] = json!({"phase": "Mirroring", "conditions": [condition]});
+
+        let shown = overview(&[observed(mirror)]);
+
+        assert_eq!(shown.items[0].summary, expected, "CaughtUp is {caught_up}");
+    }
+}
+
+#[test]
 fn markup_and_control_characters_stay_text() {
     let overview = &overview(&[observed(resource("markup"))]);
     let page = Page {
