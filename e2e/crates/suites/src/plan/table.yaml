@@ -71,7 +71,7 @@ suites:
       src/planner/cluster/state_change.rs, src/planner/rolling_update]
 
   connect:
-    minutes: 14
+    minutes: 16
     code: [connect, networks/mod.rs]
     sources: [src/agent/plugin, src/agent/worker_probe.rs, src/api/connect.rs, src/api/connector.rs, src/api/plugin.rs,
       src/cli/connector.rs, src/connect, src/controller/connect, src/controller/workers, src/planner/connector,
@@ -88,7 +88,6 @@ suites:
 
   defaults:
     minutes: 30
-    estimated: true
     code: [defaults, networks/mod.rs]
     sources: [src/render, examples/dev.yaml, README.md, docs/backup.md, docs/connect.md, docs/mirrors.md,
       docs/troubleshooting.md]
@@ -131,8 +130,8 @@ suites:
     sources: [src/api/exception_status.rs, src/api/exceptions.rs, src/cli/cluster/access, src/planner/access,
       e2e/inputs/strimzi, docs/harden-a-cluster.md]
 
-  # The three parts of `incidents` were measured together, at 52 minutes.
   incidents-brokers:
+    # It was measured together with the next two suites, at 52 minutes.
     minutes: 28
     estimated: true
     code: [incidents]
@@ -142,16 +141,14 @@ suites:
       src/planner/rolling_update, e2e/inputs/kafka-rules.txt]
 
   incidents-lost-volumes:
-    minutes: 12
-    estimated: true
+    minutes: 10
     code: [incidents]
     sources: [src/agent/node_init, src/controller/cluster/snapshot, src/planner/broker_start.rs,
       src/planner/cluster/snapshot, src/planner/cluster/volumes.rs, src/planner/disk_replacement.rs,
       src/planner/unclean_election.rs]
 
   incidents-one-broker:
-    minutes: 14
-    estimated: true
+    minutes: 15
     code: [incidents]
     sources: [src/cli/cluster/logs.rs, src/planner/cluster/status, src/render/environment.rs,
       src/render/pod_additions.rs, src/render/volumes.rs]
@@ -185,7 +182,7 @@ suites:
       src/controller/user/pending_deletions.rs, charts/productionkafka/templates/policies.yaml, crds, examples]
 
   mirror:
-    minutes: 15
+    minutes: 16
     code: [mirror, rolling_updates/operator_faults.rs]
     sources: [src/api/mirror.rs, src/cli/mirror, src/cli/mirror.rs, src/controller/lost_pod.rs, src/controller/mirror,
       src/controller/workers, src/mirror, src/render/helper_pod.rs, src/render/mirror.rs, examples/mirror.yaml,
@@ -343,9 +340,7 @@ suites:
     sources: [images/operator/metrics-agent, src/render/jmx_exporter.rs, e2e/programs/ledger/UsedTopics.java]
 
   upgrade:
-    # One of its two upgrades was measured, at five minutes.
-    minutes: 10
-    estimated: true
+    minutes: 7
     code: [tour/mod.rs, rolling_updates/released_operator.rs]
     sources: [src/pki, src/planner/cluster/state, src/render, crds, e2e/crates/local-cluster/src/build/released.rs]
 
