@@ -88,6 +88,12 @@ pub fn leader(context: &Context) -> Result<Option<String>> {
     Ok(holder.filter(|holder| pods.iter().any(|pod| pod.metadata.name == *holder)))
 }
 
+/// The log of the operator. With several replicas, `kubectl` picks one of the pods.
+pub(crate) fn operator_log(context: &Context) -> Result<String> {
+    let deployment = format!("deployment/{RELEASE}");
+    context.kubectl(&["-n", NAMESPACE, "logs", &deployment])
+}
+
 /// Scales the operator to `count` replicas, and waits until exactly that many pods are ready.
 pub fn scale(context: &Context, count: usize) -> Result<()> {
     let deployment = format!("deployment/{RELEASE}");

@@ -2,7 +2,7 @@
 
 use super::fixture::{self, NAMESPACE, SOON};
 use crate::harness::plugin::Plugin;
-use crate::harness::{Context, RELEASE, install};
+use crate::harness::{Context, install};
 use anyhow::{Context as _, Result, ensure};
 use serde::Deserialize;
 use serde_json::json;
@@ -90,7 +90,7 @@ pub fn access_names_a_denial(plugin: &Plugin<'_>) -> Result<()> {
 }
 
 pub fn operator_has_no_debug_format(plugin: &Plugin<'_>) -> Result<()> {
-    let log = operator_log(plugin.context)?;
+    let log = install::operator_log(plugin.context)?;
 
     let found: Vec<&str> = log.lines().filter(|line| has_debug_format(line)).take(10).collect();
     ensure!(
@@ -111,22 +111,17 @@ pub fn operator_accepts_quiet_watches(plugin: &Plugin<'_>) -> Result<()> {
         timestamp: jiff::Timestamp,
     }
 
-    let log = operator_log(plugin.context)?;
+    let log = install::operator_log(plugin.context)?;
     let first: Line = serde_json::from_str(log.lines().next().context("the operator's first line")?)?;
     let uptime = jiff::Timestamp::now().duration_since(first.timestamp).unsigned_abs();
 
     std::thread::sleep(AFTER_READ_TIMEOUT.saturating_sub(uptime));
 
-    let log = operator_log(plugin.context)?;
+    let log = install::operator_log(plugin.context)?;
     let is_timeout = |line: &&str| line.contains("a watch was interrupted") && line.contains("timed out");
     let warnings: Vec<&str> = log.lines().filter(is_timeout).collect();
     ensure!(warnings.is_empty(), "{}", warnings.join("\n"));
     Ok(())
-}
-
-fn operator_log(context: &Context) -> Result<String> {
-    let deployment = format!("deployment/{RELEASE}");
-    context.kubectl(&["-n", install::NAMESPACE, "logs", &deployment])
 }
 
 /// Fails at the first line that isn't JSON.

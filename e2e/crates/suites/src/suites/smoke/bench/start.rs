@@ -3,7 +3,7 @@
 
 use super::{object_creation, process};
 use crate::harness::objects::Cluster;
-use crate::harness::{Context, Figures, RELEASE, install};
+use crate::harness::{Context, Figures, install};
 use crate::suites::smoke::fixture::CLUSTER;
 use crate::suites::smoke::{objects, setup};
 use anyhow::{Context as _, Result};
@@ -32,9 +32,8 @@ pub fn process(context: &Context, figures: &mut Figures) -> Result<()> {
 
 /// Time of the log line, in seconds since the epoch.
 fn leading(context: &Context) -> Result<f64> {
-    let deployment = format!("deployment/{RELEASE}");
     context.wait_until("the operator leads", Duration::from_mins(1), || {
-        let log = context.kubectl(&["-n", install::NAMESPACE, "logs", &deployment])?;
+        let log = install::operator_log(context)?;
         let line = log.lines().find(|line| line.contains("\"leading\""));
         line.map(time_of).transpose()
     })
