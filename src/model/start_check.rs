@@ -10,7 +10,8 @@ pub const FILE: &str = "start-check.json";
 
 /// The container ends once with this code (`EX_TEMPFAIL`), so that the pod's status says why Kafka doesn't start.
 pub const BLOCKED_EXIT_CODE: u8 = 75;
-/// The words by which the operator recognises the message of a broker whose first volume is full.
+/// The words by which the operator recognises the message of a broker that waits for room. They follow the log
+/// directory.
 pub const VOLUME_FULL: &str = "is full; enlarge the volume";
 
 /// Annotation of a pod that lets its broker start once although other replicas may lose records. Its value is `true` or a

@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::fs;
 use std::io::ErrorKind;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(2);
@@ -28,6 +28,8 @@ const TERMINATION_LOG: &str = "/dev/termination-log";
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 enum BlockReason {
     VolumeFull,
+    /// With its index in the log directories, so that each full volume is reported.
+    OtherVolumeFull(usize),
     FewerRecords,
     OtherBrokers,
     Crash,
@@ -35,10 +37,13 @@ enum BlockReason {
 
 /// What the next container needs to know about the wait.
 #[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
 struct Marker {
     reported: Option<BlockReason>,
     /// For brokers that are missing after a crash. It isn't a point in time, because the pod may outlive another power cut.
     waited: Duration,
+    /// The log directories that were full when Kafka last started in this pod.
+    full_at_start: Vec<PathBuf>,
 }
 
 struct Block {
@@ -63,10 +68,11 @@ pub async fn prepare(args: &ConfigureArgs) -> Result<(), NodeInitError> {
 async fn wait(args: &ConfigureArgs, config: &NodeConfig, starting: &Path) -> Result<(), NodeInitError> {
     // The pod's temporary volume outlives the container.
     let marker_path = args.to.with_file_name("start-blocked");
-    let marker = fs::read(&marker_path)
+    let mut marker: Marker = fs::read(&marker_path)
         .ok()
-        .and_then(|bytes| serde_json::from_slice(&bytes).ok());
-    let Marker { reported, mut waited } = marker.unwrap_or_default();
+        .and_then(|bytes| serde_json::from_slice(&bytes).ok())
+        .unwrap_or_default();
+    let reported = marker.reported;
 
     let was_behind = matches!(reported, Some(BlockReason::FewerRecords | BlockReason::OtherBrokers));
     let mut check = ReplicaCheck::new(config, was_behind);
@@ -76,9 +82,9 @@ async fn wait(args: &ConfigureArgs, config: &NodeConfig, starting: &Path) -> Res
     loop {
         let checked = Instant::now();
         let cluster = read_start_check(&starting.with_file_name(start_check::FILE))?;
-        let block = match full_volume(config) {
+        let block = match full_volume(config, &marker.full_at_start, trim::is_full) {
             None if cluster.applies_to(config.node_id.cast_signed()) => {
-                replica_block(&check.run(&cluster, waited).await?, &cluster)
+                replica_block(&check.run(&cluster, marker.waited).await?, &cluster)
             }
             block => block,
         };
@@ -93,8 +99,8 @@ async fn wait(args: &ConfigureArgs, config: &NodeConfig, starting: &Path) -> Res
             REPORT_AFTER
         };
         if reported != Some(block.reason) && began.elapsed() > patience {
-            let reported = Some(block.reason);
-            write(&marker_path, &json!(Marker { reported, waited }).to_string())?;
+            marker.reported = Some(block.reason);
+            write(&marker_path, &json!(marker).to_string())?;
             write(Path::new(TERMINATION_LOG), &message)?;
             return Err(NodeInitError::StartBlocked(message));
         }
@@ -102,28 +108,46 @@ async fn wait(args: &ConfigureArgs, config: &NodeConfig, starting: &Path) -> Res
         // Each check reads all partitions, so a long wait checks less often.
         tokio::time::sleep((began.elapsed() / 20).clamp(CHECK_INTERVAL, REPORT_AFTER)).await;
         if block.has_time_limit {
-            waited += checked.elapsed();
-            write(&marker_path, &json!(Marker { reported, waited }).to_string())?;
+            marker.waited += checked.elapsed();
+            write(&marker_path, &json!(marker).to_string())?;
         }
     }
 
     if has_waited {
         println!("{WAIT_ENDED}");
     }
-    write(&marker_path, "")
+
+    let full_directories = config.directories.iter().filter(|directory| trim::is_full(directory));
+    let next_marker = Marker {
+        full_at_start: full_directories.cloned().collect(),
+        ..Marker::default()
+    };
+    write(&marker_path, &json!(next_marker).to_string())
 }
 
-/// Kafka can run without its other volumes, but not without the one with the metadata log.
-fn full_volume(config: &NodeConfig) -> Option<Block> {
-    let directory = &config.metadata_directory;
-    trim::is_full(directory).then(|| Block {
-        reason: BlockReason::VolumeFull,
-        has_time_limit: false,
-        message: format!(
-            "{} {VOLUME_FULL}, or see docs/runbooks/disk-full.md",
-            directory.display()
-        ),
-        details: String::new(),
+/// Kafka can't run without the volume with the metadata log.
+///
+/// Another full volume gets one attempt, because Kafka may take it offline and serve the rest. But if log recovery
+/// writes to a memory-mapped index there, the JVM throws an `InternalError`, which is fatal in `LogManager.loadLogs`.
+fn full_volume(config: &NodeConfig, full_at_start: &[PathBuf], is_full: impl Fn(&Path) -> bool) -> Option<Block> {
+    config.directories.iter().enumerate().find_map(|(index, directory)| {
+        let reason = if *directory == config.metadata_directory {
+            BlockReason::VolumeFull
+        } else if full_at_start.contains(directory) {
+            BlockReason::OtherVolumeFull(index)
+        } else {
+            return None;
+        };
+
+        is_full(directory).then(|| Block {
+            reason,
+            has_time_limit: false,
+            message: format!(
+                "{} {VOLUME_FULL}, or see docs/runbooks/disk-full.md",
+                directory.display()
+            ),
+            details: String::new(),
+        })
     })
 }
 
@@ -168,6 +192,27 @@ fn write(path: &Path, text: &str) -> Result<(), NodeInitError> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_full_volume_without_the_metadata_log_blocks_only_after_an_attempt() {
+        let config = NodeConfig {
+            node_id: 100,
+            is_controller: false,
+            is_static: false,
+            metadata_directory: "/first".into(),
+            directories: vec!["/first".into(), "/second".into(), "/third".into()],
+        };
+        let message = |full_now: &str, full_at_start: &[PathBuf]| {
+            let block = full_volume(&config, full_at_start, |directory| directory == Path::new(full_now));
+            block.map(|block| block.message)
+        };
+        let attempted = ["/second".into()];
+
+        assert!(message("/first", &[]).unwrap().starts_with("/first is full"));
+        assert_eq!(message("/second", &[]), None);
+        assert!(message("/second", &attempted).unwrap().starts_with("/second is full"));
+        assert_eq!(message("/third", &attempted), None);
+    }
 
     #[test]
     fn only_the_wait_for_a_missing_broker_counts_towards_its_time_limit() {

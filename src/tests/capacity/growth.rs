@@ -18,6 +18,18 @@ async fn growing(max_size: &str) -> Simulation {
     simulation
 }
 
+/// The broker's container ends, and reports that this volume is full.
+fn block_start(simulation: &Simulation, broker: i32, volume: usize) {
+    let pod = format!("orders-brokers-{broker}-0");
+    let message = format!("{} {VOLUME_FULL}", crate::render::log_dir(volume));
+
+    simulation.end_process(&pod);
+    simulation.edit("pods", &pod, |pod| {
+        let ended = json!({"exitCode": BLOCKED_EXIT_CODE, "message": message, "finishedAt": clock::now()});
+        pod["status"]["containerStatuses"][0]["state"] = json!({"terminated": ended});
+    });
+}
+
 fn sufficient(simulation: &Simulation) -> String {
     simulation
         .condition(CLUSTER.0, CLUSTER.1, "CapacitySufficient")
@@ -133,16 +145,30 @@ fn brokers_that_cannot_start_on_full_volumes_get_one_step() {
         let mut simulation = growing("9Gi").await;
         simulation.kafka.state().dead = BROKERS.into();
         for broker in BROKERS {
-            let pod = format!("orders-brokers-{broker}-0");
-            simulation.end_process(&pod);
-            simulation.edit("pods", &pod, |pod| {
-                let ended = json!({"exitCode": BLOCKED_EXIT_CODE, "message": VOLUME_FULL, "finishedAt": clock::now()});
-                pod["status"]["containerStatuses"][0]["state"] = json!({"terminated": ended});
-            });
+            block_start(&simulation, broker, 0);
         }
 
         readings(&mut simulation, 4).await;
         assert_eq!(sizes(&simulation), ["2560Mi"; 3]);
+    });
+}
+
+#[test]
+fn only_the_volume_that_blocks_a_start_grows() {
+    on_one_thread(async {
+        let mut simulation = Simulation::new(None);
+        simulation.create();
+        allow_expansion(&simulation);
+        let volume = json!({"size": "2Gi", "maxSize": "9Gi"});
+        edit_brokers(&simulation, &json!({"storage": {"volumes": [volume, volume]}}));
+        simulation.settle().await.unwrap();
+
+        simulation.kafka.state().dead = [101].into();
+        block_start(&simulation, 101, 1);
+        readings(&mut simulation, 4).await;
+
+        assert_eq!(sizes(&simulation), ["2Gi"; 3]);
+        assert_eq!(status(&simulation)["nodes"][4]["volumes"][1]["size"], "2560Mi");
     });
 }
 

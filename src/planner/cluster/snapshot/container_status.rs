@@ -50,7 +50,7 @@ pub fn start_blocked(status: &PodStatus) -> Option<String> {
     Some(first_chars(blocked_container(status)?.message.as_deref()?, 500))
 }
 
-/// When that check has found that the first volume is full.
+/// When that check has found that a volume is full.
 pub fn volume_full_at(status: &PodStatus) -> Option<jiff::Timestamp> {
     let ended = blocked_container(status)?;
     let is_full = ended.message.as_ref()?.contains(VOLUME_FULL);

@@ -72,7 +72,7 @@ pub struct KafkaPod {
     pub failed_init_container: Option<String>,
     /// Why the pod's own check doesn't let Kafka start.
     pub start_blocked: Option<String>,
-    /// When that check has found the first volume full.
+    /// When that check has found a volume full. `start_blocked` names its log directory.
     pub volume_full_at: Option<jiff::Timestamp>,
     pub accepts_data_loss: bool,
     /// Identifies that consent: it changes with the pod, and with the value of the annotation.

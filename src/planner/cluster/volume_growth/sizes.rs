@@ -243,13 +243,18 @@ impl PoolVolume<'_> {
 
     /// A blocked start and an offline volume are reported until Kafka starts again, so they count for one step only.
     fn has_run_full(&self, node: i32) -> bool {
-        let full_at = if self.index == 0 {
-            let mut pods = self.input.snapshot.pods.iter();
-            pods.find(|pod| pod.node_id == Some(node))
-                .and_then(|pod| pod.volume_full_at)
-        } else {
-            self.input.offline_full_at(node, self.index)
-        };
+        let directory = render::log_dir(self.index);
+        let mut pods = self.input.snapshot.pods.iter();
+        let blocked_at = pods
+            .find(|pod| pod.node_id == Some(node))
+            .filter(|pod| {
+                pod.start_blocked
+                    .as_ref()
+                    .is_some_and(|message| message.contains(&directory))
+            })
+            .and_then(|pod| pod.volume_full_at);
+
+        let full_at = blocked_at.max(self.input.offline_full_at(node, self.index));
         full_at > self.grown().map(|grown| grown.at)
     }
 }

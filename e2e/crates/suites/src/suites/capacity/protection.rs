@@ -4,7 +4,7 @@ use super::application::{Application, Writes};
 use crate::harness::suite::Suite;
 use crate::harness::{Context, Report, install, resources};
 use crate::suites::defaults::manifests::{self, SOURCE, WORKER_VERSION};
-use crate::suites::incidents::fixture::{BROKERS, NAMESPACE, TIMEOUT, TestCluster};
+use crate::suites::incidents::fixture::{BROKERS, NAMESPACE, TIMEOUT, TestCluster, pod};
 use crate::suites::incidents::pipelines::{Pipelines, STRICT, TOLERANT, resource};
 use anyhow::{Result, ensure};
 use local_cluster::versions::DEFAULT_KAFKA;
@@ -42,6 +42,10 @@ fn run(context: &Context) -> Result<Report> {
     report.test("full volumes that are offline grow, and their brokers restart", || {
         offline_volumes(&cluster)
     });
+    report.test(
+        "a broker that can't recover a full volume names it, and it grows",
+        || crash_with_full_volume(&cluster),
+    );
     report.test("a quota slows a producer down without an error", || {
         throttle(&cluster, &application)
     });
@@ -104,6 +108,34 @@ fn offline_volumes(cluster: &TestCluster<'_>) -> Result<()> {
 
     println!("          sizes: {}", cluster.status("nodes[1:].volumes[1].size")?);
     cluster.expect_records("burst", 2000)
+}
+
+fn crash_with_full_volume(cluster: &TestCluster<'_>) -> Result<()> {
+    // A partition with one batch has empty index files, so its recovery needs new blocks.
+    cluster.create_topic("quiet", &["100:101:102"; 12].join(","), 2)?;
+    let one_each = "partitioner.class=org.apache.kafka.clients.producer.RoundRobinPartitioner --throughput -1";
+    cluster.produce("quiet", 12, one_each)?;
+    cluster.edit(&json!({"nodePools/1/storage/volumes/1/maxSize": "2Gi"}))?;
+    install::scale(cluster.context, 0)?;
+
+    // A leader would get its partitions back minutes later, and cause retries in another test.
+    let follower = 102;
+    let mut process = cluster.freeze(follower)?;
+    cluster.leave_free(follower, 1, 0)?;
+    process.kill()?;
+
+    let reported = cluster.context.wait_until("the pod names the volume", TIMEOUT, || {
+        let container = cluster.field(&format!("pod/{}", pod(follower)), ".status.containerStatuses[0]")?;
+        ensure!(container.contains("data-1/kafka-log is full"), "{container}");
+        Ok(Some(()))
+    });
+    install::scale(cluster.context, 1)?;
+    reported?;
+
+    cluster.wait_status("nextAction", "data-1")?;
+    cluster.settle_within(2 * TIMEOUT)?;
+    println!("          sizes: {}", cluster.status("nodes[1:].volumes[1].size")?);
+    cluster.expect_records("quiet", 12)
 }
 
 fn throttle(cluster: &TestCluster<'_>, application: &Application<'_>) -> Result<()> {
