@@ -49,8 +49,7 @@ suites:
 
   capacity:
     # Six tests on two clusters. They fill volumes, move data, and wait five minutes for a measurement of the load.
-    minutes: 35
-    estimated: true
+    minutes: 33
     code: [capacity, incidents/fixture.rs]
     sources: [src/api/capacity.rs, src/planner/cluster/automatic_rebalance.rs, src/planner/cluster/disk_protection,
       src/planner/cluster/reassignment_throttle.rs, src/planner/cluster/volume_growth, src/planner/reassignment]
@@ -64,8 +63,7 @@ suites:
 
   chaos:
     # On each of two clusters, it starts histories for five minutes, and the last one takes about five more.
-    minutes: 22
-    estimated: true
+    minutes: 24
     code: [chaos, defaults/manifests.rs, disaster/backup.rs, incidents]
     sources: [src/controller/cluster/execute, src/planner/cluster/plan.rs, src/planner/cluster/state,
       src/planner/cluster/state_change.rs, src/planner/rolling_update]
@@ -79,9 +77,7 @@ suites:
       e2e/crates/local-cluster/src/build/servers.rs]
 
   connectors:
-    # Seven tests on one cluster, with restarts of workers and an outage of the database.
-    minutes: 22
-    estimated: true
+    minutes: 10
     code: [connectors.rs, connect/pipeline.rs, observability/dashboards.rs, observability/prometheus.rs]
     sources: [src/connect, src/controller/connect, src/planner/connector, examples/debezium-mysql.yaml,
       examples/dev.yaml, e2e/programs/applications, docs/connect.md]
@@ -107,7 +103,7 @@ suites:
       e2e/crates/local-cluster/src/build/streams.rs, docs/runbooks/disaster.md]
 
   full-disks:
-    minutes: 13
+    minutes: 15
     code: [capacity, defaults/manifests.rs, disaster/backup.rs, incidents/fixture.rs, incidents/pipelines.rs]
     sources: [src/backup/save/round.rs, src/controller/cluster/snapshot/offline_volumes.rs, src/controller/connect,
       src/planner/cluster/disk_protection, src/planner/cluster/volume_growth, src/planner/connector/writers.rs]
@@ -131,9 +127,7 @@ suites:
       e2e/inputs/strimzi, docs/harden-a-cluster.md]
 
   incidents-brokers:
-    # It was measured together with the next two suites, at 52 minutes.
-    minutes: 28
-    estimated: true
+    minutes: 25
     code: [incidents]
     sources: [src/agent/probe, src/planner/cluster/decommission.rs, src/planner/cluster/halt.rs,
       src/planner/cluster/reassignment.rs, src/planner/cluster/reassignment_batch.rs,
