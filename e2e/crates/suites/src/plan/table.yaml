@@ -103,7 +103,7 @@ suites:
       e2e/crates/local-cluster/src/build/streams.rs, docs/runbooks/disaster.md]
 
   full-disks:
-    minutes: 15
+    minutes: 13
     code: [capacity, defaults/manifests.rs, disaster/backup.rs, incidents/fixture.rs, incidents/pipelines.rs]
     sources: [src/backup/save/round.rs, src/controller/cluster/snapshot/offline_volumes.rs, src/controller/connect,
       src/planner/cluster/disk_protection, src/planner/cluster/volume_growth, src/planner/connector/writers.rs]
