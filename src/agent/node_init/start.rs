@@ -117,7 +117,11 @@ async fn wait(args: &ConfigureArgs, config: &NodeConfig, starting: &Path) -> Res
         println!("{WAIT_ENDED}");
     }
 
-    let full_directories = config.directories.iter().filter(|directory| trim::is_full(directory));
+    // The loop has just found space in the metadata directory, and each probe writes to the disk.
+    let full_directories = config
+        .directories
+        .iter()
+        .filter(|directory| **directory != config.metadata_directory && trim::is_full(directory));
     let next_marker = Marker {
         full_at_start: full_directories.cloned().collect(),
         ..Marker::default()
