@@ -54,21 +54,30 @@ impl ElectionInput {
     }
 
     pub fn choose(&self, partition: &PartitionState) -> Election {
-        let id = partition.id();
-        let last_leader = partition.waits_for();
+        let election = self.among_running(partition);
 
-        if let Some(broker) = last_leader
+        if let Some(broker) = partition.waits_for()
             && !self.abandoned.contains(&broker)
             && let Some(replica) = self
                 .waiting
                 .get(&broker)
-                .and_then(|replicas| replicas.get(&id.to_string()))
+                .and_then(|replicas| replicas.get(&partition.id().to_string()))
             && !replica.blocks_start
         {
-            return Election::NotNeeded { broker };
+            // An empty replica may be on a new volume. Kafka then passes over the last leader when it unfences the
+            // broker, because the metadata still names the lost log directory, and the partition stays offline.
+            let replaces_empty = replica.end_offset == 0 && matches!(election, Election::Elect { .. });
+            if !replaces_empty {
+                return Election::NotNeeded { broker };
+            }
         }
+        election
+    }
 
-        let running = self.running.get(&id).cloned().unwrap_or_default();
+    fn among_running(&self, partition: &PartitionState) -> Election {
+        let last_leader = partition.waits_for();
+
+        let running = self.running.get(&partition.id()).cloned().unwrap_or_default();
         let mut ends: Vec<(i32, LogEnd)> = running.iter().map(|(broker, log)| (*broker, log.end)).collect();
         // Of equal logs, Kafka would take these by itself.
         ends.sort_by_key(|(broker, _)| (Some(*broker) != last_leader, Some(*broker) != partition.first_online()));
@@ -148,6 +157,29 @@ mod tests {
                 running: logs(running),
                 waiting,
                 abandoned: abandoned.into_iter().collect(),
+            };
+            assert_eq!(input.choose(&offline()), expected, "{running:?}");
+        }
+    }
+
+    #[test]
+    fn an_empty_partition_gets_another_leader_if_all_other_replicas_run() {
+        let empty = WaitingReplica {
+            end_offset: 0,
+            epoch: LogEnd::UNKNOWN_EPOCH,
+            blocks_start: false,
+        };
+        let others = [2, 3].map(|broker| (broker, LogEnd::UNKNOWN_EPOCH, 0));
+
+        for (running, expected) in [
+            (&others[..], Election::Elect { broker: 2 }),
+            (&others[..1], Election::NotNeeded { broker: 1 }),
+            (&[], Election::NotNeeded { broker: 1 }),
+        ] {
+            let input = ElectionInput {
+                running: logs(running),
+                waiting: [(1, [("a-0".to_owned(), empty)].into())].into(),
+                abandoned: BTreeSet::new(),
             };
             assert_eq!(input.choose(&offline()), expected, "{running:?}");
         }

@@ -196,6 +196,9 @@ impl OfflinePartition {
                 let verb = if self.elected { "elected" } else { "--yes elects" };
                 format!("{verb} {broker}; any records from offset {end} on are lost")
             }
+            Election::NotNeeded { broker } if self.end_offsets.get(&broker) == Some(&Some(0)) => {
+                format!("none yet: if the partition stays offline after {broker} has started, repeat this command")
+            }
             Election::NotNeeded { broker } => format!("none: {broker} leads again when it starts"),
             Election::WaitFor { broker } if can_start(waits, broker) => {
                 format!("{broker} has more; if the partition stays offline after its start, repeat this command")
