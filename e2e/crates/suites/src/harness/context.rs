@@ -1,8 +1,8 @@
 //! Access to the cluster under test: kubectl and Helm, waiting for conditions, the audit log, and installing the
 //! operator. All functions work on a local cluster and on the caller's own, except where `audit` is needed.
 
-use super::Audit;
 use super::objects::{List, Pod};
+use super::{Audit, pod_deletion};
 use anyhow::{Context as _, Result, bail};
 use local_cluster::args::Target;
 use local_cluster::cluster::{Spec, enter};
@@ -92,6 +92,10 @@ impl Context {
 
     /// Runs `kubectl` and returns its standard output.
     pub fn kubectl(&self, arguments: &[&str]) -> Result<String> {
+        if pod_deletion::may_hang(arguments) {
+            return pod_deletion::run(self, arguments);
+        }
+
         exec::output(&mut self.command(&[&["kubectl"], arguments].concat())?)
     }
 
