@@ -5,7 +5,7 @@ use crate::cli::cluster::selected::SelectedCluster;
 use crate::cli::error::CommandError;
 use crate::cli::field_managers;
 use crate::k8s::request::bounded;
-use crate::model::start_check::ACCEPT_DATA_LOSS;
+use crate::model::start_check::{ACCEPT_DATA_LOSS, VOLUME_FULL};
 use crate::planner::broker_start::{REASONS_PREFIX, REPORT_PREFIX, WAIT_ENDED, WaitReasons, WaitingReplicas};
 use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::render::labels::BROKER;
@@ -20,7 +20,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 /// The kubelet counts each 16 KiB as a line, so this has room for the report of 100,000 replicas.
-const LOG_LINES: i64 = 1000;
+const LOG_LINES: u16 = 1000;
 
 pub struct WaitingBroker {
     pub id: i32,
@@ -45,8 +45,12 @@ pub async fn brokers(cluster: &SelectedCluster) -> Result<Vec<WaitingBroker>, Co
     let api = cluster.api::<Pod>();
     let last_lines = LogParams {
         container: Some("kafka".into()),
-        tail_lines: Some(LOG_LINES),
+        tail_lines: Some(LOG_LINES.into()),
         ..LogParams::default()
+    };
+    let previous_lines = LogParams {
+        previous: true,
+        ..last_lines.clone()
     };
 
     let mut waiting = Vec::new();
@@ -58,6 +62,11 @@ pub async fn brokers(cluster: &SelectedCluster) -> Result<Vec<WaitingBroker>, Co
         let log = match read {
             Ok(log) if last_report::<WaitReasons>(&log, REASONS_PREFIX).is_some() => log,
             _ if pod.start_blocked.is_none() => continue,
+            // The container restarts to get the wait into the status, just when the status recommends this command.
+            Ok(log) if is_before_first_result(&log) => {
+                let read = api.logs(&pod.name, &previous_lines);
+                bounded("read the previous log of", "Pod", &pod.namespace, &pod.name, read).await?
+            }
             read => read?,
         };
 
@@ -95,6 +104,14 @@ pub fn all_wait_or_are_absent(cluster: &SelectedCluster, waiting: &[WaitingBroke
     };
     waiting.iter().any(WaitingBroker::waits_for_others)
         && broker_pods(cluster).all(|pod| pod.node_id.is_some_and(is_down))
+}
+
+/// Whether the container's first check of the replicas still runs.
+fn is_before_first_result(log: &str) -> bool {
+    let is_whole = log.lines().count() < LOG_LINES.into();
+    let results = [REPORT_PREFIX, WAIT_ENDED, VOLUME_FULL];
+
+    is_whole && !results.iter().any(|result| log.contains(result))
 }
 
 fn last_report<T: DeserializeOwned>(log: &str, prefix: &str) -> Option<T> {
@@ -169,5 +186,19 @@ mod tests {
 
         let log = format!("{log}\n{WAIT_ENDED}\nINFO Recovering 40 logs");
         assert_eq!(last_report::<[i32; 1]>(&log, REPORT_PREFIX), None);
+    }
+
+    #[test]
+    fn the_previous_report_counts_only_until_the_new_container_has_a_result() {
+        for (log, expected) in [
+            (String::new(), true),
+            ("broker 100 doesn't report its logs: timed out".to_owned(), true),
+            (format!("{REPORT_PREFIX}{{}}"), false),
+            (format!("/data-0 {VOLUME_FULL}"), false),
+            (format!("{WAIT_ENDED}\nINFO Recovering 40 logs"), false),
+            ("INFO Loading a log\n".repeat(LOG_LINES.into()), false),
+        ] {
+            assert_eq!(is_before_first_result(&log), expected, "{log:.80}");
+        }
     }
 }
