@@ -89,7 +89,7 @@ suites:
       docs/troubleshooting.md]
 
   install:
-    minutes: 15
+    minutes: 23
     code: [install.rs, readme.rs]
     sources: [Cargo.toml, Cargo.lock, README.md, images/operator, e2e/crates/local-cluster/src/build/buildah.rs,
       e2e/crates/local-cluster/src/build/from_git.rs, docs/tutorial.md]
@@ -115,7 +115,7 @@ suites:
       examples/gitops, e2e/inputs/gitops, e2e/programs/go/gitops]
 
   gitops-flux:
-    minutes: 14
+    minutes: 20
     code: [gitops, defaults/manifests.rs, disaster/backup.rs, readme.rs]
     sources: [src/api/immutable.rs, src/cli/field_managers.rs, src/controller/backup/finished_restores.rs,
       examples/gitops, e2e/inputs/gitops, e2e/programs/go/gitops]
@@ -148,7 +148,7 @@ suites:
       src/render/pod_additions.rs, src/render/volumes.rs]
 
   incidents-power-cuts:
-    minutes: 16
+    minutes: 18
     code: [incidents]
     sources: [src/agent/node_init, src/cli/cluster/elect, src/kafka/replica_logs.rs, src/kafka/unclean_election.rs,
       src/planner/broker_start.rs, src/planner/start_decision, src/planner/unclean_election.rs]
@@ -218,8 +218,7 @@ suites:
     sources: [charts/productionkafka/templates, e2e/crates/suites/src/harness/permissions.rs, docs/security.md]
 
   platforms:
-    minutes: 35
-    estimated: true
+    minutes: 20
     code: [platforms, networks/mod.rs, tour]
     sources: [src/controller/cluster/snapshot/dns_cache.rs, src/controller/user/acl_job_state.rs,
       src/planner/cluster/shared_nodes.rs, src/planner/rolling_update/dns_caches.rs, src/render/affinity.rs,
