@@ -3,7 +3,7 @@
 
 use super::objects::{List, Pod};
 use super::{Audit, pod_deletion};
-use anyhow::{Context as _, Result, bail};
+use anyhow::{Context as _, Result, bail, ensure};
 use local_cluster::args::Target;
 use local_cluster::cluster::{Spec, enter};
 use local_cluster::{exec, paths};
@@ -93,10 +93,30 @@ impl Context {
     /// Runs `kubectl` and returns its standard output.
     pub fn kubectl(&self, arguments: &[&str]) -> Result<String> {
         if pod_deletion::may_hang(arguments) {
-            return pod_deletion::run(self, arguments);
+            return self.delete_pods_and_wait(arguments);
         }
 
         exec::output(&mut self.command(&[&["kubectl"], arguments].concat())?)
+    }
+
+    /// Runs a `kubectl delete pod`, and returns its standard output once the pods are gone.
+    fn delete_pods_and_wait(&self, arguments: &[&str]) -> Result<String> {
+        let query = pod_deletion::uid_query(arguments);
+        let deleted = self.kubectl(&query)?;
+        let output = self.kubectl(&[arguments, &["--wait=false"]].concat())?;
+
+        self.wait_until(
+            &format!("kubectl {} has taken effect", arguments.join(" ")),
+            pod_deletion::TIMEOUT,
+            || {
+                let present = self.kubectl(&query)?;
+                for uid in deleted.split_whitespace() {
+                    ensure!(!present.contains(uid), "the pod with the uid {uid} still exists");
+                }
+                Ok(Some(()))
+            },
+        )?;
+        Ok(output)
     }
 
     /// Reads one object. `words` follow `kubectl get`, for example `["pod", name]`.

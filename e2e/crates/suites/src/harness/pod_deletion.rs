@@ -1,13 +1,11 @@
-//! Waits for deleted pods by their uids.
+//! Recognises the deletions of pods that have to be awaited by uid.
 //!
 //! `kubectl delete` compares the uid once, and then watches the name (`IsDeleted` in its `wait` package). If a
 //! StatefulSet replaces the pod between these two steps, kubectl waits for the deletion of the new pod.
 
-use super::Context;
-use anyhow::{Result, ensure};
 use std::time::Duration;
 
-const TIMEOUT: Duration = Duration::from_mins(10);
+pub(super) const TIMEOUT: Duration = Duration::from_mins(10);
 const PRINT_UIDS: [&str; 2] = ["--output=custom-columns=UID:.metadata.uid", "--no-headers"];
 /// With these flags, the pod is gone at once, or the caller has chosen how to wait.
 const OTHER_WAITS: [&str; 4] = ["--force", "--wait", "--timeout", "--dry-run"];
@@ -21,28 +19,8 @@ pub(super) fn may_hang(arguments: &[&str]) -> bool {
     deletes_pods && !OTHER_WAITS.into_iter().any(has_flag)
 }
 
-/// Runs a `kubectl delete pod`, and returns its standard output once the pods are gone.
-pub(super) fn run(context: &Context, arguments: &[&str]) -> Result<String> {
-    let query = uid_query(arguments);
-    let deleted = context.kubectl(&query)?;
-    let output = context.kubectl(&[arguments, &["--wait=false"]].concat())?;
-
-    context.wait_until(
-        &format!("kubectl {} has taken effect", arguments.join(" ")),
-        TIMEOUT,
-        || {
-            let present = context.kubectl(&query)?;
-            for uid in deleted.split_whitespace() {
-                ensure!(!present.contains(uid), "the pod with the uid {uid} still exists");
-            }
-            Ok(Some(()))
-        },
-    )?;
-    Ok(output)
-}
-
 /// The `kubectl get` that selects the same pods.
-fn uid_query<'a>(arguments: &[&'a str]) -> Vec<&'a str> {
+pub(super) fn uid_query<'a>(arguments: &[&'a str]) -> Vec<&'a str> {
     let words = arguments.iter().filter_map(|word| match *word {
         "delete" => Some("get"),
         "--all" | "--now" => None,
