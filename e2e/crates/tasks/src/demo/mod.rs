@@ -17,7 +17,7 @@ use steps::{Clock, NAMESPACE, NAMESPACES};
 const CLUSTER: &str = "demo";
 
 /// Duration of the first demo on a computer with two CPU cores. Later ones take two minutes.
-const FIRST_TIME: &str = "10 minutes";
+const FIRST_TIME: &str = "10 to 15 minutes";
 
 /// Runs the whole demo.
 pub fn demo(target: &Target) -> Result<()> {
