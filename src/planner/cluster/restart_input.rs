@@ -119,6 +119,7 @@ fn planner_node(input: &ClusterInput, node: &Node<'_>, fills_up: bool, plan: &mu
         refused: deleted.map(|claim| deleted_claim_message(claim)).or(rejected),
         other_settings: pod.and_then(|pod| other_settings(node, pod, &plan.report)),
         fills_up,
+        waits_for_brokers: pod.is_some_and(|pod| pod.start_blocked.is_some() && pod.volume_full_at.is_none()),
         remote_read: None,
     }
 }

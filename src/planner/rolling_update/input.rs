@@ -159,6 +159,8 @@ pub struct Node {
     pub other_settings: Option<String>,
     /// One of its volumes would be full before another broker has restarted.
     pub fills_up: bool,
+    /// The start check in its pod doesn't start Kafka until it has compared the logs with those of other brokers.
+    pub waits_for_brokers: bool,
     /// Only for a broker that has just restarted.
     pub remote_read: Option<RemoteReadProblem>,
 }

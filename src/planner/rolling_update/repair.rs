@@ -56,6 +56,8 @@ fn is_member(state: &State, id: i32) -> bool {
 fn is_on_trial(input: &PlannerInput<'_>, state: &State, node: &Node) -> bool {
     let has_started = |node: &Node| match node.phase() {
         Some(Phase::Ready { .. }) => true,
+        // Its Kafka process may not start before the brokers that still fail are repaired.
+        Some(Phase::Starting { .. }) if node.waits_for_brokers => true,
         Some(phase @ Phase::Starting { since, .. }) => {
             input.now.duration_since(*since) >= STARTED_AFTER && !is_stuck(input.now, phase)
         }

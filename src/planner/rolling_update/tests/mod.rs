@@ -80,6 +80,7 @@ pub fn node(id: i32) -> Node {
         refused: None,
         other_settings: None,
         fills_up: false,
+        waits_for_brokers: false,
         remote_read: None,
         address_since: None,
     }

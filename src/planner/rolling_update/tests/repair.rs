@@ -73,6 +73,31 @@ fn a_corrected_revision_reaches_the_failing_node_first() {
 }
 
 #[test]
+fn a_repaired_broker_that_waits_for_other_brokers_does_not_block_their_repair() {
+    for (waits_for_brokers, has_failed, expected) in [(true, false, &[101][..]), (false, false, &[]), (true, true, &[])]
+    {
+        let mut case = halted(&[100, 101, 102], 100);
+        case.kafka = None;
+        case.pod(101).phase = failing("no such image");
+        case.want(&[100, 101, 102], "good");
+        assert_eq!(case.restarted(), [100]);
+
+        case.come_back(100);
+        case.node(100).waits_for_brokers = waits_for_brokers;
+        case.pod(100).phase = if has_failed {
+            failing("invalid config")
+        } else {
+            Phase::Starting {
+                since: case.now,
+                recovery: Recovery::Unknown,
+            }
+        };
+
+        assert_eq!(case.restarted(), expected, "{waits_for_brokers} {has_failed}");
+    }
+}
+
+#[test]
 fn a_pod_that_was_just_created_does_not_count_as_failed() {
     for (since, is_new, is_known, expected) in [
         (-10, false, true, &[][..]),
