@@ -238,12 +238,19 @@ async fn files(
     Ok(all)
 }
 
-/// Names of the admission policies that have a binding; `None` if the bindings can't be read.
+/// Names of the admission policies that reject requests; `None` if the bindings can't be read.
 async fn admission(client: &Client) -> Option<Vec<String>> {
     let api: Api<ValidatingAdmissionPolicyBinding> = Api::all(client.clone());
     let found = api.list(&ListParams::default()).await.ok()?;
-    let bound = found.items.into_iter().filter_map(|binding| binding.spec?.policy_name);
+    let bound = found.items.into_iter().filter_map(enforced_policy);
     Some(bound.collect())
+}
+
+/// A binding with only `Warn` or `Audit` lets every request pass.
+fn enforced_policy(binding: ValidatingAdmissionPolicyBinding) -> Option<String> {
+    let spec = binding.spec?;
+    let denies = spec.validation_actions?.iter().any(|action| action == "Deny");
+    spec.policy_name.filter(|_| denies)
 }
 
 /// Custom resource definitions of this operator.
@@ -372,4 +379,20 @@ fn sarif(name: &str, outcomes: &[Outcome]) -> Value {
             "results": outcomes.iter().map(result).collect::<Vec<_>>(),
         }],
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_binding_that_only_warns_enforces_no_policy() {
+        for (actions, expected) in [(["Audit", "Deny"], Some("a")), (["Audit", "Warn"], None)] {
+            let binding = serde_json::json!({"spec": {"policyName": "a", "validationActions": actions}});
+
+            let enforced = enforced_policy(serde_json::from_value(binding).unwrap());
+
+            assert_eq!(enforced.as_deref(), expected, "{actions:?}");
+        }
+    }
 }

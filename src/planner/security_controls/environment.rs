@@ -101,21 +101,35 @@ pub fn no_listing_of_secrets(seen: &LiveObjects) -> ControlResult {
     )
 }
 
-fn policy(seen: &LiveObjects, ends: &[&str], fine: &str) -> ControlResult {
+/// The chart names its policies with a prefix for the Helm release. An end alone proves nothing, because other policies
+/// end with the same words. Without `prefix`, the policies of any one release count.
+fn policy(seen: &LiveObjects, prefix: Option<&str>, ends: &[&str], fine: &str) -> ControlResult {
     let Some(bound) = &seen.admission else {
         return (Verdict::NotChecked, "admission policies can't be read".into());
     };
 
-    let missing = ends.iter().filter(|end| !bound.iter().any(|name| name.ends_with(*end)));
+    let is_bound = |prefix: &str, end: &str| bound.iter().any(|name| name.strip_prefix(prefix) == Some(end));
+    let most_complete = bound
+        .iter()
+        .filter_map(|name| ends.iter().find_map(|end| name.strip_suffix(end)))
+        .max_by_key(|prefix| ends.iter().filter(|end| is_bound(prefix, end)).count());
+    let prefix = prefix.or(most_complete).unwrap_or_default();
+
+    let missing = ends.iter().filter(|end| !is_bound(prefix, end));
     let problems: Vec<String> = missing
-        .map(|end| format!("no admission policy …{end} is bound"))
+        .map(|end| format!("no admission policy …{end} is bound with the action Deny"))
         .collect();
     unless(&problems, fine.to_owned())
 }
 
 pub fn jailed(seen: &LiveObjects) -> ControlResult {
+    // The policies of another release confine another account.
+    let operator = seen.operator.0.as_ref().ok();
+    let prefix = operator.map(|operator| [text(operator, "/metadata/namespace"), name(operator)].join("-"));
+
     policy(
         seen,
+        prefix.as_deref(),
         &["-workloads", "-objects", "-resources"],
         "the operator's account is kept to its own objects and harmless pods",
     )
@@ -153,6 +167,7 @@ pub fn protected(seen: &LiveObjects) -> ControlResult {
 
     policy(
         seen,
+        None,
         &["-protected-clusters", "-protected-data", "-protected-content"],
         "protected by policies and a finalizer, and volumes have no owner",
     )

@@ -17,7 +17,7 @@ pub struct LiveObjects {
     pub claims: Vec<Value>,
     pub budgets: Vec<Value>,
     pub policies: Vec<Value>,
-    /// Names of the admission policies that are bound; `None` if they can't be read.
+    /// Names of the admission policies that are bound with the action `Deny`; `None` if they can't be read.
     pub admission: Option<Vec<String>>,
     /// Permissions of the operator's account in the namespace; `None` if querying them in its name isn't allowed.
     pub rules: Option<Vec<Rule>>,

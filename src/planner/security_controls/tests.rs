@@ -81,7 +81,8 @@ fn certificates(pods: &[Value]) -> Certificates {
 
 /// The operator's Deployment as the chart creates it.
 fn deployment() -> Value {
-    json!({"spec": {"template": {"metadata": {}, "spec": {
+    let metadata = json!({"namespace": "ops", "name": "productionkafka"});
+    json!({"metadata": metadata, "spec": {"template": {"metadata": {}, "spec": {
         "securityContext": {"runAsNonRoot": true, "seccompProfile": {"type": "RuntimeDefault"}},
         "containers": [{
             "name": "operator", "args": ["run"], "ports": [{"containerPort": 8080}],
@@ -631,6 +632,35 @@ fn objects_that_cannot_be_read_are_reported_as_not_checked() {
         failed(&LiveObjects::default()).len() >= 20,
         "nothing at all passes for sound"
     );
+}
+
+#[test]
+fn a_policy_with_a_similar_name_does_not_replace_a_missing_one() {
+    for (missing, similar, control) in [
+        ("objects", "ops-productionkafka-moved-objects", 12),
+        ("resources", "require-resources", 12),
+        ("protected-data", "platform-protected-data", 21),
+    ] {
+        for operator in [Ok(deployment()), Err("forbidden".to_owned())] {
+            let mut seen = sound();
+            seen.operator = Answer(operator);
+            seen.admission.as_mut().unwrap().push(similar.into());
+            assert_eq!(failed(&seen), BTreeSet::new(), "{similar}");
+
+            let missing = format!("ops-productionkafka-{missing}");
+            seen.admission.as_mut().unwrap().retain(|name| *name != missing);
+
+            assert_eq!(failed(&seen), BTreeSet::from([control]), "{similar}");
+        }
+    }
+}
+
+#[test]
+fn the_policies_of_another_release_do_not_confine_this_operator() {
+    let mut seen = sound();
+    seen.admission = Some(POLICIES.map(|end| format!("team-productionkafka-{end}")).to_vec());
+
+    assert_eq!(failed(&seen), BTreeSet::from([12]));
 }
 
 #[test]
