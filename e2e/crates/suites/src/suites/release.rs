@@ -150,21 +150,31 @@ fn install_with(context: &Context, files: &Path, commands: &str) -> Result<()> {
     run(&format!("./{} plan dev.yaml", program())).map(drop)
 }
 
-/// Runs the Dockerfile's last `RUN` without Docker, and without optimisation, which would take a quarter of an hour.
+/// The shell command of the `RUN` instruction that compiles the operator.
+fn compile_command(dockerfile: &str) -> Result<String> {
+    let instructions = dockerfile.replace("\\\n", "");
+    let instruction = instructions
+        .lines()
+        .filter_map(|line| line.strip_prefix("RUN "))
+        .find(|instruction| instruction.contains("cargo build"))
+        .context("the Dockerfile has no RUN instruction with `cargo build`")?;
+
+    let words: Vec<&str> = instruction
+        .split_whitespace()
+        .skip_while(|word| word.starts_with("--mount"))
+        .collect();
+    Ok(words.join(" "))
+}
+
+/// Compiles as the Dockerfile does, without Docker, and without optimisation, which would take a quarter of an hour.
 fn arm64() -> Result<()> {
     let folder = paths::cache()?.join("operator-arm64");
     sources::copy(&folder)?;
 
-    let dockerfile = fs::read_to_string(folder.join(operator::DOCKERFILE))?.replace("\\\n", "");
-    let line = dockerfile
-        .lines()
-        .rev()
-        .find_map(|line| line.strip_prefix("RUN "))
-        .context("a RUN instruction")?;
-    let words: Vec<&str> = line.split(' ').skip_while(|word| word.starts_with("--mount")).collect();
+    let dockerfile = fs::read_to_string(folder.join(operator::DOCKERFILE))?;
     let mut shell = Command::new("sh");
     shell
-        .args(["-c", &words.join(" ")])
+        .args(["-c", &compile_command(&dockerfile)?])
         .env("TARGETARCH", "arm64")
         .env("PROFILE", "image")
         .envs(UNOPTIMISED)
@@ -179,4 +189,20 @@ fn arm64() -> Result<()> {
     let rendered = exec::output(&mut emulated)?;
     ensure!(rendered.contains("kind: StatefulSet"), "it has printed {rendered}");
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_command_that_compiles_the_operator_is_found_in_the_dockerfile() {
+        let dockerfile = fs::read_to_string(paths::repository().join(operator::DOCKERFILE)).unwrap();
+
+        let command = compile_command(&dockerfile).unwrap();
+
+        assert!(command.contains("$TARGETARCH"), "{command}");
+        assert!(command.ends_with(" productionkafka"), "{command}");
+        assert!(!command.contains("--mount"), "{command}");
+    }
 }
