@@ -72,14 +72,13 @@ fn run(context: &Context) -> Result<Report> {
         report.test("release: install.yaml installs the operator, up to a record", || {
             install_with(context, &files, "kubectl apply --server-side -f install.yaml")
         });
+    }
 
+    // The file doesn't exist if `--only` has left out the release.
+    let manifest = files.join("install.yaml");
+    if manifest.exists() {
         resources::clean(context, readme::NAMESPACE)?;
-        context.kubectl(&[
-            "delete",
-            "--ignore-not-found",
-            "-f",
-            &files.join("install.yaml").to_string_lossy(),
-        ])?;
+        context.kubectl(&["delete", "--ignore-not-found", "-f", &manifest.to_string_lossy()])?;
     }
 
     report.test("the Dockerfile's command links a binary for arm64 that starts", arm64);
