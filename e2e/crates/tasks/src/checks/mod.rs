@@ -7,6 +7,7 @@
 pub(crate) mod alerts;
 pub(crate) mod background;
 pub(crate) mod crd_schemas;
+mod dashboards;
 mod gitops;
 mod install;
 pub(crate) mod kubernetes_schemas;
@@ -151,11 +152,15 @@ fn quick(steps: &mut Steps) -> Result<()> {
 
 /// Lints, unit tests, and checks whose programs take minutes to compile.
 fn slow(steps: &mut Steps, arguments: CheckArgs) {
-    steps.step("alert rules: promtool", || {
-        alerts::judged(&promtool(arguments.compile_promtool)?)
+    let program = |name| of_prometheus(name, arguments.compile_promtool);
+
+    steps.step("alert rules: promtool", || alerts::judged(&program("promtool")?));
+    steps.step("dashboards: no tile is green without current data", || {
+        dashboards::judged(&program("prometheus")?, &program("promtool")?)
     });
     if !arguments.manifests {
         steps.step("JavaScript: types and lints", javascript);
+        steps.step("TypeScript: types and lints", dashboards::lints);
         steps.step(
             "docker build: the build context has all that the compiler reads",
             install::context_has_all_inputs,
@@ -197,16 +202,16 @@ fn slow(steps: &mut Steps, arguments: CheckArgs) {
     }
 }
 
-/// The distribution's promtool if it has one, because the pinned version takes minutes to compile.
-fn promtool(must_compile: bool) -> Result<PathBuf> {
+/// The distribution's `prometheus` or `promtool` if it has one, because the pinned version takes minutes to compile.
+fn of_prometheus(name: &str, must_compile: bool) -> Result<PathBuf> {
     if !must_compile {
-        // Debian 12 has it in the package of the server.
-        match debian::program("promtool", "promtool").or_else(|_| debian::program("prometheus", "promtool")) {
+        // Debian 12 has promtool in the package of the server.
+        match debian::program(name, name).or_else(|_| debian::program("prometheus", name)) {
             Ok(program) => return Ok(program),
-            Err(error) => println!("promtool will be compiled: {error:#}"),
+            Err(error) => println!("{name} will be compiled: {error:#}"),
         }
     }
-    tool("promtool")
+    tool(name)
 }
 
 fn javascript() -> Result<()> {

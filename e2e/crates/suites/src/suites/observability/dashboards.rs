@@ -104,11 +104,21 @@ fn queries(namespace: &str) -> Result<Vec<(String, String)>> {
         for panel in board.get("panels").and_then(Value::as_array).into_iter().flatten() {
             for target in panel.get("targets").and_then(Value::as_array).into_iter().flatten() {
                 let name = format!("{}, {}", text(&board, "title"), text(panel, "title"));
-                all.push((name, filled_in(&text(target, "expr"), namespace)));
+                let expression = filled_in(&text(target, "expr"), namespace);
+                if text(panel, "type") == "stat" {
+                    all.push((name, only_known(&expression)));
+                } else {
+                    all.push((name, expression));
+                }
             }
         }
     }
     Ok(all)
+}
+
+/// A tile without a value has NaN, or a negative number that stands for a word. Neither counts as data.
+fn only_known(expression: &str) -> String {
+    format!("({expression}) >= 0")
 }
 
 fn filled_in(expression: &str, namespace: &str) -> String {
@@ -117,6 +127,7 @@ fn filled_in(expression: &str, namespace: &str) -> String {
         ("$name", CLUSTER),
         ("$node", ".*"),
         ("$group", ".*"),
+        ("$__range", "3h"),
     ];
     let fill = |text: String, (variable, value): (&str, &str)| text.replace(variable, value);
     variables.into_iter().fold(expression.to_owned(), fill)
