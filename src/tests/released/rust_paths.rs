@@ -1,6 +1,9 @@
 //! Compares the public Rust paths of all modules with those of each release in `rust_paths/`: modules, items,
 //! re-exports, fields, variants and methods. If one is gone, restore it with a re-export or an alias.
 //!
+//! It also compares the shapes of their types with those in `rust_shapes/`. A new field breaks a program's struct literal,
+//! and a new variant its `match`, so put them into a private type beside the released one.
+//!
 //! The paths are read from the syntax, so the members of a type that a macro defines aren't listed.
 
 use super::root;
@@ -35,6 +38,16 @@ struct Members {
 struct Module {
     names: Vec<Binding>,
     members: Vec<Members>,
+    /// Of its structs and enums, by name.
+    shapes: BTreeMap<String, String>,
+}
+
+/// What other crates can use.
+#[derive(Default)]
+struct Exports {
+    paths: BTreeSet<String>,
+    /// By path of the type.
+    shapes: BTreeMap<String, String>,
 }
 
 /// All modules of a crate, by their path.
@@ -120,10 +133,14 @@ impl Module {
             Item::Const(item) => self.name(&item.ident, &item.vis, Target::Item),
             Item::Static(item) => self.name(&item.ident, &item.vis, Target::Item),
             Item::Type(item) => self.name(&item.ident, &item.vis, Target::Reference(path_of(&item.ty))),
-            Item::Struct(item) => self.define(&item.ident, &item.vis, public_fields(item)),
+            Item::Struct(item) => {
+                self.define(&item.ident, &item.vis, public_fields(item));
+                self.shapes.insert(item.ident.to_string(), struct_shape(item));
+            }
             Item::Enum(item) => {
                 let variants = item.variants.iter().map(|variant| variant.ident.to_string());
                 self.define(&item.ident, &item.vis, variants.collect());
+                self.shapes.insert(item.ident.to_string(), enum_shape(item));
             }
             Item::Trait(item) => self.define(&item.ident, &item.vis, trait_members(item)),
             Item::Impl(item) => self.members.push(Members {
@@ -141,6 +158,33 @@ fn public_fields(item: &syn::ItemStruct) -> Vec<String> {
         .filter(|(_, field)| is_public(&field.vis))
         .map(|(index, field)| field.ident.as_ref().map_or(index.to_string(), ToString::to_string))
         .collect()
+}
+
+/// The public fields in alphabetical order. `..` stands for private ones, which already rule out a literal.
+fn struct_shape(item: &syn::ItemStruct) -> String {
+    let mut fields = public_fields(item);
+    fields.sort();
+    if fields.len() < item.fields.len() {
+        fields.push("..".to_owned());
+    }
+    format!("struct {{{}}}", fields.join(", "))
+}
+
+/// The variants in alphabetical order, each with its fields.
+fn enum_shape(item: &syn::ItemEnum) -> String {
+    let name_of = |field: &syn::Field| field.ident.as_ref().map_or("_".to_owned(), ToString::to_string);
+    let describe = |variant: &syn::Variant| {
+        let mut fields: Vec<String> = variant.fields.iter().map(name_of).collect();
+        fields.sort();
+        if fields.is_empty() {
+            return variant.ident.to_string();
+        }
+        format!("{}({})", variant.ident, fields.join(", "))
+    };
+
+    let mut variants: Vec<String> = item.variants.iter().map(describe).collect();
+    variants.sort();
+    format!("enum {{{}}}", variants.join(", "))
 }
 
 fn trait_members(item: &syn::ItemTrait) -> Vec<String> {
@@ -235,9 +279,14 @@ impl Crate {
         all
     }
 
-    fn public_paths(&self) -> BTreeSet<String> {
+    fn shape_of(&self, place: &[String]) -> Option<&String> {
+        let (name, module) = place.split_last()?;
+        self.0.get(module)?.shapes.get(name)
+    }
+
+    fn exports(&self) -> Exports {
         let members = self.members();
-        let mut paths = BTreeSet::new();
+        let mut exports = Exports::default();
 
         // Each entry has a module, and the beginning of the paths through which its items are reached.
         let mut pending = vec![(Segments::new(), String::new())];
@@ -255,33 +304,41 @@ impl Crate {
                 let path = format!("{prefix}{}", known.name);
                 if let Some(place) = place {
                     let names = members.get(&place).into_iter().flatten();
-                    paths.extend(names.map(|member| format!("{path}::{member}")));
+                    exports.paths.extend(names.map(|member| format!("{path}::{member}")));
+                    if let Some(shape) = self.shape_of(&place) {
+                        exports.shapes.insert(path.clone(), shape.clone());
+                    }
 
                     // A function can have the name of a private module beside it.
                     if !matches!(known.target, Target::Item) && self.0.contains_key(&place) {
                         pending.push((place, format!("{path}::")));
                     }
                 }
-                paths.insert(path);
+                exports.paths.insert(path);
             }
         }
-        paths
+        exports
     }
 }
 
-#[test]
-fn the_released_rust_paths_are_kept() {
-    let folder = root().join("src/tests/released/rust_paths");
-    let paths = Crate::read(&root().join("src")).public_paths();
+/// What each release has recorded in a folder. A new release records `current` first.
+fn recorded<T: serde::Serialize + serde::de::DeserializeOwned>(folder: &str, current: &T) -> Vec<T> {
+    let folder = root().join("src/tests/released").join(folder);
     if std::env::var_os("RECORD_INTERFACE").is_some() {
-        super::record(&folder, &(serde_json::to_string_pretty(&paths).unwrap() + "\n"))
+        super::record(&folder, &(serde_json::to_string_pretty(current).unwrap() + "\n"))
             .expect("each release needs a version of its own");
     }
 
     let files = std::fs::read_dir(folder).unwrap().map(|file| file.unwrap().path());
-    let released: BTreeSet<String> = files
-        .flat_map(|file| serde_json::from_str::<Vec<String>>(&std::fs::read_to_string(file).unwrap()).unwrap())
-        .collect();
+    files
+        .map(|file| serde_json::from_str(&std::fs::read_to_string(file).unwrap()).unwrap())
+        .collect()
+}
+
+#[test]
+fn the_released_rust_paths_are_kept_and_only_api_gets_new_ones() {
+    let paths = Crate::read(&root().join("src")).exports().paths;
+    let released: BTreeSet<String> = recorded("rust_paths", &paths).into_iter().flatten().collect();
     assert!(
         released.contains("api::KafkaTopicSpec::cluster"),
         "no paths are recorded"
@@ -289,6 +346,46 @@ fn the_released_rust_paths_are_kept() {
 
     let gone: Vec<&String> = released.difference(&paths).collect();
     assert!(gone.is_empty(), "released, but no longer public: {gone:#?}");
+
+    let new = paths.difference(&released);
+    let internal: Vec<&String> = new.filter(|path| !path.starts_with("api::")).collect();
+    assert!(internal.is_empty(), "make these pub(crate): {internal:#?}");
+}
+
+#[test]
+fn the_released_types_keep_their_fields_and_variants() {
+    let shapes = Crate::read(&root().join("src")).exports().shapes;
+    let releases = recorded("rust_shapes", &shapes);
+    assert!(!releases.is_empty(), "no shapes are recorded");
+
+    for (path, released) in releases.iter().flatten() {
+        assert_eq!(shapes.get(path), Some(released), "{path} has another shape");
+    }
+}
+
+#[test]
+fn a_shape_changes_with_whatever_breaks_a_literal_or_a_match() {
+    let shape = |item: &str| {
+        let source = tempfile::tempdir().unwrap();
+        std::fs::write(source.path().join("lib.rs"), item).unwrap();
+        Crate::read(source.path()).exports().shapes["T"].clone()
+    };
+
+    for (before, after, is_kept) in [
+        (
+            "pub struct T { pub a: u8 }",
+            "pub struct T { pub a: u8, pub b: u8 }",
+            false,
+        ),
+        ("pub struct T { pub a: u8 }", "pub struct T { pub a: u8, b: u8 }", false),
+        ("pub struct T { a: u8 }", "pub struct T { a: u8, b: u8 }", true),
+        ("pub enum T { A }", "pub enum T { A, B }", false),
+        ("pub enum T { A(u8) }", "pub enum T { A(u8, u8) }", false),
+        ("pub enum T { A { a: u8 } }", "pub enum T { A { a: u8, b: u8 } }", false),
+        ("pub enum T { A, B }", "pub enum T { B, A }", true),
+    ] {
+        assert_eq!(shape(before) == shape(after), is_kept, "{after}");
+    }
 }
 
 #[test]
@@ -314,7 +411,7 @@ fn paths_follow_exports_and_aliases_and_leave_out_what_is_private() {
     ";
     std::fs::write(source.path().join("lib.rs"), library).unwrap();
 
-    let paths = Crate::read(source.path()).public_paths();
+    let paths = Crate::read(source.path()).exports().paths;
 
     let expected = [
         "outer",
