@@ -1,6 +1,6 @@
 //! The custom resources: what a user may write and what the operator answers in `status`.
 //!
-//! This is the module that Rust programs can rely on: a public path in it stays. A release may add fields and variants.
+//! This is the module that Rust programs can rely on: a public path in it stays, and a type keeps its fields and variants.
 //! Each kind, such as [`ProductionKafka`], [`KafkaTopic`] or [`KafkaUser`], implements `kube::Resource`, so it works
 //! with `kube::Api`.
 //!

@@ -1,6 +1,7 @@
 //! Compatibility with earlier releases: names that manifests, scripts and dashboards use, and the state of existing
 //! clusters.
 
+mod api_shapes;
 mod backup;
 mod interface;
 mod rust_api;

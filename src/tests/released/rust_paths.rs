@@ -321,6 +321,13 @@ impl Crate {
     }
 }
 
+/// The names of the structs and enums that `api` exports.
+pub fn types_of_api() -> Vec<String> {
+    let shapes = Crate::read(&root().join("src")).exports().shapes;
+    let paths = shapes.keys().filter(|path| path.starts_with("api::"));
+    paths.map(|path| path.rsplit("::").next().unwrap().to_owned()).collect()
+}
+
 /// What each release has recorded in a folder. A new release records `current` first.
 fn recorded<T: serde::Serialize + serde::de::DeserializeOwned>(folder: &str, current: &T) -> Vec<T> {
     let folder = root().join("src/tests/released").join(folder);
