@@ -12,10 +12,11 @@ use super::{cached, released, remove};
 use crate::{exec, paths, versions};
 
 /// The releases that suites upgrade from.
-const RELEASES: [&str; 4] = [
+const RELEASES: [&str; 5] = [
     versions::FIRST_RELEASE,
     versions::SECOND_RELEASE,
     versions::THIRD_RELEASE,
+    versions::FOURTH_RELEASE,
     versions::LAST_RELEASE,
 ];
 

@@ -333,7 +333,7 @@ suites:
     sources: [images/operator/metrics-agent, src/render/jmx_exporter.rs, e2e/programs/ledger/UsedTopics.java]
 
   upgrade:
-    minutes: 7
+    minutes: 11
     code: [tour/mod.rs, rolling_updates/released_operator.rs]
     sources: [src/pki, src/planner/cluster/state, src/render, crds, e2e/crates/local-cluster/src/build/released.rs]
 

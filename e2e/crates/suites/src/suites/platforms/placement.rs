@@ -6,7 +6,7 @@ use crate::suites::rolling_updates::fixture::{self, CLUSTER, JVM, NAMESPACE, REA
 use crate::suites::rolling_updates::{pod_history, released_operator};
 use anyhow::{Result, ensure};
 use local_cluster::build::system;
-use local_cluster::versions::LAST_RELEASE;
+use local_cluster::versions::FOURTH_RELEASE;
 use serde_json::json;
 use std::collections::BTreeSet;
 
@@ -28,7 +28,7 @@ pub fn load_two_machines(context: &Context) -> Result<()> {
     Ok(())
 }
 
-/// The last release puts all nodes on the idle machine, where their local volumes then keep them.
+/// Version 0.3.0 puts all nodes on the idle machine, where their local volumes then keep them.
 pub fn after_upgrade(context: &Context) -> Result<()> {
     let mut pool = resources::pool("nodes", "Broker", 3);
     resources::merge(&mut pool, &json!({"roles": ["Controller", "Broker"]}));
@@ -36,15 +36,12 @@ pub fn after_upgrade(context: &Context) -> Result<()> {
     let spec = json!({"nodePools": [pool], "listeners": [listener], "tuning": {"jvm": {"options": JVM}}});
     let cluster = resources::resource("ProductionKafka", NAMESPACE, CLUSTER, &spec);
 
-    let is_released = released_operator::start(context, LAST_RELEASE, &cluster)?;
-    ensure!(
-        is_released,
-        "the checkout has no history to compile the last release from"
-    );
+    let is_released = released_operator::start(context, FOURTH_RELEASE, &cluster)?;
+    ensure!(is_released, "the checkout has no history to compile version 0.3.0 from");
     let topic = json!({"cluster": CLUSTER, "partitions": 3});
     context.apply(&resources::resource("KafkaTopic", NAMESPACE, "carts", &topic).to_string())?;
     let before = machines(context, "broker")?;
-    ensure!(before.len() == 1, "the last release has used {before:?}");
+    ensure!(before.len() == 1, "version 0.3.0 has used {before:?}");
     let pods = pod_history::pods(context)?;
 
     install::operator(context, "")?;

@@ -17,7 +17,7 @@ use crate::harness::suite::Suite;
 use crate::harness::{Context, Report, resources};
 use anyhow::{Context as _, Result, ensure};
 use application::Application;
-use local_cluster::versions::{DEFAULT_KAFKA, LAST_RELEASE, SECOND_RELEASE, THIRD_RELEASE};
+use local_cluster::versions::{DEFAULT_KAFKA, FOURTH_RELEASE, LAST_RELEASE, SECOND_RELEASE, THIRD_RELEASE};
 use serde_json::{Value, json};
 use std::time::Duration;
 
@@ -34,7 +34,7 @@ pub const SUITE: Suite = Suite {
 
 pub const UPGRADE: Suite = Suite {
     name: "upgrade",
-    about: "the upgrades from both releases with version 0.2.0, of which the first accepted stacked CAs",
+    about: "the upgrades from version 0.3.0 and from both releases of 0.2.0, of which the first accepted stacked CAs",
     run: upgrade_from_earlier_releases,
     ..SUITE
 };
@@ -46,7 +46,7 @@ fn upgrade_from_earlier_releases(context: &Context) -> Result<Report> {
         return Ok(report);
     }
 
-    for release in [SECOND_RELEASE, THIRD_RELEASE] {
+    for release in [SECOND_RELEASE, THIRD_RELEASE, FOURTH_RELEASE] {
         println!("  from {release:.8}:");
         resources::clean(context, NAMESPACE)?;
         start(context, &mut report, release)?;
