@@ -159,6 +159,11 @@ impl CertificateAuthority {
         &self.facts
     }
 
+    /// An expired CA can't sign, and all that it has signed has expired with it.
+    pub(crate) fn has_expired(&self, now: jiff::Timestamp) -> bool {
+        self.facts.not_after <= now
+    }
+
     /// Whether a certificate of its chain restricts the names that it may sign.
     pub fn has_name_constraints(&self) -> bool {
         let restricts = |der: &Vec<u8>| {

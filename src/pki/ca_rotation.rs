@@ -6,6 +6,8 @@
 //! | next CA added | current CA | both | all nodes use leaves issued since, and clients had time to trust both |
 //! | former CA kept | new CA | both | no node uses a leaf of the former CA, and clients had time to switch |
 //!
+//! An expired CA has no clients left to protect, so its stage ends at once. A CA is renewed in any stage.
+//!
 //! Pure, except for the random keys that `keys` generates. A CA never signs before everything that must trust it does.
 
 use std::collections::BTreeSet;
@@ -14,8 +16,8 @@ use std::time::Duration;
 use jiff::{SignedDuration, Timestamp};
 
 use super::authority::CertificateAuthority;
-use super::parse;
 use super::renewal::{is_asked_anew, made_at};
+use super::{expiry, parse};
 
 /// A CA, with the second one during a rotation.
 #[derive(Clone, Debug)]
@@ -100,32 +102,61 @@ impl CaRotation {
         format!("{}{other}", self.signer.cert_pem())
     }
 
-    /// The state after the CA that the user provides has changed to `given`. `None` if it hasn't, or while a rotation
-    /// is in progress.
+    /// The state after the CA that the user provides has changed to `given`. `None` if it hasn't, or if it has to wait.
+    ///
+    /// A next CA has signed nothing, so it can be dropped or exchanged. Once it signs, another CA waits for the end of
+    /// the rotation, because only two CAs are trusted at a time.
     pub fn followed(&self, given: &CertificateAuthority, now: Timestamp) -> Option<Self> {
-        if self.beside.is_some() || given.cert_pem() == self.signer.cert_pem() {
-            return None;
+        let mut followed = self.clone();
+
+        if has_same_key(given, &self.signer) {
+            let drops_next = followed
+                .beside
+                .take_if(|other| matches!(other, OtherCa::Next { .. }))
+                .is_some();
+            followed.signer = given.clone();
+            return (drops_next || given.cert_pem() != self.signer.cert_pem()).then_some(followed);
         }
 
-        if trusts(&given.own_pem()) == trusts(&self.signer.own_pem()) {
-            return Some(Self {
-                signer: given.clone(),
-                ..self.clone()
-            });
+        match &self.beside {
+            Some(OtherCa::Next { ca, .. }) if ca.cert_pem() == given.cert_pem() => None,
+            Some(OtherCa::Next { ca, since }) if has_same_key(given, ca) => {
+                Some(followed.begun(given.clone(), *since, self.answered))
+            }
+            Some(OtherCa::Former { .. }) if !self.signer.has_expired(now) => None,
+            _ => Some(followed.begun(given.clone(), now, self.answered)),
         }
+    }
 
-        Some(self.clone().begun(given.clone(), now, self.answered))
+    /// The next CA, which is trusted but doesn't sign yet.
+    pub(crate) fn next(&self) -> Option<&CertificateAuthority> {
+        match &self.beside {
+            Some(OtherCa::Next { ca, .. }) => Some(ca),
+            _ => None,
+        }
+    }
+
+    /// The state after a rotation has ended early, because one of its two CAs has expired. `None` if neither has.
+    pub(crate) fn without_expired(&self, now: Timestamp) -> Option<Self> {
+        let alone = self.clone().finished();
+
+        match self.beside.as_ref()? {
+            OtherCa::Next { ca, .. } if ca.has_expired(now) => Some(alone),
+            OtherCa::Next { ca, .. } => self.signer.has_expired(now).then(|| Self {
+                signer: (**ca).clone(),
+                ..alone
+            }),
+            OtherCa::Former { cert_pem, .. } => {
+                let end = expiry::end_of_chain(parse::first_block(cert_pem))?;
+                (end <= now).then_some(alone)
+            }
+        }
     }
 
     /// Whether `ca` is the signing CA or the next one, perhaps with another certificate.
     pub fn has_key_of(&self, ca: &CertificateAuthority) -> bool {
-        let next = match &self.beside {
-            Some(OtherCa::Next { ca, .. }) => Some(ca.as_ref()),
-            _ => None,
-        };
-        next.into_iter()
-            .chain([&self.signer])
-            .any(|own| trusts(&own.own_pem()) == trusts(&ca.own_pem()))
+        let mut own = self.next().into_iter().chain([&self.signer]);
+        own.any(|own| has_same_key(own, ca))
     }
 
     /// Decides the next step.
@@ -142,6 +173,7 @@ impl CaRotation {
         };
 
         match &self.beside {
+            Some(_) if self.by_time(input) == Step::Renew => Step::Renew,
             Some(OtherCa::Next { since, .. }) => once_due(*since, input.before, Step::Switch),
             Some(OtherCa::Former { since, .. }) => once_due(*since, input.after, Step::Finish),
             None if is_asked_anew(self.signer.facts(), self.unanswered(input), input.now) => Step::Begin,
@@ -208,6 +240,10 @@ impl CaRotation {
     pub fn finished(self) -> Self {
         Self { beside: None, ..self }
     }
+}
+
+fn has_same_key(one: &CertificateAuthority, other: &CertificateAuthority) -> bool {
+    trusts(&one.own_pem()) == trusts(&other.own_pem())
 }
 
 /// Names and keys of all CAs in `pem`. They determine which certificates are trusted, so a renewed CA certificate with
@@ -338,6 +374,47 @@ mod tests {
         let alone = switched.finished();
         assert_eq!(trusts(&alone.trusted()), trusts(authority_of(&alone)));
         assert_eq!(alone.step(&on(18)), stay(Some(at(602))), "asked for once, done once");
+    }
+
+    #[test]
+    fn a_ca_that_has_signed_nothing_follows_the_one_that_is_given() {
+        let [present, mistaken, intended] = ["present", "mistaken", "intended"].map(|name| authority(name, 0));
+        let next_of = |rotation: &CaRotation| rotation.next().map(|ca| ca.facts().subject_cn.clone());
+        let both = CaRotation::alone(present.clone()).followed(&mistaken, at(1)).unwrap();
+
+        assert!(both.followed(&mistaken, at(2)).is_none());
+        assert_eq!(next_of(&both.followed(&present, at(2)).unwrap()), None);
+
+        let exchanged = both.followed(&intended, at(2)).unwrap();
+        assert_eq!(next_of(&exchanged).unwrap(), "intended");
+        assert_eq!(exchanged.step(&input_on(2)), Step::Stay { until: Some(at(9)) });
+
+        let renewed = both.followed(&mistaken.renewed(DAY * 900, at(3)).unwrap(), at(3));
+        assert_eq!(renewed.unwrap().step(&input_on(3)), Step::Stay { until: Some(at(8)) });
+
+        let switched = both.switched(at(8));
+        assert!(switched.followed(&intended, at(8)).is_none());
+        assert!(
+            switched.followed(&intended, at(900)).is_some(),
+            "its signer has expired"
+        );
+    }
+
+    #[test]
+    fn a_rotation_ends_when_one_of_its_cas_expires() {
+        let signer_on = |rotation: &CaRotation, day| {
+            let ended = rotation.without_expired(at(day))?;
+            assert!(ended.beside.is_none());
+            Some(ended.signer.facts().subject_cn.clone())
+        };
+        let both = CaRotation::alone(authority("old", 0)).begun(authority("new", 500), at(500), None);
+        let short_next = CaRotation::alone(authority("new", 500)).begun(authority("old", 0), at(500), None);
+
+        for rotation in [both.clone(), both.clone().switched(at(507)), short_next] {
+            assert_eq!(signer_on(&rotation, 899), None);
+            assert_eq!(signer_on(&rotation, 900).unwrap(), "new");
+        }
+        assert_eq!(both.step(&input_on(900)), Step::Renew, "the operator's own CA");
     }
 
     fn authority_of(rotation: &CaRotation) -> &str {

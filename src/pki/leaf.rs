@@ -48,7 +48,7 @@ pub fn issue(ca: &CertificateAuthority, request: &LeafRequest, now: jiff::Timest
     if common_name.is_empty() {
         return Err(PkiError::EmptyCommonName);
     }
-    if ca.facts().not_after <= now {
+    if ca.has_expired(now) {
         let issuer = ca.facts().subject_cn.clone();
         return Err(PkiError::AuthorityExpired {
             common_name,

@@ -6,6 +6,7 @@
 mod authority;
 mod ca_rotation;
 mod error;
+pub(crate) mod expiry;
 mod external_certificate;
 mod inspect;
 pub(crate) mod issuers;

@@ -17,7 +17,7 @@ pub struct UserLeaf {
 }
 
 /// Returns the certificate for an mTLS user of this name. `stored` is the one in the user's Secret. It's kept as it is
-/// while the clients CA is lost. `None`: there is no certificate, and none can be issued.
+/// while the clients CA is lost or has expired. `None`: there is no certificate, and none can be issued.
 pub async fn user_leaf(
     context: &Context,
     cluster: &Cluster,
@@ -26,7 +26,7 @@ pub async fn user_leaf(
     stored: Option<(String, String)>,
 ) -> Result<Option<UserLeaf>, ReconcileError> {
     let now = context.now();
-    let Some(ca) = certs.clients_ca.signer() else {
+    let Some(ca) = certs.clients_ca.valid_signer(now) else {
         return Ok(stored.map(|(certificate, key)| UserLeaf {
             certificate,
             key,

@@ -1,9 +1,12 @@
 //! Invariants, checked at every change that the API server commits. Violations are collected instead of raised, so that
 //! a run shows all of them.
 
+use super::clock;
 use super::request::Key;
 use super::scheduler::places_of;
 use crate::model::ClusterState;
+use crate::pki;
+use k8s_openapi::ByteString;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -237,8 +240,10 @@ impl Invariants {
         let before = self.authorities.insert(name.to_owned(), now.clone());
 
         // A CA may get a new certificate for its key, or be replaced by the next CA that its Secret contained.
-        let is_continued =
-            before.is_none_or(|before| before["ca.key"] == now["ca.key"] || before["next.key"] == now["ca.key"]);
+        // Nobody can rely on an expired CA, so any other CA may take its place.
+        let is_continued = before.is_none_or(|before| {
+            before["ca.key"] == now["ca.key"] || before["next.key"] == now["ca.key"] || has_expired(&before["ca.crt"])
+        });
         if !is_continued {
             self.report_violation(format!("the authority {name} was replaced"));
         }
@@ -298,4 +303,10 @@ pub fn voters(object: &Value) -> Option<&str> {
     let containers = pod["initContainers"].as_array().into_iter().flatten();
     let variables = containers.flat_map(|container| container["env"].as_array().into_iter().flatten());
     variables.into_iter().find(|variable| variable["name"] == VOTERS)?["value"].as_str()
+}
+
+/// Whether the certificate in this value of a Secret has expired.
+fn has_expired(encoded: &Value) -> bool {
+    let pem: ByteString = serde_json::from_value(encoded.clone()).unwrap_or_default();
+    pki::inspect(&String::from_utf8_lossy(&pem.0)).is_ok_and(|certificate| certificate.not_after <= clock::now())
 }

@@ -245,6 +245,8 @@ fn judge_trust(api: &Apiserver, kafka: &Kafka) {
     let all: Vec<(String, Arc<Credentials>)> = nodes
         .map(|(id, credentials)| (format!("node {id}"), Arc::clone(credentials)))
         .chain(operator.map(|credentials| ("the operator".to_owned(), credentials)))
+        // Nobody accepts an expired certificate anyway.
+        .filter(|(_, credentials)| !credentials.are_over())
         .collect();
 
     for (index, (name, credentials)) in all.iter().enumerate() {

@@ -51,6 +51,7 @@ pub async fn rotate(
     let plan = ask_planner(context, cluster, |live| plan_rotation(view, role, certs, served, live)).await?;
     certs.external_ca_problems.extend(plan.problem);
 
+    let is_external = matches!(plan.action, RotationAction::Follow(_));
     let (step, next) = match plan.action {
         RotationAction::Keep { until } => {
             certs.check_at(until);
@@ -75,7 +76,8 @@ pub async fn rotate(
     };
 
     tracing::info!(secret, step, "a CA changes");
-    *role.choose(&mut certs.cluster_ca, &mut certs.clients_ca) = StoredCa::whole(next);
+    let ca = role.choose(&mut certs.cluster_ca, &mut certs.clients_ca);
+    *ca = ca.changed(next, is_external);
     certs.check_at(Some(now));
     Ok(())
 }

@@ -55,7 +55,7 @@ pub async fn ensure(
         .as_ref()
         .filter(|known| known.is_current(view, addresses, &requests))
     {
-        write(context, cluster, known, &cache.secrets).await?;
+        write(context, view, known, &cache.secrets).await?;
         return Ok(Arc::clone(known));
     }
 
@@ -87,7 +87,7 @@ pub async fn ensure(
     // Cached before it's written: if writing a Secret fails, it's written later with the same content.
     cache.secrets = HashedObject::compressed(&secrets_of(cluster, state, &certs));
     let certs = Arc::clone(cache.known.insert(Arc::new(certs)));
-    write(context, cluster, &certs, &cache.secrets).await?;
+    write(context, view, &certs, &cache.secrets).await?;
     Ok(certs)
 }
 
@@ -201,13 +201,15 @@ async fn read_leaf(
 /// that isn't stored.
 async fn write(
     context: &Context,
-    cluster: &Cluster,
+    view: KubernetesView<'_>,
     certs: &ClusterCertificates,
     all: &[HashedObject],
 ) -> Result<(), ReconcileError> {
-    let names = &cluster.names;
+    let names = &view.cluster.names;
     let own = [names.cluster_ca(), names.clients_ca()];
-    let is_ca = |desired: &&HashedObject| certs.is_changing() && own.contains(&desired.name);
+    // The first certificates of a new cluster are written in one round trip. They are issued again after a crash.
+    let must_be_first = view.state.bootstrapped || certs.is_changing();
+    let is_ca = |desired: &&HashedObject| must_be_first && own.contains(&desired.name);
     let (first, rest): (Vec<&HashedObject>, Vec<&HashedObject>) = all.iter().partition(is_ca);
 
     for stage in [first, rest] {

@@ -71,9 +71,7 @@ pub fn secrets_of(cluster: &Cluster, state: &ClusterState, certs: &ClusterCertif
     let mut secrets = Vec::new();
 
     for role in CaRole::BOTH {
-        if let Some(ca) = certs.ca(role).rotation() {
-            secrets.push(role.secret(names, ca));
-        }
+        secrets.extend(role.secret_of(names, certs.ca(role)));
     }
     if let Some(public) = certs.cluster_ca.public() {
         let public = BTreeMap::from([("ca.crt".to_owned(), public.to_owned())]);
@@ -139,7 +137,7 @@ impl ClusterCertificates {
         ca.trusted()
     }
 
-    /// Whether a stored certificate can be kept. `None` without a signing CA.
+    /// Whether a stored certificate can be kept. `None` without a CA that can sign.
     pub(crate) fn renewal(
         &self,
         wanted: &DesiredCertificate,
@@ -148,7 +146,7 @@ impl ClusterCertificates {
     ) -> Option<LeafDecision> {
         let security = &self.made_for.cluster.security;
         let requests = &self.made_for.requests;
-        let ca = self.cluster_ca.signer()?;
+        let ca = self.cluster_ca.valid_signer(now)?;
         let trusted = self.trusted(wanted.layout)?;
 
         let parts = stored.map(|stored| {

@@ -6,12 +6,13 @@
 //!
 //! The Secret of a CA has the signing CA (`ca.crt`, `ca.key`). During a rotation it also has the next CA (`next.crt`,
 //! `next.key`) or the former one (`former.crt`), and the time of the last step (`since`). `answered` is the time of the
-//! last rotation request that was carried out. So each step is a single write.
+//! last rotation request that was carried out, and `next-is-external` marks a next CA from an external Secret. So each
+//! step is a single write.
 
 use super::external_ca;
 use super::keys::{CA, CLIENTS_CA, CLUSTER_CA, ORGANISATION, StoredLeaf, algorithm};
 use crate::model::{Cluster, ClusterNames};
-use crate::pki::{AuthorityRequest, CaRotation, CertificateAuthority, OtherCa, are_stacked, trusts};
+use crate::pki::{AuthorityRequest, CaRotation, CertificateAuthority, OtherCa, are_stacked, expiry, trusts};
 use crate::planner::cluster::snapshot::objects::{KubernetesView, ObjectReads, Undecided, invalid_secret};
 use crate::render::{self, DesiredObject, FORMER, ObjectKind, SINCE};
 use crate::secret::SecretData;
@@ -27,6 +28,8 @@ pub struct StoredCa {
     public: Option<String>,
     /// What is wrong with the CA, and what to do.
     loss: Option<String>,
+    /// The next CA comes from an external Secret, so it's dropped if the spec no longer names one.
+    pub(crate) is_next_external: bool,
 }
 
 impl StoredCa {
@@ -36,7 +39,21 @@ impl StoredCa {
             public: Some(rotation.public()),
             rotation: Some(Box::new(rotation)),
             loss: None,
+            is_next_external: false,
         }
+    }
+
+    /// The state after a step. `is_external`: an external Secret has caused the step.
+    pub(crate) fn changed(&self, rotation: CaRotation, is_external: bool) -> Self {
+        Self {
+            is_next_external: rotation.next().is_some() && (is_external || self.is_next_external),
+            ..Self::whole(rotation)
+        }
+    }
+
+    /// The CA that signs, unless it's lost or has expired. Without one, certificates stay as they are.
+    pub(crate) fn valid_signer(&self, now: jiff::Timestamp) -> Option<&CertificateAuthority> {
+        self.signer().filter(|signer| !signer.has_expired(now))
     }
 
     /// The CA that signs.
@@ -93,9 +110,22 @@ impl CaRole {
     }
 
     pub fn secret(self, names: &ClusterNames, ca: &CaRotation) -> DesiredObject {
+        self.secret_with(names, &texts(ca))
+    }
+
+    /// `None` while the CA is lost.
+    pub(crate) fn secret_of(self, names: &ClusterNames, ca: &StoredCa) -> Option<DesiredObject> {
+        let mut texts = texts(ca.rotation()?);
+        if ca.is_next_external {
+            texts.insert(NEXT_IS_EXTERNAL.to_owned(), "true".to_owned());
+        }
+        Some(self.secret_with(names, &texts))
+    }
+
+    fn secret_with(self, names: &ClusterNames, texts: &BTreeMap<String, String>) -> DesiredObject {
         match self {
-            Self::Cluster => render::cluster_ca_secret(names, &texts(ca)),
-            Self::Clients => render::clients_ca_secret(names, &texts(ca)),
+            Self::Cluster => render::cluster_ca_secret(names, texts),
+            Self::Clients => render::clients_ca_secret(names, texts),
         }
     }
 
@@ -152,13 +182,21 @@ pub fn plan_ca(
 
     let namespace = &view.cluster.names.namespace;
     let name = role.secret_name(&view.cluster.names);
-    let problem = match live.secret(&name)?.as_ref().map(parse) {
+    let data = live.secret(&name)?;
+    let problem = match data.as_ref().map(parse) {
         Some(Err(problem)) => problem,
         Some(Ok(rotation)) => {
-            // Nodes would reject every certificate of a CA that they don't trust, so such a CA must not sign.
-            let is_known = |pem: &str| !trusts(pem).is_disjoint(&trusts(&rotation.signer.own_pem()));
-            if !has_started || trusted.as_deref().is_none_or(is_known) {
-                return Ok(CaAction::Use(StoredCa::whole(rotation)));
+            // Nodes would reject every certificate of a CA that they don't trust, so such a CA must not sign. The
+            // successor of an expired CA is stored before any node trusts it.
+            let may_sign = |pem: &str| {
+                !trusts(pem).is_disjoint(&trusts(&rotation.signer.own_pem()))
+                    || expiry::end_of_chain(pem).is_some_and(|end| end <= view.now)
+            };
+            if !has_started || trusted.as_deref().is_none_or(may_sign) {
+                return Ok(CaAction::Use(StoredCa {
+                    is_next_external: data.is_some_and(|data| data.0.contains_key(NEXT_IS_EXTERNAL)),
+                    ..StoredCa::whole(rotation)
+                }));
             }
             "has another CA than the one that the nodes trust".to_owned()
         }
@@ -182,6 +220,7 @@ pub fn plan_ca(
         public: trusted.clone(),
         trusted,
         loss,
+        is_next_external: false,
     }))
 }
 
@@ -211,6 +250,7 @@ pub fn stored_ca(name: &str, live: &ObjectReads) -> Result<CaRotation, Undecided
 
 const NEXT: (&str, &str) = ("next.crt", "next.key");
 const ANSWERED: &str = "answered";
+const NEXT_IS_EXTERNAL: &str = "next-is-external";
 
 fn parse(data: &SecretData) -> Result<CaRotation, String> {
     let text = |key: &str| data.0.get(key).map(String::as_str).unwrap_or_default();

@@ -5,8 +5,9 @@ use super::bundle::ClusterCertificates;
 use super::ca::{CaRole, NewCa, StoredCa, given_next};
 use super::external_ca;
 use super::keys::ORGANISATION;
+use crate::api::conditions::rfc3339;
 use crate::model::{Cluster, Node};
-use crate::pki::{CaRotation, CertificateAuthority, OtherCa, RotationInput, Step, are_stacked};
+use crate::pki::{CaRotation, CertificateAuthority, OtherCa, RotationInput, Step, are_stacked, expiry, inspect};
 use crate::planner::cluster::snapshot::ServedCertificates;
 use crate::planner::cluster::snapshot::objects::{KubernetesView, ObjectReads, Undecided, invalid_secret};
 use crate::planner::cluster::snapshot::pod::KafkaPod;
@@ -15,6 +16,9 @@ use std::time::Duration;
 
 /// Replacing a CA takes `trustOverlap`, by default a week, and a change of every application.
 const EXPIRY_WARNING: jiff::SignedDuration = jiff::SignedDuration::from_hours(30 * 24);
+
+/// The time that nodes get to restart with certificates of the next cluster CA, before the present one expires.
+const SWITCH_MARGIN: Duration = Duration::from_hours(24);
 
 const NOT_RENEWABLE: &str =
     "has a CA that the operator can't renew with the same name and issuer: remove renew, and renew it yourself";
@@ -105,12 +109,29 @@ struct Overlap {
 impl Overlap {
     /// Clients must have time to trust the next cluster CA before it signs, and to get certificates of the next clients
     /// CA before the former one is no longer trusted.
-    fn of(role: CaRole, cluster: &Cluster) -> Self {
-        let overlap = cluster.security.trust_overlap;
+    fn of(role: CaRole, cluster: &Cluster, rotation: &CaRotation) -> Self {
+        let wanted = cluster.security.trust_overlap;
+        let overlap = longest_overlap(rotation).map_or(wanted, |longest| longest.min(wanted));
         Self {
             before: role.choose(overlap, Duration::ZERO),
             after: role.choose(Duration::ZERO, overlap),
         }
+    }
+}
+
+/// No overlap outlasts the old CA. `None` without a rotation.
+fn longest_overlap(rotation: &CaRotation) -> Option<Duration> {
+    let time_left = |pem: &str, since: Timestamp| {
+        let left = expiry::end_of_chain(pem)?.duration_since(since);
+        Some(Duration::try_from(left).unwrap_or_default())
+    };
+
+    match rotation.beside.as_ref()? {
+        OtherCa::Next { since, .. } => {
+            let left = time_left(rotation.signer.cert_pem(), *since)?;
+            Some(left.saturating_sub(SWITCH_MARGIN).max(left / 2))
+        }
+        OtherCa::Former { cert_pem, since } => time_left(cert_pem, *since),
     }
 }
 
@@ -133,28 +154,10 @@ pub fn plan_rotation(
     };
 
     if let Some(secret) = external {
-        let renews = asks_for_renewal(role, view.cluster);
-        let followed = external_ca::read_at_any_age(secret, live)?.and_then(|ca| {
-            if renews && present.has_key_of(&ca) && ca.facts().not_after <= present.signer.facts().not_after {
-                // The Secret keeps the certificate that the operator has replaced.
-                return if ca.is_renewable() {
-                    Ok(None)
-                } else {
-                    Err(NOT_RENEWABLE.to_owned())
-                };
-            }
-            let ca = external_ca::unexpired(ca, now)?;
-
-            // A CA that is in use already may be renewed. The condition `Secure` reports it.
-            let is_allowed = present.has_key_of(&ca) || is_independent(&ca, role, certs);
-            if is_allowed {
-                Ok(present.followed(&ca, now))
-            } else {
-                Err(external_ca::STACKED.to_owned())
-            }
-        });
+        let given = external_ca::read_at_any_age(secret, live)?;
+        let followed = given.and_then(|given| follow(view, role, certs, &present, given));
         if let Ok(Some(next)) = followed {
-            plan.action = RotationAction::Follow(next);
+            plan.action = RotationAction::Follow(next.without_expired(now).unwrap_or(next));
             return Ok(plan);
         }
 
@@ -162,10 +165,13 @@ pub fn plan_rotation(
         plan.problem = followed.err().map(|problem| {
             format!("Secret {namespace}/{secret} {problem}; the operator keeps using the CA that it read before")
         });
+    } else if certs.ca(role).is_next_external && present.next().is_some() {
+        plan.action = RotationAction::Follow(present.finished());
+        return Ok(plan);
     }
 
     let requests = certs.made_for.requests;
-    let Overlap { before, after } = Overlap::of(role, view.cluster);
+    let Overlap { before, after } = Overlap::of(role, view.cluster, &present);
     let requested = role.choose(requests.cluster_ca, requests.clients_ca);
     // The operator doesn't replace an external CA.
     let input = RotationInput {
@@ -179,7 +185,16 @@ pub fn plan_rotation(
         own: is_renewed(&present.signer, role, view.cluster),
     };
 
-    plan.action = match present.step(&input) {
+    // A renewal comes first, because clients that know only the present CA keep working with it.
+    let step = present.step(&input);
+    if step != Step::Renew
+        && let Some(alone) = present.without_expired(now)
+    {
+        plan.action = RotationAction::Advance(alone);
+        return Ok(plan);
+    }
+
+    plan.action = match step {
         Step::Stay { until } => RotationAction::Keep { until },
         Step::Renew => RotationAction::Renew(present),
         Step::Begin => RotationAction::Begin {
@@ -192,6 +207,47 @@ pub fn plan_rotation(
     };
 
     Ok(plan)
+}
+
+/// The state with the CA that the external Secret has. `None` if nothing changes; `Err` says why that CA isn't used.
+fn follow(
+    view: KubernetesView<'_>,
+    role: CaRole,
+    certs: &ClusterCertificates,
+    present: &CaRotation,
+    given: CertificateAuthority,
+) -> Result<Option<CaRotation>, String> {
+    let is_signer = CaRotation::alone(given.clone()).has_key_of(&present.signer);
+
+    // The Secret keeps the certificate that the operator has replaced.
+    let is_superseded = is_signer && given.facts().not_after <= present.signer.facts().not_after;
+    if is_superseded && asks_for_renewal(role, view.cluster) {
+        if !given.is_renewable() {
+            return Err(NOT_RENEWABLE.to_owned());
+        }
+        return Ok(present.followed(&present.signer, view.now));
+    }
+
+    // A CA that is in use already may be renewed. The condition `Secure` reports it.
+    let given = external_ca::unexpired(given, view.now)?;
+    let is_in_use = present.has_key_of(&given);
+    if !is_in_use && !is_independent(&given, role, certs) {
+        return Err(external_ca::STACKED.to_owned());
+    }
+
+    let followed = present.followed(&given, view.now);
+    if followed.is_none() && !is_in_use {
+        return Err(format!(
+            "has the CA {}, which waits until the replacement by {} has ended",
+            name_of(&given),
+            name_of(&present.signer)
+        ));
+    }
+    Ok(followed)
+}
+
+fn name_of(ca: &CertificateAuthority) -> String {
+    format!("\"{:.64}\"", ca.facts().subject_cn)
 }
 
 fn asks_for_renewal(role: CaRole, cluster: &Cluster) -> bool {
@@ -281,31 +337,33 @@ pub fn report_rotations(view: KubernetesView<'_>, certs: &mut ClusterCertificate
 
 /// Returns what a CA rotation waits for, as a sentence. `None` if there is no rotation.
 fn waits_for(ca: &StoredCa, role: CaRole, cluster: &Cluster, now: Timestamp) -> Option<String> {
-    let what = role.name();
-    let overlap = Overlap::of(role, cluster);
-    let describe_wait = |since: Timestamp, time: Duration, then: &str, lacks: &str| {
+    let rotation = ca.rotation()?;
+    let overlap = Overlap::of(role, cluster, rotation);
+    let when = |since: Timestamp, time: Duration, condition: &str| {
         let due = since.checked_add(time).unwrap_or(Timestamp::MAX);
-        if now < due {
-            format!("{then} at {} or later", due.strftime("%Y-%m-%dT%H:%M:%SZ"))
-        } else {
-            format!("{then} once {lacks}")
+        if now >= due {
+            return format!("once {condition}");
         }
+
+        let due = rfc3339(due);
+        if time < cluster.security.trust_overlap {
+            return format!("from {due} on, which is sooner than trustOverlap because the old CA expires");
+        }
+        format!("from {due} on")
     };
 
-    Some(match &ca.rotation()?.beside {
-        Some(OtherCa::Next { since, .. }) => format!(
-            "the {what} CA is being replaced, both are trusted; the new one signs {}",
-            describe_wait(*since, overlap.before, "from then on,", "every node trusts both")
+    let what = role.name();
+    let signer = name_of(&rotation.signer);
+    Some(match rotation.beside.as_ref()? {
+        OtherCa::Next { ca, since } => format!(
+            "the {what} CA is being replaced: {signer} and the new CA {} are trusted, and the new CA signs {}",
+            name_of(ca),
+            when(*since, overlap.before, "every node trusts both")
         ),
-        Some(OtherCa::Former { since, .. }) => format!(
-            "the {what} CA is being replaced, the new one signs; {}",
-            describe_wait(
-                *since,
-                overlap.after,
-                "the previous one is no longer trusted",
-                "no node uses a certificate of it"
-            )
+        OtherCa::Former { cert_pem, since } => format!(
+            "the {what} CA is being replaced: the new CA {signer} signs, and \"{:.64}\" is no longer trusted {}",
+            inspect(cert_pem).map(|former| former.subject_cn).unwrap_or_default(),
+            when(*since, overlap.after, "no node uses its certificates")
         ),
-        None => return None,
     })
 }

@@ -7,7 +7,7 @@ use super::desired::{DesiredCertificate, Layout};
 use super::keys::StoredLeaf;
 use super::leaf::{LeafAction, plan_leaf};
 use crate::model::ClusterNames;
-use crate::pki::IssueReason;
+use crate::pki::{CaRotation, IssueReason};
 use crate::planner::cluster::snapshot::objects::{KubernetesView, ObjectReads, Undecided};
 use std::collections::BTreeMap;
 
@@ -106,10 +106,37 @@ impl CertificateForecast {
         );
 
         let overlap = certs.made_for.cluster.security.trust_overlap.as_secs();
+        let present = certs.ca(role).rotation();
+        let signs_already = |next: &CaRotation| {
+            present.is_some_and(|present| CaRotation::alone(present.signer.clone()).has_key_of(&next.signer))
+        };
+        let has_next = |next: &CaRotation| {
+            present
+                .zip(next.next())
+                .is_some_and(|(present, ca)| present.has_key_of(ca))
+        };
+
         let (begins, change) = match plan.action {
-            RotationAction::Follow(next) if next.beside.is_some() => {
+            RotationAction::Follow(next) if !signs_already(&next) => (
+                false,
+                format!(
+                    "has expired, and would be replaced at once by the one in its Secret: {}",
+                    role.choose(
+                        "all nodes restart together, and applications have to read ca.crt again",
+                        costs
+                    )
+                ),
+            ),
+            RotationAction::Follow(next) if next.next().is_some() && !has_next(&next) => {
                 (true, format!("would be replaced by the one in its Secret: {costs}"))
             }
+            RotationAction::Follow(next) if next.beside.is_none() && certs.ca(role).is_changing() => (
+                false,
+                format!(
+                    "would stay, and the CA that was to replace it is no longer trusted: {}",
+                    role.choose("nodes that trust it restart once", "nothing restarts")
+                ),
+            ),
             RotationAction::Begin { .. } => (true, format!("would be replaced over {overlap} s or longer: {costs}")),
             RotationAction::Follow(_) => (
                 false,

@@ -14,7 +14,7 @@ pub enum LeafAction {
     Keep {
         until: Timestamp,
     },
-    /// There is no usable certificate, and the CA is lost.
+    /// There is no usable certificate, and the CA is lost or has expired.
     Skip,
     Issue(Box<Issuance>),
 }

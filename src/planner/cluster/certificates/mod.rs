@@ -2,7 +2,7 @@
 //! for clients), one per other node, and those of the operator and of the ACL Job.
 //!
 //! A certificate is reissued when `pki::renewal` says so, and when the trusted CAs change. So a node that serves the
-//! new certificate has also read the new CAs. If the signing CA is lost, certificates stay as they are.
+//! new certificate has also read the new CAs. If the signing CA is lost or has expired, certificates stay as they are.
 
 pub mod annotations;
 pub mod bundle;
