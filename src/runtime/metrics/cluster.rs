@@ -7,8 +7,6 @@ use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
-use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
 
 /// The `ProductionKafka` resource that a series belongs to.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
@@ -327,16 +325,10 @@ const GAUGES: [(&str, &str, Read); 45] = [
 #[derive(Clone)]
 pub(super) struct ClusterMetrics {
     gauges: Vec<(Family<ClusterLabels, Gauge>, Read)>,
-    cause: Family<[(&'static str, String); 3], Gauge>,
-    /// The cause that has a series.
-    causes: Arc<Mutex<HashMap<ClusterLabels, String>>>,
 }
 
 impl ClusterMetrics {
     pub(super) fn register(registry: &mut Registry) -> Self {
-        let cause = Family::default();
-        registry.register("cluster_cause", "1 for the cause of status.nextAction", cause.clone());
-
         let gauges = GAUGES.iter().map(|(name, help, read)| {
             let family = Family::<ClusterLabels, Gauge>::default();
             registry.register(*name, *help, family.clone());
@@ -344,14 +336,10 @@ impl ClusterMetrics {
         });
         Self {
             gauges: gauges.collect(),
-            cause,
-            causes: Arc::default(),
         }
     }
 
     pub(super) fn set(&self, cluster: &ClusterLabels, report: &ClusterReport) {
-        self.set_cause(cluster, report.cause.as_ref());
-
         for (family, read) in &self.gauges {
             match read(report) {
                 Some(value) => {
@@ -366,30 +354,7 @@ impl ClusterMetrics {
         }
     }
 
-    fn set_cause(&self, cluster: &ClusterLabels, cause: Option<&String>) {
-        let ClusterLabels { namespace, name } = cluster;
-        let labels = |cause| {
-            [
-                ("namespace", namespace.clone()),
-                ("name", name.clone()),
-                ("cause", cause),
-            ]
-        };
-
-        let mut causes = self.causes.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(former) = causes.remove(cluster)
-            && Some(&former) != cause
-        {
-            self.cause.remove(&labels(former));
-        }
-        if let Some(cause) = cause {
-            self.cause.get_or_create(&labels(cause.clone())).set(1);
-            causes.insert(cluster.clone(), cause.clone());
-        }
-    }
-
     pub(super) fn forget(&self, cluster: &ClusterLabels) {
-        self.set_cause(cluster, None);
         for (family, _) in &self.gauges {
             family.remove(cluster);
         }

@@ -20,8 +20,8 @@ pub use backup::{BackupGauges, BackupLabels};
 use cluster::ClusterMetrics;
 pub use cluster::{ClusterLabels, ClusterReport, Thresholds};
 pub use connect::{ConnectGauges, ConnectLabels, ConnectorGauges, ConnectorLabels};
-use consumer_lag::LagMetrics;
 use gauge_table::GaugeTable;
+use labelled::LabelledGauge;
 pub use mirror::{MirrorGauges, MirrorLabels};
 pub(crate) use problems::ProblemLabels;
 use problems::Problems;
@@ -29,8 +29,8 @@ use problems::Problems;
 mod backup;
 mod cluster;
 mod connect;
-mod consumer_lag;
 mod gauge_table;
+mod labelled;
 mod mirror;
 mod problems;
 
@@ -123,7 +123,8 @@ pub struct Metrics {
     leader: Gauge,
     unreadable: Family<OwnedKindLabels, Gauge>,
     clusters: ClusterMetrics,
-    lags: LagMetrics,
+    causes: LabelledGauge,
+    lags: LabelledGauge,
     problems: Arc<Problems>,
     mirrors: GaugeTable<MirrorLabels, MirrorGauges>,
     pub backups: GaugeTable<BackupLabels, BackupGauges>,
@@ -144,7 +145,18 @@ impl Metrics {
             leader: Gauge::default(),
             unreadable: Family::default(),
             clusters: ClusterMetrics::register(&mut registry),
-            lags: LagMetrics::register(&mut registry),
+            causes: LabelledGauge::register(
+                &mut registry,
+                "cluster_cause",
+                "cause",
+                "1 for the cause of status.nextAction",
+            ),
+            lags: LabelledGauge::register(
+                &mut registry,
+                "consumer_group_lag_records",
+                "group",
+                "Records that a consumer group is behind, of the 100 furthest behind",
+            ),
             problems: Arc::default(),
             mirrors: GaugeTable::register(&mut registry, &mirror::GAUGES),
             backups: GaugeTable::register(&mut registry, &backup::GAUGES),
@@ -245,12 +257,17 @@ impl Metrics {
 
     /// Replaces the gauges of a cluster. Values that are unknown in the report have no series.
     pub fn set_cluster(&self, cluster: &ClusterLabels, report: &ClusterReport) {
+        self.causes
+            .set(cluster, report.cause.as_deref().map(|cause| (cause, 1)));
         self.clusters.set(cluster, report);
     }
 
     /// Replaces the lag of a cluster's consumer groups, in records.
     pub fn set_lags(&self, cluster: &ClusterLabels, groups: &[(String, u64)]) {
-        self.lags.set(cluster, groups);
+        let lags = groups
+            .iter()
+            .map(|(group, lag)| (group.as_str(), i64::try_from(*lag).unwrap_or(i64::MAX)));
+        self.lags.set(cluster, lags);
     }
 
     /// Replaces the gauges of a mirror. The default removes them.
@@ -261,7 +278,9 @@ impl Metrics {
     /// Removes all series of a deleted cluster.
     pub fn forget(&self, cluster: &ClusterLabels) {
         self.clusters.forget(cluster);
-        self.lags.set(cluster, &[]);
+        for gauge in [&self.causes, &self.lags] {
+            gauge.set(cluster, []);
+        }
     }
 
     /// All metrics in `OpenMetrics` text format (`application/openmetrics-text; version=1.0.0`).
