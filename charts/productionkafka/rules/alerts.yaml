@@ -181,6 +181,15 @@ groups:
       summary: "consumer group {{ $labels.group }} of {{ $labels.namespace }}/{{ $labels.name }} is {{ $value }} records behind"
       description: "What it hasn't read when retention ends is lost to it."
       runbook_url: RUNBOOKS/consumer-lag.md
+  # A schema registry never commits, and this is the default name of its group.
+  - alert: KafkaConsumerGroupNeverCommits
+    expr: productionkafka_consumer_group_lag_unknown{group!="schema-registry"}
+    for: 30m
+    labels: {severity: warning}
+    annotations:
+      summary: "consumer group {{ $labels.group }} of {{ $labels.namespace }}/{{ $labels.name }} has committed no offsets for 30 minutes"
+      description: "The application may be stuck at its first record. If it never commits on purpose, silence this alert for the group."
+      runbook_url: RUNBOOKS/consumer-lag.md
   - alert: KafkaRequestsSlow
     expr: >-
       max by (namespace, name) (kafka_network_requestmetrics_totaltimems{request="Produce", quantile="0.99"})
@@ -304,8 +313,7 @@ groups:
       summary: "A bootstrap alias of Kafka {{ $labels.namespace }}/{{ $labels.resource }} leads elsewhere"
       description: "Its clients may write to another cluster. status.lostAliases names the Service."
       runbook_url: RUNBOOKS/alias-lost.md
-  # The reasons that are left out have an alert of their own, except ConsumersUnknown: it is normal for a group that never
-  # commits, such as that of a schema registry.
+  # The reasons that are left out have an alert of their own.
   - alert: KafkaProblemLasts
     expr: >-
       productionkafka_resource_problem

@@ -697,3 +697,20 @@ tests:
         summary: A bootstrap alias of Kafka kafka/orders leads elsewhere
         description: Its clients may write to another cluster. status.lostAliases names the Service.
         runbook_url: RUNBOOKS/alias-lost.md
+
+- name: a consumer group never commits
+  interval: 1m
+  input_series:
+  - {series: 'productionkafka_consumer_group_lag_unknown{namespace="n", name="bad", group="billing"}', values: '1x40'}
+  - {series: 'productionkafka_consumer_group_lag_unknown{namespace="n", name="good", group="billing"}', values: '1x5 stale'}
+  - {series: 'productionkafka_consumer_group_lag_unknown{namespace="n", name="good", group="schema-registry"}', values: '1x40'}
+  alert_rule_test:
+  - {eval_time: 29m, alertname: KafkaConsumerGroupNeverCommits}
+  - eval_time: 31m
+    alertname: KafkaConsumerGroupNeverCommits
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, name: bad, group: billing}
+      exp_annotations:
+        summary: consumer group billing of n/bad has committed no offsets for 30 minutes
+        description: The application may be stuck at its first record. If it never commits on purpose, silence this alert for the group.
+        runbook_url: RUNBOOKS/consumer-lag.md

@@ -21,6 +21,7 @@ pub fn publish(context: &Context, resource: &ProductionKafka, wanted: &Productio
 /// Replaces the gauges of the cluster's consumer groups.
 pub fn lags(context: &Context, resource: &ProductionKafka, lags: &ConsumerLag) {
     context.metrics.set_lags(&labels(resource), &lags.groups);
+    context.metrics.set_unknown_lags(&labels(resource), &lags.unknown);
 }
 
 fn labels(resource: &ProductionKafka) -> ClusterLabels {

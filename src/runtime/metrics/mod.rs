@@ -125,6 +125,7 @@ pub struct Metrics {
     clusters: ClusterMetrics,
     causes: LabelledGauge,
     lags: LabelledGauge,
+    unknown_lags: LabelledGauge,
     problems: Arc<Problems>,
     mirrors: GaugeTable<MirrorLabels, MirrorGauges>,
     pub backups: GaugeTable<BackupLabels, BackupGauges>,
@@ -156,6 +157,12 @@ impl Metrics {
                 "consumer_group_lag_records",
                 "group",
                 "Records that a consumer group is behind, of the 100 furthest behind",
+            ),
+            unknown_lags: LabelledGauge::register(
+                &mut registry,
+                "consumer_group_lag_unknown",
+                "group",
+                "1 for a group that consumes, but has committed no offsets that can be read",
             ),
             problems: Arc::default(),
             mirrors: GaugeTable::register(&mut registry, &mirror::GAUGES),
@@ -270,6 +277,12 @@ impl Metrics {
         self.lags.set(cluster, lags);
     }
 
+    /// Replaces the consumer groups of a cluster whose lag is unknown.
+    pub(crate) fn set_unknown_lags(&self, cluster: &ClusterLabels, groups: &[String]) {
+        self.unknown_lags
+            .set(cluster, groups.iter().map(|group| (group.as_str(), 1)));
+    }
+
     /// Replaces the gauges of a mirror. The default removes them.
     pub fn set_mirror(&self, mirror: &MirrorLabels, gauges: &MirrorGauges) {
         self.mirrors.set(mirror, gauges);
@@ -278,7 +291,7 @@ impl Metrics {
     /// Removes all series of a deleted cluster.
     pub fn forget(&self, cluster: &ClusterLabels) {
         self.clusters.forget(cluster);
-        for gauge in [&self.causes, &self.lags] {
+        for gauge in [&self.causes, &self.lags, &self.unknown_lags] {
             gauge.set(cluster, []);
         }
     }

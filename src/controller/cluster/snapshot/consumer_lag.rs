@@ -8,7 +8,7 @@ use crate::planner::cluster::snapshot::kafka::KafkaSnapshot;
 use futures::future::join_all;
 use jiff::{SignedDuration, Timestamp};
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 const INTERVAL: SignedDuration = SignedDuration::from_secs(20);
@@ -25,6 +25,8 @@ pub struct ConsumerLag {
     at: Option<Timestamp>,
     /// Lag of each group in records, the largest first.
     pub groups: Vec<(String, u64)>,
+    /// Groups that consume, but have committed no offsets that can be read.
+    pub(crate) unknown: Vec<String>,
     has_failed: bool,
     /// Why `groups` is incomplete or old. A single failure changes no status.
     pub problem: Option<String>,
@@ -59,6 +61,11 @@ impl ConsumerLag {
             BTreeMap::new()
         };
 
+        let mut unknown = BTreeSet::new();
+        if problem.is_some() {
+            unknown.extend(self.unknown.drain(..));
+        }
+
         for (group, lag) in answers.into_iter().flatten().flatten() {
             // Mirrors and restores keep their positions in groups, which stay for days after their resource is deleted.
             if group.starts_with(OPERATOR_PREFIX) {
@@ -69,6 +76,9 @@ impl ConsumerLag {
                 problem.get_or_insert_with(|| {
                     format!("group {group:.249} has committed no offsets, or they can't be read")
                 });
+                unknown.insert(group.clone());
+            } else {
+                unknown.remove(&group);
             }
             if let Some(lag) = lag.or_else(|| last.get(&group).copied()) {
                 lags.insert(group, lag);
@@ -79,6 +89,7 @@ impl ConsumerLag {
         self.groups.sort_by_key(|(_, lag)| Reverse(*lag));
         self.groups.truncate(MAX_REPORTED_GROUPS);
         self.groups.shrink_to_fit();
+        self.unknown = unknown.into_iter().take(MAX_REPORTED_GROUPS).collect();
 
         let has_failed_before = std::mem::replace(&mut self.has_failed, problem.is_some());
         self.problem = if has_failed_before { problem } else { None };
@@ -111,6 +122,18 @@ mod tests {
 
         lag.update(vec![Ok(BTreeMap::new())]);
         assert!(lag.groups.is_empty() && lag.problem.is_none());
+    }
+
+    #[test]
+    fn a_group_without_a_commit_is_named_until_it_commits() {
+        let mut lag = ConsumerLag::default();
+
+        lag.update(vec![Ok([("stuck".into(), None), ("fine".into(), Some(0))].into())]);
+        lag.update(vec![Err("timeout".into())]);
+        assert_eq!(lag.unknown, ["stuck"]);
+
+        lag.update(vec![Ok([("stuck".into(), Some(3))].into())]);
+        assert!(lag.unknown.is_empty());
     }
 
     #[test]
