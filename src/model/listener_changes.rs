@@ -11,8 +11,8 @@
 //! successor.
 
 use super::{ClientAuth, ClientListener, FormerAddress};
-use crate::api::NetworkPeer;
 use crate::api::conditions::rfc3339;
+use crate::api::{Exposure, NetworkPeer};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -117,6 +117,15 @@ impl ListenerRecords {
     pub fn kept(&self) -> Vec<ClientListener> {
         let kept = self.0.iter().filter(|record| record.is_kept && !record.is_wanted);
         kept.map(|record| record.listener.clone()).collect()
+    }
+
+    /// The listener that all brokers serve with TLS under this name and exposure.
+    pub(crate) fn in_use(&self, name: &str, exposure: &Exposure) -> Option<&ListenerRecord> {
+        self.0.iter().find(|record| {
+            let listener = &record.listener;
+            let is_same = listener.name == name && listener.exposure == *exposure;
+            is_same && record.stage != Stage::Starting && listener.authentication.has_tls()
+        })
     }
 
     /// The listeners without TLS or login that the spec doesn't have any more, but some broker may.

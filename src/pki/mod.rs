@@ -8,6 +8,7 @@ mod ca_rotation;
 mod error;
 pub(crate) mod expiry;
 mod external_certificate;
+pub(crate) mod host_names;
 mod inspect;
 pub(crate) mod issuers;
 pub(crate) mod key_algorithm;

@@ -5,6 +5,8 @@ use super::draft::Draft;
 use crate::planner::cluster::forecast::Forecast;
 use crate::planner::cluster::hibernation;
 use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::listeners::certificate_names;
+use crate::secret::SecretData;
 
 const LISTENERS_CHANGE: &str = "a listener changes: users' Secrets get its address once every broker has it, and a \
     former address stays for spec.maintenance.listenerOverlap";
@@ -23,6 +25,11 @@ pub fn describe(draft: &Draft<'_>, forecast: &Forecast, preview: &mut Preview) {
         preview.notes.push(ADDRESSES_UNKNOWN.to_owned());
     }
 
+    for warning in missing_names(draft) {
+        preview.notes.push(warning.clone());
+        preview.warnings.push(warning);
+    }
+
     if let Some(certificates) = &draft.certificates {
         preview.notes.extend_from_slice(&certificates.notes);
         if let Some(why) = &certificates.blocked {
@@ -31,6 +38,17 @@ pub fn describe(draft: &Draft<'_>, forecast: &Forecast, preview: &mut Preview) {
     } else {
         preview.notes.push(SECRETS_UNREADABLE.to_owned());
     }
+}
+
+fn missing_names(draft: &Draft<'_>) -> Vec<String> {
+    let input = &draft.input;
+    let name = input.cluster.names.listener_files();
+    let Some(secret) = draft.listeners.secrets.iter().find(|secret| secret.name == name) else {
+        return Vec::new();
+    };
+
+    let files = SecretData::decoded(&secret.body);
+    certificate_names::problems(&input.cluster, &input.state, &draft.listeners.addresses, &files)
 }
 
 fn hibernation_note(input: &ClusterInput) -> Option<&'static str> {

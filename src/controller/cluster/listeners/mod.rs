@@ -19,6 +19,7 @@ use crate::planner::cluster::snapshot::objects::KubernetesView;
 use crate::render;
 use crate::render::labels::{MANAGED_BY, OPERATOR};
 use crate::render::{DesiredObject, ObjectKind};
+use crate::secret::SecretData;
 use jiff::Timestamp;
 use kube::ResourceExt;
 use kube::core::DynamicObject;
@@ -144,6 +145,11 @@ async fn read_aliases(
 }
 
 impl ListenerCache {
+    /// What the brokers get for their listeners.
+    pub(crate) const fn broker_files(&self) -> Option<&SecretData> {
+        self.snapshot.files.as_ref()
+    }
+
     /// A Service is only read again if the watch has reported another resourceVersion.
     async fn read_services(&mut self, context: &Context, view: KubernetesView<'_>) -> Result<(), ReconcileError> {
         let cluster = view.cluster;
@@ -178,8 +184,9 @@ impl ListenerCache {
         let read_at = self.files_read_at;
         let plan = ask_planner(context, view.cluster, |live| plan_files(view, known, read_at, live)).await?;
 
+        let files = plan.action.data();
         self.has_unusable_secret = plan.missing.is_some()
-            && ask_planner(context, view.cluster, |live| has_unusable_secret(view, live)).await?;
+            && ask_planner(context, view.cluster, |live| has_unusable_secret(view, files, live)).await?;
         if let Some(warning) = plan.missing {
             tracing::warn!(cluster = %view.cluster.names.cluster, "{warning}");
         }

@@ -3,7 +3,7 @@
 
 use super::volume_claims::claims_of;
 use super::zones;
-use crate::api::ProductionKafka;
+use crate::api::{Listener, ProductionKafka};
 use crate::controller::cluster::state::{self, StateCache};
 use crate::controller::cluster::{accepted_spec, remaining_objects};
 use crate::controller::context::Context;
@@ -17,6 +17,7 @@ use crate::model::validate::{listeners, pod_template};
 use crate::model::version::METADATA;
 use crate::model::{ClusterNames, ClusterState, ValidationFacts, Zones, encryption_at_rest};
 use crate::pki;
+use crate::planner::cluster::listeners::certificate_names::ListenerInUse;
 use crate::planner::cluster::snapshot::kafka::KafkaSnapshot;
 use crate::render::labels::{BROKER, CLUSTER as CLUSTER_LABEL, MANAGED_BY, NODE_ID, OPERATOR, POOL};
 use crate::secret::SecretData;
@@ -46,11 +47,7 @@ pub async fn gather(
     remembered: CachedFacts<'_>,
     state_cache: &mut StateCache,
 ) -> Result<ValidationFacts, ReconcileError> {
-    let names = ClusterNames {
-        cluster: resource.name_any(),
-        namespace: resource.namespace().unwrap_or_default(),
-        domain: context.settings.cluster_domain.clone(),
-    };
+    let names = names_of(context, resource);
     let key = &cluster_key(&names);
     let topology = resource
         .spec
@@ -106,7 +103,10 @@ pub async fn gather(
         version,
     )
     .await;
-    let secrets = secrets?;
+    let mut secrets = secrets?;
+    if let Some(state) = state.as_ref().filter(|state| state.bootstrapped) {
+        secrets.check_hosts(context, resource, state, &existing).await?;
+    }
     let accepted = accepted?;
 
     Ok(ValidationFacts {
@@ -131,6 +131,14 @@ pub async fn gather(
             spec: accepted.spec,
         }),
     })
+}
+
+fn names_of(context: &Context, resource: &ProductionKafka) -> ClusterNames {
+    ClusterNames {
+        cluster: resource.name_any(),
+        namespace: resource.namespace().unwrap_or_default(),
+        domain: context.settings.cluster_domain.clone(),
+    }
 }
 
 async fn node_address_types(
@@ -164,6 +172,43 @@ struct Secrets {
     unusable: BTreeMap<String, String>,
     /// Secrets that pods would mount although they belong to the operator.
     own: BTreeSet<String>,
+    /// The certificates of listeners that brokers could use, by name of the Secret.
+    chains: BTreeMap<String, String>,
+}
+
+impl Secrets {
+    /// Counts a certificate as unusable if it would lock out the clients of a listener that works.
+    async fn check_hosts(
+        &mut self,
+        context: &Context,
+        resource: &ProductionKafka,
+        state: &ClusterState,
+        existing: &[ExistingNode],
+    ) -> Result<(), ReconcileError> {
+        if self.chains.is_empty() {
+            return Ok(());
+        }
+
+        let names = names_of(context, resource);
+        let files = allowed(secrets::read(context, &names.namespace, &names.listener_files()).await)?.flatten();
+
+        let objection = |listener: &Listener| {
+            let secret = &listener.certificate.as_ref()?.secret_name;
+            let brokers = existing.iter().filter(|node| node.broker);
+            let in_use = ListenerInUse {
+                record: state.observed.listeners.in_use(&listener.name, &listener.exposure)?,
+                pod_hosts: brokers.map(|node| names.node(&node.pool, node.id).host).collect(),
+                files: files.as_ref(),
+            };
+            Some((
+                secret.clone(),
+                in_use.objection(self.chains.get(secret)?, context.now())?,
+            ))
+        };
+        self.unusable
+            .extend(resource.spec.listeners.iter().filter_map(objection));
+        Ok(())
+    }
 }
 
 /// Reads the Secrets that listeners and pod templates name.
@@ -171,6 +216,7 @@ async fn secrets(context: &Context, resource: &ProductionKafka, key: &ClusterKey
     let mut found = BTreeMap::new();
     let mut unusable = BTreeMap::new();
     let mut own = BTreeSet::new();
+    let mut chains = BTreeMap::new();
 
     for named in resource.spec.listeners.iter().flat_map(listeners::named) {
         let name = named.secret;
@@ -182,9 +228,10 @@ async fn secrets(context: &Context, resource: &ProductionKafka, key: &ClusterKey
 
         if named.keys == listeners::CERTIFICATE {
             let text = |key: &str| data.get(key).map(String::as_str).unwrap_or_default();
-            if let Some(problem) = pki::own_certificate_problem(text("tls.crt"), text("tls.key"), context.now()) {
-                unusable.insert(name.clone(), problem);
-            }
+            match pki::own_certificate_problem(text("tls.crt"), text("tls.key"), context.now()) {
+                Some(problem) => unusable.insert(name.clone(), problem),
+                None => chains.insert(name.clone(), text("tls.crt").to_owned()),
+            };
         }
         found.insert(name, data.into_keys().collect());
     }
@@ -219,6 +266,7 @@ async fn secrets(context: &Context, resource: &ProductionKafka, key: &ClusterKey
         keys: Some(found),
         unusable,
         own,
+        chains,
     })
 }
 

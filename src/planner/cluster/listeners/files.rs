@@ -7,6 +7,7 @@
 //! If a user's Secret is deleted or becomes unusable, brokers keep what they have. This module must not put a password,
 //! or a hash of one without salt, anywhere but in a Secret.
 
+use super::certificate_names::ListenerInUse;
 use super::secret_action::SecretAction;
 use crate::api::TieredStorage;
 use crate::model::age::is_recent;
@@ -29,7 +30,7 @@ const SALT: &str = "salt";
 /// and the operator restarts.
 const MARK: &str = "mark";
 /// Prefix of the keys with the CA of a listener's own certificate.
-const AUTHORITY: &str = "authority-";
+pub(crate) const AUTHORITY: &str = "authority-";
 /// Key with the names of the plugin's Secrets that the hash covers.
 const PLUGIN_SECRETS: &str = "plugin-secrets";
 
@@ -165,6 +166,7 @@ pub fn plan_files(
         files.add(listener, &source, &data);
     }
 
+    let unusable = unusable_sources(view, before.as_ref(), live)?;
     let mut before = before.map(|SecretData(data)| data).unwrap_or_default();
     let salt = match before.remove(SALT) {
         Some(salt) if !salt.is_empty() => salt,
@@ -173,14 +175,12 @@ pub fn plan_files(
     let SecretData(mut data) = files.finish(salt);
 
     let mut warning = None;
-    for (listener, source) in sources(cluster) {
-        if is_unusable(view, &source, live)? {
-            keep_previous(listener, &source, &before, &mut data);
-            warning = Some(format!(
-                "Secret {} is unusable; brokers keep their files",
-                source.secret()
-            ));
-        }
+    for (listener, source) in unusable {
+        keep_previous(listener, &source, &before, &mut data);
+        warning = Some(format!(
+            "Secret {} is unusable; brokers keep their files",
+            source.secret()
+        ));
     }
 
     // A pod doesn't start without a file that it mounts.
@@ -193,16 +193,48 @@ pub fn plan_files(
 }
 
 /// Whether a user's Secret has content that brokers can't use. A Secret of PLAIN users may be empty.
-pub(crate) fn has_unusable_secret(view: KubernetesView<'_>, live: &ObjectReads) -> Result<bool, Undecided> {
-    for (_, source) in sources(view.cluster) {
-        if is_unusable(view, &source, live)? {
-            return Ok(true);
-        }
-    }
-    Ok(false)
+pub(crate) fn has_unusable_secret(
+    view: KubernetesView<'_>,
+    files: Option<&SecretData>,
+    live: &ObjectReads,
+) -> Result<bool, Undecided> {
+    Ok(!unusable_sources(view, files, live)?.is_empty())
 }
 
-fn is_unusable(view: KubernetesView<'_>, source: &Source<'_>, live: &ObjectReads) -> Result<bool, Undecided> {
+/// `files`: what the brokers have now.
+fn unusable_sources<'a>(
+    view: KubernetesView<'a>,
+    files: Option<&SecretData>,
+    live: &ObjectReads,
+) -> Result<Vec<(&'a str, Source<'a>)>, Undecided> {
+    let mut unusable = Vec::new();
+    for (listener, source) in sources(view.cluster) {
+        if is_unusable(view, &source, in_use(view, listener, files), live)? {
+            unusable.push((listener, source));
+        }
+    }
+    Ok(unusable)
+}
+
+fn in_use<'a>(view: KubernetesView<'a>, name: &str, files: Option<&'a SecretData>) -> Option<ListenerInUse<'a>> {
+    let listener = view.cluster.listeners.iter().find(|listener| listener.name == name)?;
+    let record = view.state.observed.listeners.in_use(name, &listener.exposure)?;
+
+    let nodes = view.cluster.nodes(view.state);
+    let brokers = nodes.iter().filter(|node| node.roles.broker);
+    Some(ListenerInUse {
+        record,
+        pod_hosts: brokers.map(|node| node.names.host.clone()).collect(),
+        files,
+    })
+}
+
+fn is_unusable(
+    view: KubernetesView<'_>,
+    source: &Source<'_>,
+    listener: Option<ListenerInUse<'_>>,
+    live: &ObjectReads,
+) -> Result<bool, Undecided> {
     let Some(SecretData(data)) = live.secret(source.secret())? else {
         return Ok(false);
     };
@@ -214,6 +246,7 @@ fn is_unusable(view: KubernetesView<'_>, source: &Source<'_>, live: &ObjectReads
         Source::Certificate(_) => {
             let [chain, key, _] = CERTIFICATE_KEYS.map(text);
             own_certificate_problem(chain, key, view.now).is_some()
+                || listener.is_some_and(|listener| listener.objection(chain, view.now).is_some())
         }
         Source::Mounted(_, keys) => keys.iter().any(|key| !data.contains_key(*key)),
         Source::Plugin(name) => {

@@ -2,6 +2,7 @@
 
 pub mod addresses;
 pub mod advertised;
+pub(crate) mod certificate_names;
 pub mod delegation_key;
 pub mod files;
 pub(crate) mod public_trust;
