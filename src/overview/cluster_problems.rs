@@ -4,9 +4,13 @@ use super::dependents;
 use super::entry::{Diagnosis, Health, command};
 use super::runbook::Runbook;
 use super::text::{brokers, count, number};
-use crate::api::{ConditionStatus, ConditionType, NodePhase, ProductionKafka, ProductionKafkaStatus};
+use crate::api::{
+    Condition, ConditionStatus, ConditionType, Listener, NodePhase, ProductionKafka, ProductionKafkaStatus,
+};
 use crate::planner::cluster::cause::Cause;
+use crate::planner::cluster::certificates::expiry::{CERTIFICATE_EXPIRED, EXPIRES_SOON};
 use crate::planner::cluster::certificates::external_ca::CA_EXPIRING;
+use crate::planner::cluster::listeners::certificate_names;
 use crate::planner::cluster::shared_nodes;
 
 pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> Vec<Diagnosis> {
@@ -26,6 +30,7 @@ pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> V
                 Some(Cause::KafkaNotObserved | Cause::QuorumLost | Cause::NoLeader)
             );
 
+        all.extend(expired_certificate(status));
         if !is_explained {
             all.extend(unmet(ConditionType::QuorumHealthy, Runbook::QuorumLoss));
         }
@@ -39,7 +44,7 @@ pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> V
                 Runbook::UnderReplicatedPartitions,
             ));
         }
-        all.extend(unmet(ConditionType::CertificatesValid, Runbook::CertificateExpiry));
+        all.extend(invalid_certificates(resource, status));
         all.extend(unmet(ConditionType::CapacitySufficient, Runbook::DiskFull));
 
         if cause != Some(Cause::TieredStorageFailing) {
@@ -55,7 +60,9 @@ pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> V
         }
         all.extend(evicted_pod(status));
         all.extend(warning(status, shared_nodes::REASON));
-        all.extend(warning(status, CA_EXPIRING).map(|warning| warning.see(Runbook::CertificateExpiry)));
+        for reason in [CA_EXPIRING, EXPIRES_SOON] {
+            all.extend(warning(status, reason).map(|warning| warning.see(Runbook::CertificateExpiry)));
+        }
         all.extend(filling_disk(resource, status));
         all.extend(load(resource, status));
         all.extend(lag(status));
@@ -83,6 +90,29 @@ pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> V
         diagnosis.command = words.map(|words| command(&words, &resource.metadata));
     }
     all
+}
+
+fn condition(status: &ProductionKafkaStatus, kind: ConditionType) -> Option<&Condition> {
+    status.conditions.iter().find(|condition| condition.is(kind))
+}
+
+fn expired_certificate(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
+    let ready = condition(status, ConditionType::Ready).filter(|ready| ready.reason == CERTIFICATE_EXPIRED)?;
+    Some(Diagnosis::new(Health::Critical, CERTIFICATE_EXPIRED, &ready.message).see(Runbook::CertificateExpiry))
+}
+
+fn invalid_certificates(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> Option<Diagnosis> {
+    let mut diagnosis = unmet(status, ConditionType::CertificatesValid)?.see(Runbook::CertificateExpiry);
+    if expired_certificate(status).is_some_and(|expired| expired.message == diagnosis.message) {
+        return None;
+    }
+
+    let is_missing_names =
+        |listener: &Listener| diagnosis.message.contains(&certificate_names::subject(&listener.name));
+    if resource.spec.listeners.iter().all(is_missing_names) {
+        diagnosis.health = Health::Critical;
+    }
+    Some(diagnosis)
 }
 
 fn evicted_pod(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
@@ -127,14 +157,13 @@ pub fn first_step(runbook: Runbook, status: &ProductionKafkaStatus) -> Option<St
         Runbook::QuorumLoss => "quorum".into(),
         Runbook::ConsumerLag => "groups --lagging".into(),
         Runbook::DiskFull => "topics".into(),
-        Runbook::CertificateExpiry => "renew --dry-run".into(),
         Runbook::Upgrade => "status --watch".into(),
         _ => return None,
     })
 }
 
 fn next_action(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
-    let find = |kind| status.conditions.iter().find(|condition| condition.is(kind));
+    let find = |kind| condition(status, kind);
     let ready = find(ConditionType::Ready)?;
     let message = status.next_action.as_ref().unwrap_or(&ready.message);
 
@@ -146,6 +175,9 @@ fn next_action(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
     let holds = |kind| find(kind).filter(|condition| condition.status == ConditionStatus::True);
     Some(
         match (holds(ConditionType::Stalled), holds(ConditionType::Reconciling)) {
+            (Some(stalled), _) if ready.reason == CERTIFICATE_EXPIRED => {
+                Diagnosis::new(Health::Warning, &stalled.reason, &stalled.message)
+            }
             _ if ready.status != ConditionStatus::True => Diagnosis::new(Health::Warning, &ready.reason, message),
             (Some(stalled), _) => Diagnosis::new(Health::Warning, &stalled.reason, message),
             (None, Some(busy)) => Diagnosis::new(Health::Progressing, &busy.reason, message),

@@ -7,6 +7,7 @@ mod figures;
 use super::simulation::Rights;
 use crate::cli::yaml;
 use crate::planner::cluster::cause::{Cause, Effect};
+use crate::planner::cluster::certificates::expiry::CERTIFICATE_EXPIRED;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -278,10 +279,16 @@ fn the_table_of_causes_is_generated() {
         effects.extend((cause.reason() != name).then(|| format!("reason `{}`", cause.reason())));
         format!("| `{name}` | {} | {meaning} | {remedy} |\n", effects.join(", "))
     };
+    let expired = format!(
+        "| `{CERTIFICATE_EXPIRED}` | not `Ready` | An expired certificate locks clients out. | [Renew \
+         it](runbooks/certificate-expiry.md). |\n"
+    );
     check_table(
         "docs/status.md",
         "| cause | conditions | what it means | what to do |\n|---|---|---|---|\n",
-        &Cause::iter().map(row).collect::<String>(),
+        &std::iter::once(expired)
+            .chain(Cause::iter().map(row))
+            .collect::<String>(),
     );
 }
 

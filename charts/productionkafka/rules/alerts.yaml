@@ -230,13 +230,44 @@ groups:
       summary: "{{ $value }} topics and users of {{ $labels.namespace }}/{{ $labels.name }} aren't ready"
       description: "Their specs aren't applied. status.notReady names the first ones."
       runbook_url: RUNBOOKS/topics-and-users.md
+  - alert: KafkaCertificateExpiresSoon
+    expr: >-
+      productionkafka_certificate_expiry_timestamp_seconds < time() + productionkafka_certificate_warning_seconds
+      and productionkafka_certificate_expiry_timestamp_seconds > time()
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: "a certificate in Secret {{ $labels.namespace }}/{{ $labels.secret }} expires at {{ $value | humanizeTimestamp }}"
+      description: "Cluster {{ $labels.name }} depends on it. The condition CertificatesValid says what to do."
+      runbook_url: RUNBOOKS/certificate-expiry.md
+  # Missing names have an alert of their own, because clients that don't check host names still work.
   - alert: KafkaCertificateExpiring
-    expr: productionkafka_cluster_certificates_valid == 0
+    expr: >-
+      productionkafka_cluster_certificates_valid == 0
+      unless on (namespace, name)
+      label_replace(productionkafka_resource_problem{kind="ProductionKafka", reason="NamesMissing"}, "name", "$1", "resource", "(.*)")
     for: 15m
     labels: {severity: critical}
     annotations:
-      summary: "a certificate of {{ $labels.namespace }}/{{ $labels.name }} is about to end, or an authority is lost"
-      description: "It should have been renewed long ago. The condition CertificatesValid says which."
+      summary: "a certificate of {{ $labels.namespace }}/{{ $labels.name }} expires within a day, or a CA is lost"
+      description: "The condition CertificatesValid names the Secret, and says what to do."
+      runbook_url: RUNBOOKS/certificate-expiry.md
+  - alert: KafkaCertificateExpired
+    expr: >-
+      productionkafka_certificate_expiry_timestamp_seconds <= time()
+      unless on (namespace, name) productionkafka_cluster_hibernated == 1
+    labels: {severity: critical}
+    annotations:
+      summary: "a certificate in Secret {{ $labels.namespace }}/{{ $labels.secret }} expired at {{ $value | humanizeTimestamp }}"
+      description: "Cluster {{ $labels.name }} depends on it. The condition CertificatesValid says what to do."
+      runbook_url: RUNBOOKS/certificate-expiry.md
+  - alert: KafkaCertificateNamesMissing
+    expr: productionkafka_resource_problem{kind="ProductionKafka", reason="NamesMissing"}
+    for: 1m
+    labels: {severity: warning}
+    annotations:
+      summary: "a listener of {{ $labels.namespace }}/{{ $labels.resource }} has a certificate that isn't valid for all its hosts"
+      description: "Clients that check host names can't connect. The condition CertificatesValid names the Secret and the hosts."
       runbook_url: RUNBOOKS/certificate-expiry.md
   - alert: KafkaSecurityExceptionExpired
     expr: time() > productionkafka_cluster_exception_expiry_seconds
@@ -317,7 +348,7 @@ groups:
   - alert: KafkaProblemLasts
     expr: >-
       productionkafka_resource_problem
-      unless productionkafka_resource_problem{kind="ProductionKafka", reason=~"AliasLost|QuorumLost|NoLeader|NoBroker|PartitionsOffline|UnderMinIsr|UnderReplicated|DataLost|VolumeFull|DiskFilling|WritesThrottled|WritesDenied|TieredStorageFailing|ConsumerLag|ConsumersUnknown|NetworkBusy|SlowRequests|SecurityExceptionExpired|UsersLockedOut|TopicsOrUsersNotReady|InvalidSpec|DeletionHeld|VolumeDeleted"}
+      unless productionkafka_resource_problem{kind="ProductionKafka", reason=~"AliasLost|QuorumLost|NoLeader|NoBroker|PartitionsOffline|UnderMinIsr|UnderReplicated|DataLost|VolumeFull|DiskFilling|WritesThrottled|WritesDenied|TieredStorageFailing|ConsumerLag|ConsumersUnknown|NetworkBusy|SlowRequests|SecurityExceptionExpired|UsersLockedOut|TopicsOrUsersNotReady|InvalidSpec|DeletionHeld|VolumeDeleted|ExpiresSoon|Expired|CertificateExpired|NamesMissing"}
     for: 30m
     labels: {severity: warning}
     annotations:

@@ -322,8 +322,8 @@ tests:
     exp_alerts:
     - exp_labels: {severity: critical, namespace: n, name: bad}
       exp_annotations:
-        summary: a certificate of n/bad is about to end, or an authority is lost
-        description: It should have been renewed long ago. The condition CertificatesValid says which.
+        summary: a certificate of n/bad expires within a day, or a CA is lost
+        description: The condition CertificatesValid names the Secret, and says what to do.
         runbook_url: RUNBOOKS/certificate-expiry.md
   - {eval_time: 60m, alertname: KafkaRolloutStuck}
   - eval_time: 67m
@@ -714,3 +714,51 @@ tests:
         summary: consumer group billing of n/bad has committed no offsets for 30 minutes
         description: The application may be stuck at its first record. If it never commits on purpose, silence this alert for the group.
         runbook_url: RUNBOOKS/consumer-lag.md
+
+- name: a certificate expires
+  interval: 1m
+  input_series:
+  - {series: 'productionkafka_certificate_expiry_timestamp_seconds{namespace="n", name="bad", secret="edge"}', values: '1800x40'}
+  - {series: 'productionkafka_certificate_warning_seconds{namespace="n", name="bad", secret="edge"}', values: '1200x40'}
+  - {series: 'productionkafka_certificate_expiry_timestamp_seconds{namespace="n", name="good", secret="other"}', values: '9000x40'}
+  - {series: 'productionkafka_certificate_warning_seconds{namespace="n", name="good", secret="other"}', values: '1200x40'}
+  - {series: 'productionkafka_certificate_expiry_timestamp_seconds{namespace="n", name="asleep", secret="old"}', values: '0x40'}
+  - {series: 'productionkafka_cluster_hibernated{namespace="n", name="asleep"}', values: '1x40'}
+  alert_rule_test:
+  - {eval_time: 14m, alertname: KafkaCertificateExpiresSoon}
+  - eval_time: 16m
+    alertname: KafkaCertificateExpiresSoon
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, name: bad, secret: edge}
+      exp_annotations:
+        summary: a certificate in Secret n/edge expires at 1970-01-01 00:30:00 +0000 UTC
+        description: Cluster bad depends on it. The condition CertificatesValid says what to do.
+        runbook_url: RUNBOOKS/certificate-expiry.md
+  - {eval_time: 29m, alertname: KafkaCertificateExpired}
+  - {eval_time: 31m, alertname: KafkaCertificateExpiresSoon}
+  - eval_time: 31m
+    alertname: KafkaCertificateExpired
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: n, name: bad, secret: edge}
+      exp_annotations:
+        summary: a certificate in Secret n/edge expired at 1970-01-01 00:30:00 +0000 UTC
+        description: Cluster bad depends on it. The condition CertificatesValid says what to do.
+        runbook_url: RUNBOOKS/certificate-expiry.md
+
+- name: a certificate that is missing a host warns, and doesn't page
+  interval: 1m
+  input_series:
+  - {series: 'productionkafka_cluster_certificates_valid{namespace="n", name="bad"}', values: '0x40'}
+  - {series: 'productionkafka_resource_problem{namespace="n", kind="ProductionKafka", resource="bad", health="Warning", reason="NamesMissing"}', values: '1x40'}
+  alert_rule_test:
+  - {eval_time: 0m, alertname: KafkaCertificateNamesMissing}
+  - {eval_time: 35m, alertname: KafkaCertificateExpiring}
+  - {eval_time: 35m, alertname: KafkaProblemLasts}
+  - eval_time: 2m
+    alertname: KafkaCertificateNamesMissing
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, kind: ProductionKafka, resource: bad, health: Warning, reason: NamesMissing}
+      exp_annotations:
+        summary: a listener of n/bad has a certificate that isn't valid for all its hosts
+        description: Clients that check host names can't connect. The condition CertificatesValid names the Secret and the hosts.
+        runbook_url: RUNBOOKS/certificate-expiry.md

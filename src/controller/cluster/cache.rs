@@ -7,6 +7,7 @@ use super::effective_spec::SpecCache;
 use super::listeners::ListenerCache;
 use super::render_cache::RenderedCluster;
 use super::snapshot::broker_load::LoadCache;
+use super::snapshot::certificate_expiry::CertificateExpiry;
 use super::snapshot::consumer_lag::ConsumerLag;
 use super::snapshot::controller_log_ends::ControllerLogEnds;
 use super::snapshot::disk_usage::DiskUsage;
@@ -67,6 +68,7 @@ pub struct Observations {
     pub tiered_storage: TieredStorageCache,
     /// When the first certificate expires.
     pub certificates_until: Option<Timestamp>,
+    pub(crate) certificate_expiry: CertificateExpiry,
     /// Pods that take long to become ready, and since when.
     pub delays: StartupDelays,
     /// End of each controller's metadata log, read while there is no active controller.

@@ -8,14 +8,31 @@ use crate::api::{
 };
 use crate::controller::context::Context;
 use crate::planner::capacity::{Supply, Usage, Volume};
-use crate::runtime::metrics::{ClusterLabels, ClusterReport, Thresholds};
+use crate::runtime::metrics::{CertificateGauges, ClusterLabels, ClusterReport, Thresholds};
 use kube::ResourceExt;
+use std::collections::BTreeMap;
 
 /// Replaces the cluster's gauges.
 pub fn publish(context: &Context, resource: &ProductionKafka, wanted: &ProductionKafkaStatus, cache: &ClusterCache) {
     context
         .metrics
         .set_cluster(&labels(resource), &report(resource, wanted, cache));
+    context
+        .metrics
+        .set_certificates(&labels(resource), &certificates(cache));
+}
+
+fn certificates(cache: &ClusterCache) -> BTreeMap<&str, CertificateGauges> {
+    let mut by_secret = BTreeMap::new();
+    for certificate in &cache.observed.certificate_expiry.watched {
+        by_secret
+            .entry(certificate.secret.as_str())
+            .or_insert(CertificateGauges {
+                expiry: certificate.not_after.as_second(),
+                warning_seconds: certificate.notice.warning.as_secs().try_into().unwrap_or(i64::MAX),
+            });
+    }
+    by_secret
 }
 
 /// Replaces the gauges of the cluster's consumer groups.

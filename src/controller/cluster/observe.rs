@@ -16,14 +16,14 @@ use crate::model::names::cluster_key;
 use crate::model::{Cluster, ClusterState};
 use crate::planner::cluster::certificates::annotations::RotationRequests;
 use crate::planner::cluster::certificates::bundle::ClusterCertificates;
-use crate::planner::cluster::certificates::ca_rotation::expiring_cas;
+use crate::planner::cluster::certificates::expiry;
 use crate::planner::cluster::hibernation;
 use crate::planner::cluster::input::ClusterInput;
-use crate::planner::cluster::listeners::public_trust;
+use crate::planner::cluster::listeners::{certificate_names, public_trust};
 use crate::planner::cluster::plan::first_input;
 use crate::planner::cluster::restart_input::unreadable_request;
 use crate::planner::cluster::snapshot::objects::WatchedObjects;
-use crate::planner::cluster::snapshot::{CertificateSnapshot, ServedCertificates};
+use crate::planner::cluster::snapshot::{CertificateChecks, CertificateSnapshot, ServedCertificates};
 use crate::planner::connector::writers::WritingConnectors;
 use crate::render::{ObjectKind, labels};
 use std::sync::Arc;
@@ -85,7 +85,7 @@ pub fn cached(context: &Context, input: &mut ClusterInput, certs: Option<&Cluste
         rotations: certs.replacing.clone(),
         ca_problems: certs.ca_problems().into_iter().map(str::to_owned).collect(),
         external_ca_problems: certs.external_ca_problems.clone(),
-        expiring_cas: expiring_cas(certs, &input.cluster, input.now),
+        expiring_cas: expiry::ca_warnings(certs, &input.cluster, input.now),
         are_stacked: certs.are_stacked,
     };
 }
@@ -113,6 +113,27 @@ pub async fn kafka(context: &Context, input: &mut ClusterInput, certs: &ClusterC
 
     cache.certificates.served = served::observe(context, input, certs, &cache.certificates.served).await;
     input.snapshot.certificates.served = cache.certificates.served.clone();
+}
+
+/// Adds when certificates expire, and the hosts that they are missing.
+pub(crate) async fn certificates(
+    context: &Context,
+    input: &mut ClusterInput,
+    certs: &ClusterCertificates,
+    cache: &mut ClusterCache,
+) {
+    let files = cache.listeners.broker_files();
+    let expiry = &mut cache.observed.certificate_expiry;
+    expiry.observe(context, input, certs, files).await;
+
+    let missing_names =
+        files.map(|files| certificate_names::problems(&input.cluster, &input.state, &input.snapshot.addresses, files));
+    input.snapshot.certificates.first_expiry = expiry.watched.first().map(|first| first.not_after);
+    input.snapshot.certificate_checks = CertificateChecks {
+        watched: expiry.watched.clone(),
+        missing_names: missing_names.unwrap_or_default(),
+        problem: expiry.problem.clone(),
+    };
 }
 
 /// Adds why pods are late, where else they could run, and what their restarts depend on.

@@ -41,6 +41,7 @@ pub async fn reconcile(
         observe::kafka(context, input, certs, cache).await;
         observe::pods(context, input, &mut cache.observed).await;
     }
+    Box::pin(observe::certificates(context, input, certs, cache)).await;
     let high_watermarks = observe::usage(context, input, &mut cache.observed).await;
 
     let mut plan = decide(executor, plan, &mut problems).await?;

@@ -102,7 +102,17 @@ situations:
     expired-exception: {exceptions: [{listener: plain, allows: NoTls, until: "2026-01-31", expired: true, connections: 4}]}
     alias-lost: {lostAliases: [orders-kafka-bootstrap]}
     locked-out: {notReady: {topics: 0, users: 2, lockedOutUsers: 2, examples: ["KafkaUser shop/shop-app: NotAllowed"]}}
-    certificate: {conditions: {CertificatesValid: ["False", Expiring, "a certificate expires at 2026-12-02 08:00 UTC"]}}
+    certificate:
+      conditions:
+        CertificatesValid: ["False", Expiring, "the certificate of listener scram in Secret edge expires at 2026-12-02T08:00:00Z"]
+    certificate-expired:
+      cause: CertificateExpired
+      conditions:
+        Ready: ["False", CertificateExpired, "the cluster CA in Secret company-ca expired at 2026-12-01T09:00:00Z"]
+        QuorumHealthy: ["False", NoLeader, there is no active controller]
+    names-missing:
+      conditions:
+        CertificatesValid: ["False", NamesMissing, "clients of listener scram can't connect, because the certificate in Secret edge isn't valid for broker-100.example.com"]
     ca-lost: {cause: AuthorityLost, nextAction: "wait: the Secret of the cluster CA is missing"}
     deleted: {cause: Paused, nextAction: "wait: paused", conditions: {DeletionHeld: ["True", DeletionProtection, the resource was deleted]}}
     volume-deleted: {cause: VolumeDeleted, nextAction: "node 100: its PVC is being deleted"}

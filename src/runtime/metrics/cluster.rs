@@ -156,7 +156,7 @@ const GAUGES: [(&str, &str, Read); 45] = [
     ),
     (
         "cluster_certificates_valid",
-        "1 if no certificate is about to expire and no CA is lost (condition CertificatesValid)",
+        "1 if the condition CertificatesValid is true",
         |report| report.certificates_valid.map(u64::from),
     ),
     (

@@ -2,9 +2,9 @@
 //!
 //! The number of label values is limited. Kinds, verbs, API names and outcomes are fixed in the code. Cluster labels
 //! exist as long as their cluster, until [`Metrics::forget`]. Of the consumer groups, only those with the largest lag
-//! have a series. Error messages, node ids and object names never become labels.
+//! have a series. Error messages and node ids never become labels.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -111,6 +111,13 @@ struct ApiLabels {
     api: &'static str,
 }
 
+/// The certificate of a Secret that expires first.
+pub(crate) struct CertificateGauges {
+    /// In Unix time.
+    pub expiry: i64,
+    pub warning_seconds: i64,
+}
+
 /// All metrics of the process. Clones share the same series.
 #[derive(Clone)]
 pub struct Metrics {
@@ -126,6 +133,8 @@ pub struct Metrics {
     causes: LabelledGauge,
     lags: LabelledGauge,
     unknown_lags: LabelledGauge,
+    certificate_expiry: LabelledGauge,
+    certificate_warning: LabelledGauge,
     problems: Arc<Problems>,
     mirrors: GaugeTable<MirrorLabels, MirrorGauges>,
     pub backups: GaugeTable<BackupLabels, BackupGauges>,
@@ -163,6 +172,18 @@ impl Metrics {
                 "consumer_group_lag_unknown",
                 "group",
                 "1 for a group that consumes, but has committed no offsets that can be read",
+            ),
+            certificate_expiry: LabelledGauge::register(
+                &mut registry,
+                "certificate_expiry_timestamp_seconds",
+                "secret",
+                "When the first certificate of a Secret expires that the cluster depends on, in Unix time",
+            ),
+            certificate_warning: LabelledGauge::register(
+                &mut registry,
+                "certificate_warning_seconds",
+                "secret",
+                "How long before that time the status warns",
             ),
             problems: Arc::default(),
             mirrors: GaugeTable::register(&mut registry, &mirror::GAUGES),
@@ -283,6 +304,15 @@ impl Metrics {
             .set(cluster, groups.iter().map(|group| (group.as_str(), 1)));
     }
 
+    /// Replaces the gauges of the certificates that a cluster depends on, by name of their Secret.
+    pub(crate) fn set_certificates(&self, cluster: &ClusterLabels, secrets: &BTreeMap<&str, CertificateGauges>) {
+        let values =
+            |read: fn(&CertificateGauges) -> i64| secrets.iter().map(move |(secret, gauges)| (*secret, read(gauges)));
+        self.certificate_expiry.set(cluster, values(|gauges| gauges.expiry));
+        self.certificate_warning
+            .set(cluster, values(|gauges| gauges.warning_seconds));
+    }
+
     /// Replaces the gauges of a mirror. The default removes them.
     pub fn set_mirror(&self, mirror: &MirrorLabels, gauges: &MirrorGauges) {
         self.mirrors.set(mirror, gauges);
@@ -291,7 +321,13 @@ impl Metrics {
     /// Removes all series of a deleted cluster.
     pub fn forget(&self, cluster: &ClusterLabels) {
         self.clusters.forget(cluster);
-        for gauge in [&self.causes, &self.lags, &self.unknown_lags] {
+        for gauge in [
+            &self.causes,
+            &self.lags,
+            &self.unknown_lags,
+            &self.certificate_expiry,
+            &self.certificate_warning,
+        ] {
             gauge.set(cluster, []);
         }
     }

@@ -76,7 +76,18 @@ pub async fn ensure(
 
     let mut budget = KeyBudget::of(context);
     for wanted in wanted {
-        if let Some((leaf, until)) = leaf(context, &certs, &mut budget, &wanted, stored.remove(&wanted.secret)).await? {
+        let stored = stored.remove(&wanted.secret);
+        let stored_end = stored
+            .as_ref()
+            .filter(|leaf| !leaf.serial.is_empty())
+            .map(|leaf| leaf.not_after);
+        if let Some((leaf, until)) = leaf(context, &certs, &mut budget, &wanted, stored).await? {
+            let replaced_end = stored_end.filter(|end| *end != leaf.not_after);
+            let replaced_end = replaced_end.or_else(|| known?.replaced_ends.get(&wanted.secret).copied());
+            certs
+                .replaced_ends
+                .extend(replaced_end.map(|end| (wanted.secret.clone(), end)));
+
             certs.check_at(Some(until));
             certs.insert(&wanted, leaf);
         }

@@ -52,6 +52,8 @@ pub struct ClusterCertificates {
     pub running: NodeCertificates,
     /// Serial number of the certificate that each broker should serve to clients.
     pub servers: BTreeMap<i32, String>,
+    /// When the certificate expires that a Secret had before its present one. A broker serves it until it reloads.
+    pub(crate) replaced_ends: BTreeMap<String, Timestamp>,
     /// What CA rotations wait for, as sentences.
     pub replacing: Vec<String>,
     /// Problems with CAs that come from external Secrets. What was read from them before stays in use.
@@ -113,6 +115,7 @@ impl ClusterCertificates {
                 ..NodeCertificates::default()
             },
             servers: BTreeMap::new(),
+            replaced_ends: BTreeMap::new(),
             replacing: Vec::new(),
             external_ca_problems: Vec::new(),
             are_stacked: false,

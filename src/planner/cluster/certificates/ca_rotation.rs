@@ -14,9 +14,6 @@ use crate::planner::cluster::snapshot::pod::KafkaPod;
 use jiff::Timestamp;
 use std::time::Duration;
 
-/// Replacing a CA takes `trustOverlap`, by default a week, and a change of every application.
-const EXPIRY_WARNING: jiff::SignedDuration = jiff::SignedDuration::from_hours(30 * 24);
-
 /// The time that nodes get to restart with certificates of the next cluster CA, before the present one expires.
 const SWITCH_MARGIN: Duration = Duration::from_hours(24);
 
@@ -260,33 +257,11 @@ fn asks_for_renewal(role: CaRole, cluster: &Cluster) -> bool {
 }
 
 /// The operator renews a CA that somebody else has created only on request.
-fn is_renewed(ca: &CertificateAuthority, role: CaRole, cluster: &Cluster) -> bool {
+pub(super) fn is_renewed(ca: &CertificateAuthority, role: CaRole, cluster: &Cluster) -> bool {
     match role.external(cluster) {
         Some(_) => asks_for_renewal(role, cluster) && ca.is_renewable(),
         None => ca.facts().organisation.as_deref() == Some(ORGANISATION),
     }
-}
-
-/// A warning for each CA that expires soon, and that the operator doesn't renew.
-pub(crate) fn expiring_cas(certs: &ClusterCertificates, cluster: &Cluster, now: Timestamp) -> Vec<String> {
-    let warning = |role: CaRole| {
-        let ca = certs.ca(role).signer()?;
-        let end = ca.facts().not_after;
-        if is_renewed(ca, role, cluster) || end.duration_since(now) > EXPIRY_WARNING {
-            return None;
-        }
-
-        let name = role.name();
-        let remedy = match role.external(cluster) {
-            Some(secret) => format!("renew it in Secret {secret}, or set renew: true beside its secretName"),
-            None => "replace it (docs/certificates.md)".to_owned(),
-        };
-        Some(format!(
-            "the {name} CA expires on {}, and the operator doesn't renew it: {remedy}",
-            end.strftime("%Y-%m-%d")
-        ))
-    };
-    CaRole::BOTH.into_iter().filter_map(warning).collect()
 }
 
 /// Whether `ca` is independent of the cluster's other CA.

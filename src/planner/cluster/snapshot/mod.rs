@@ -11,6 +11,7 @@ pub(crate) mod tiered_operations;
 pub mod tiered_storage;
 pub(crate) mod tiered_work;
 pub mod users;
+pub(crate) mod watched_certificate;
 
 use super::node_certificates::NodeCertificates;
 use crate::model::ObservedListeners;
@@ -30,6 +31,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tiered_storage::TieredStorageSnapshot;
 use users::UsersReport;
+use watched_certificate::WatchedCertificate;
 
 /// What every reconciliation observes.
 #[derive(Clone, Default)]
@@ -49,6 +51,7 @@ pub struct Snapshot {
     /// Read while there is no active controller.
     pub log_ends: Vec<ControllerLogEnd>,
     pub certificates: CertificateSnapshot,
+    pub(crate) certificate_checks: CertificateChecks,
     pub volumes: VolumeSnapshot,
     /// The volumes that Kafka has taken offline because they are full, and when.
     pub(crate) offline_full_volumes: BTreeMap<VolumeId, Timestamp>,
@@ -134,6 +137,17 @@ pub struct CertificateSnapshot {
     pub are_stacked: bool,
     /// Listeners whose clients trust the CAs of their system.
     pub public_listeners: BTreeSet<String>,
+}
+
+/// The ends and the names of the certificates that the cluster depends on.
+#[derive(Clone, Default)]
+pub(crate) struct CertificateChecks {
+    /// The first to expire first.
+    pub watched: Vec<WatchedCertificate>,
+    /// A message for each listener whose certificate is missing a host.
+    pub missing_names: Vec<String>,
+    /// Why a Secret with certificates couldn't be read.
+    pub problem: Option<String>,
 }
 
 pub type ServedCertificates = BTreeMap<(String, i32), ServedCertificate>;

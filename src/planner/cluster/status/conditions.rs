@@ -1,14 +1,11 @@
-//! The conditions `FullyReplicated`, `CertificatesValid` and `EncryptedAtRest`.
+//! The conditions `FullyReplicated` and `EncryptedAtRest`.
 
 use super::verdict::Verdict;
 use crate::api::ReplicationStatus;
 use crate::api::conditions::bounded;
 use crate::model::encryption_at_rest::VolumeEncryption;
-use crate::planner::cluster::cause::Cause;
-use crate::planner::cluster::certificates::external_ca::CA_EXPIRING;
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::shared_nodes;
-use crate::planner::rolling_update::node_list;
 
 pub fn fully_replicated(replication: Option<&ReplicationStatus>) -> Verdict {
     let Some(replication) = replication else {
@@ -41,68 +38,6 @@ pub fn fully_replicated_and_spread(replication: Option<&ReplicationStatus>, inpu
         return Verdict::yes(shared_nodes::REASON, bounded(&warning));
     }
     fully_replicated(replication)
-}
-
-pub fn certificates_valid(input: &ClusterInput) -> Verdict {
-    let certificates = &input.snapshot.certificates;
-    if !certificates.ca_problems.is_empty() {
-        return Verdict::no(Cause::AuthorityLost.reason(), certificates.ca_problems.join("; "));
-    }
-    let Some(until) = certificates.first_expiry else {
-        return Verdict::not_observed("there are no certificates yet");
-    };
-
-    // A certificate that expires this soon should have been renewed long ago: half of `renewBefore`, at most a day.
-    let half = input.cluster.security.renew_before / 2;
-    let soon = half.min(std::time::Duration::from_hours(24));
-    if until.checked_sub(soon).unwrap_or(until) < input.now {
-        return Verdict::no(
-            "Expiring",
-            format!("a certificate expires at {}", until.strftime("%Y-%m-%d %H:%M UTC")),
-        );
-    }
-
-    if !certificates.expiring_cas.is_empty() {
-        let message = [
-            &certificates.expiring_cas[..],
-            &certificates.external_ca_problems,
-            &certificates.rotations,
-        ]
-        .concat()
-        .join("; ");
-        return Verdict::yes(CA_EXPIRING, bounded(&message));
-    }
-
-    if !certificates.external_ca_problems.is_empty() {
-        let message = certificates.external_ca_problems.join("; ");
-        return Verdict::yes("AuthorityNotGiven", bounded(&message));
-    }
-
-    let brokers = node_list(&input.report.reloading);
-    let reloading = format!(
-        "brokers {brokers} still use their previous certificate for clients: they reload it within about two minutes"
-    );
-    let mut changes = Vec::new();
-    if !brokers.is_empty() {
-        changes.push(reloading);
-    }
-    changes.extend_from_slice(&certificates.rotations);
-    if !changes.is_empty() {
-        let message = changes.join("; ");
-        return Verdict::yes("Renewing", bounded(&message));
-    }
-
-    Verdict::yes(
-        "Current",
-        format!(
-            "all certificates are valid until {} or longer",
-            until.strftime(if soon < std::time::Duration::from_hours(24) {
-                "%Y-%m-%d %H:%M UTC"
-            } else {
-                "%Y-%m-%d"
-            })
-        ),
-    )
 }
 
 /// `EncryptedAtRest`, with the evidence for each StorageClass.

@@ -4,6 +4,7 @@ mod balance;
 mod broker_load;
 mod capacity;
 pub mod causes;
+mod certificates;
 mod conditions;
 pub(crate) mod data_loss;
 mod exceptions;
@@ -20,6 +21,7 @@ mod upgradeable;
 mod verdict;
 
 use super::cause::{Cause, Notice};
+use super::certificates::expiry;
 use super::disk_protection;
 use super::input::ClusterInput;
 use super::snapshot::pod::KafkaPod;
@@ -49,7 +51,7 @@ pub fn status(input: &ClusterInput, mut notices: Vec<Notice>) -> ProductionKafka
             ConditionType::FullyReplicated,
             conditions::fully_replicated_and_spread(status.replication.as_ref(), input),
         ),
-        (ConditionType::CertificatesValid, conditions::certificates_valid(input)),
+        (ConditionType::CertificatesValid, certificates::valid(input)),
         (ConditionType::CapacitySufficient, capacity::sufficient(input, &notices)),
         (
             ConditionType::EncryptedAtRest,
@@ -63,9 +65,11 @@ pub fn status(input: &ClusterInput, mut notices: Vec<Notice>) -> ProductionKafka
 
     notices.extend(tiered_storage::set(input, &mut status));
     notices.extend(causes::of_changes(input));
+    let mut expired = None;
     if input.snapshot.hibernation.is_resting() {
         status = hibernation::status(input, status, &mut notices);
     } else {
+        expired = expiry::outage(&input.snapshot.certificate_checks.watched, input.now);
         notices.extend(disk_protection::notice(input, &notices));
         notices.extend(capacity::full_volumes(input, &notices));
         notices.extend(super::volume_growth::failed_resize(input, &notices));
@@ -76,7 +80,7 @@ pub fn status(input: &ClusterInput, mut notices: Vec<Notice>) -> ProductionKafka
     }
 
     status.nodes = nodes::listed(status.nodes);
-    summary::summarize(status, &input.resource, notices, input.now)
+    summary::summarize_with_expiry(status, &input.resource, notices, expired.as_deref(), input.now)
 }
 
 fn fields(input: &ClusterInput) -> ProductionKafkaStatus {

@@ -4,6 +4,7 @@ use super::verdict::Verdict;
 use crate::api::conditions::merge;
 use crate::api::{ConditionType, ProductionKafka, ProductionKafkaStatus};
 use crate::planner::cluster::cause::{Cause, Effect, Notice};
+use crate::planner::cluster::certificates::expiry::CERTIFICATE_EXPIRED;
 use jiff::Timestamp;
 
 pub(super) fn settled() -> Verdict {
@@ -14,9 +15,20 @@ pub(super) fn settled() -> Verdict {
 /// and stay as they are if there is none. Conditions about the cluster itself keep the generation that they were
 /// determined for.
 pub fn summarize(
+    status: ProductionKafkaStatus,
+    resource: &ProductionKafka,
+    notices: Vec<Notice>,
+    now: Timestamp,
+) -> ProductionKafkaStatus {
+    summarize_with_expiry(status, resource, notices, None, now)
+}
+
+/// `expired`: the message about an expired certificate that locks clients out.
+pub(super) fn summarize_with_expiry(
     mut status: ProductionKafkaStatus,
     resource: &ProductionKafka,
     mut notices: Vec<Notice>,
+    expired: Option<&str>,
     now: Timestamp,
 ) -> ProductionKafkaStatus {
     notices.sort_by_key(|notice| notice.cause);
@@ -58,11 +70,34 @@ pub fn summarize(
     if !matches!(first.cause, Cause::InvalidSpec | Cause::Waiting) {
         status.observed_generation = observed;
     }
-    let old = resource.status.as_ref().map(|old| old.conditions.as_slice());
-    status.conditions = merge(old, status.conditions, now);
     status.cause = Some(<&str>::from(first.cause).to_owned());
     status.next_action = Some(next);
+    if let Some(message) = expired {
+        name_expired_certificate(&mut status, first.cause, message);
+    }
+
+    let old = resource.status.as_ref().map(|old| old.conditions.as_slice());
+    status.conditions = merge(old, status.conditions, now);
     status
+}
+
+/// An expired certificate comes before other causes, because most of them follow from it, such as nodes that aren't
+/// ready. The exceptions say how the operator repairs it, or why it can't.
+fn name_expired_certificate(status: &mut ProductionKafkaStatus, first: Cause, message: &str) {
+    Verdict::no(CERTIFICATE_EXPIRED, message).set(status, ConditionType::Ready);
+
+    let is_about_repair = matches!(
+        first,
+        Cause::IdentityLost | Cause::Failing | Cause::AuthorityLost | Cause::Restarting | Cause::EvictionBlocked
+    );
+    if is_about_repair {
+        return;
+    }
+
+    let next = format!("fix: {message}");
+    Verdict::no(CERTIFICATE_EXPIRED, &next).set(status, ConditionType::Reconciling);
+    status.cause = Some(CERTIFICATE_EXPIRED.to_owned());
+    status.next_action = Some(next);
 }
 
 /// Sets the conditions about Kafka to `Unknown`, because the operator has no spec with which it could observe it.

@@ -1,0 +1,98 @@
+//! Collects the certificates that a cluster depends on. It reads users' Secrets once a minute, because the operator may
+//! not watch Secrets.
+
+use crate::controller::context::Context;
+use crate::k8s::{request, secrets};
+use crate::model::age::is_recent;
+use crate::model::names::cluster_key;
+use crate::planner::cluster::certificate_reload;
+use crate::planner::cluster::certificates::bundle::ClusterCertificates;
+use crate::planner::cluster::certificates::expiry;
+use crate::planner::cluster::certificates::user_secrets::{self, SecretFacts, UserSecrets};
+use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::snapshot::watched_certificate::WatchedCertificate;
+use crate::secret::SecretData;
+use jiff::{SignedDuration, Timestamp};
+use std::collections::BTreeSet;
+
+const READ_INTERVAL: SignedDuration = SignedDuration::from_mins(1);
+
+#[derive(Clone, Default)]
+pub(crate) struct CertificateExpiry {
+    /// The last result, the first to expire first.
+    pub watched: Vec<WatchedCertificate>,
+    /// Why a Secret couldn't be read.
+    pub problem: Option<String>,
+    of_listeners: Vec<WatchedCertificate>,
+    secrets: UserSecrets,
+    read_at: Timestamp,
+}
+
+impl CertificateExpiry {
+    /// `files`: what the brokers get for their listeners.
+    pub async fn observe(
+        &mut self,
+        context: &Context,
+        input: &ClusterInput,
+        certs: &ClusterCertificates,
+        files: Option<&SecretData>,
+    ) {
+        let cluster = &input.cluster;
+        let key = cluster_key(&cluster.names);
+        let backups = context
+            .stores
+            .backups
+            .select(&key.namespace, |backup| backup.spec.cluster == key.name);
+        let sources = user_secrets::sources(cluster, &context.stores.mirrors_of(&key), &backups.objects);
+
+        let of_listeners = cluster
+            .listeners
+            .iter()
+            .filter_map(|listener| listener.certificate.as_ref());
+        let names = sources.iter().map(|source| &source.secret).chain(of_listeners);
+        self.read(context, &key.namespace, names.collect()).await;
+
+        let current = files.map(|files| user_secrets::of_listeners(cluster, files, &self.secrets));
+        let current = current.unwrap_or_default();
+        self.of_listeners = if certificate_reload::outdated(input).next().is_some() {
+            user_secrets::while_reloading(current, &self.of_listeners)
+        } else {
+            current
+        };
+
+        self.watched = [
+            expiry::of_cas(certs, cluster),
+            self.of_listeners.clone(),
+            expiry::of_issued(certs, input),
+            user_secrets::of_sources(&sources, &self.secrets),
+        ]
+        .concat();
+        self.watched.sort_by_key(|certificate| certificate.not_after);
+    }
+
+    /// A Secret that can't be read keeps its last facts. Whatever needs a missing Secret reports that itself.
+    async fn read(&mut self, context: &Context, namespace: &str, names: BTreeSet<&String>) {
+        let is_complete = self.secrets.keys().eq(names.iter().copied());
+        if is_complete && is_recent(self.read_at, READ_INTERVAL, context.now()) {
+            return;
+        }
+
+        self.read_at = context.now();
+        self.problem = None;
+        self.secrets.retain(|name, _| names.contains(name));
+        for name in &names {
+            self.secrets.entry((*name).clone()).or_default();
+        }
+
+        for (name, facts) in &mut self.secrets {
+            match request::get(context, &secrets::secret_key(namespace, name)).await {
+                Ok(secret) => *facts = secret.as_ref().map(SecretFacts::of).unwrap_or_default(),
+                Err(error) => {
+                    // Each further request could take as long as its timeout.
+                    self.problem = Some(error.chain());
+                    return;
+                }
+            }
+        }
+    }
+}
