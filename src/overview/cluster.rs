@@ -8,6 +8,7 @@ use super::text::{age, brokers, count, number};
 use crate::api::{
     ConditionType, NodePhase, NodeStatus, ProductionKafka, ProductionKafkaStatus, RebalancePhase, RolloutPhase,
 };
+use crate::planner::cluster::status::summary;
 use crate::planner::rolling_update::node_list;
 use jiff::Timestamp;
 
@@ -18,7 +19,9 @@ pub fn entry(resource: &ProductionKafka, now: Timestamp) -> Entry {
         command: first_step(runbook, status).map(|words| command(&words, &resource.metadata)),
         ..fact
     };
+    let is_outdated = summary::is_outdated(status);
     let known = |fact: Option<Fact>, topic, runbook| {
+        let fact = if is_outdated { None } else { fact };
         Some(explained(
             fact.unwrap_or_else(|| Fact::new(topic, Fact::UNKNOWN, [])),
             runbook,
@@ -73,10 +76,11 @@ fn node(node: &NodeStatus, status: &ProductionKafkaStatus) -> Node {
                 Health::Warning
             }
         },
-        active_controller: status
-            .quorum
-            .as_ref()
-            .is_some_and(|quorum| quorum.leader_id == Some(node.id)),
+        active_controller: node.phase != NodePhase::Unknown
+            && status
+                .quorum
+                .as_ref()
+                .is_some_and(|quorum| quorum.leader_id == Some(node.id)),
         restart_pending: !node.pending_reasons.is_empty()
             || status.rollout.iter().any(|rollout| rollout.queue.contains(&node.id)),
         status: node.clone(),

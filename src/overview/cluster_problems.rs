@@ -12,6 +12,7 @@ use crate::planner::cluster::certificates::expiry::{CERTIFICATE_EXPIRED, EXPIRES
 use crate::planner::cluster::certificates::external_ca::CA_EXPIRING;
 use crate::planner::cluster::listeners::certificate_names;
 use crate::planner::cluster::shared_nodes;
+use crate::planner::cluster::status::summary;
 
 pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> Vec<Diagnosis> {
     let cause = Cause::of(status);
@@ -168,7 +169,11 @@ fn next_action(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
     let message = status.next_action.as_ref().unwrap_or(&ready.message);
 
     if let Some(cause) = Cause::of(status).filter(|cause| *cause != Cause::Settled) {
-        return Some(of_cause(cause, message));
+        let mut diagnosis = of_cause(cause, message);
+        if summary::is_outdated(status) {
+            diagnosis.health = diagnosis.health.min(Health::Unknown);
+        }
+        return Some(diagnosis);
     }
 
     // Another version of the operator writes no cause, or one that this version doesn't know.

@@ -54,6 +54,8 @@ pub struct ClusterCache {
 pub struct Observations {
     pub client: Option<CachedClient>,
     pub kafka: Option<Arc<KafkaSnapshot>>,
+    /// Since when reconciliations have ended without a new status of Kafka.
+    pub(crate) unobserved_since: Option<Timestamp>,
     /// PVCs whose file system can only grow when the pod restarts.
     pub resizes: Resizes,
     pub restart_requests: RestartRequests,

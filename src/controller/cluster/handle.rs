@@ -40,7 +40,8 @@ impl ClusterHandle {
         let features = kafka.features.as_ref();
         let level = features.and_then(|features| features.finalized.get(METADATA).copied());
         let cluster = cache.cluster.clone()?;
-        let certs = cache.certificates.known.clone()?;
+        let certs = cache.certificates.known.clone();
+        let certs = certs.or_else(|| cache.certificates.written.clone())?;
         let state = cache.state.state()?.clone();
 
         Some(Self {

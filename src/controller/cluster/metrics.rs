@@ -8,15 +8,22 @@ use crate::api::{
 };
 use crate::controller::context::Context;
 use crate::planner::capacity::{Supply, Usage, Volume};
+use crate::planner::cluster::status::summary;
 use crate::runtime::metrics::{CertificateGauges, ClusterLabels, ClusterReport, Thresholds};
 use kube::ResourceExt;
 use std::collections::BTreeMap;
 
 /// Replaces the cluster's gauges.
 pub fn publish(context: &Context, resource: &ProductionKafka, wanted: &ProductionKafkaStatus, cache: &ClusterCache) {
-    context
-        .metrics
-        .set_cluster(&labels(resource), &report(resource, wanted, cache));
+    if summary::is_outdated(wanted) {
+        context
+            .metrics
+            .set_unobserved_cluster(&labels(resource), &without_kafka(resource, wanted, cache));
+    } else {
+        context
+            .metrics
+            .set_cluster(&labels(resource), &report(resource, wanted, cache));
+    }
     context
         .metrics
         .set_certificates(&labels(resource), &certificates(cache));
@@ -54,7 +61,11 @@ fn report(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, cache: &Cl
         .as_ref()
         .is_some_and(|cluster| cluster.maintenance.hibernated);
     if is_hibernated {
-        return hibernated(resource, wanted, cache);
+        return ClusterReport {
+            hibernated: true,
+            observed: None,
+            ..without_kafka(resource, wanted, cache)
+        };
     }
 
     let replication = |field: fn(&ReplicationStatus) -> i32| unsigned(field(wanted.replication.as_ref()?));
@@ -154,11 +165,12 @@ fn exception_connections(exceptions: &[ExceptionStatus]) -> Option<u64> {
     of_listeners.map(|exception| unsigned(exception.connections?)).sum()
 }
 
-/// A hibernated cluster has only the metrics that don't depend on Kafka. So no alert fires because Kafka doesn't run.
-fn hibernated(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, cache: &ClusterCache) -> ClusterReport {
+/// Only the metrics that don't depend on Kafka, for a cluster that is hibernated or isn't observed. So no alert fires
+/// because Kafka doesn't run, and no old value looks current.
+fn without_kafka(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, cache: &ClusterCache) -> ClusterReport {
     ClusterReport {
-        hibernated: true,
         cause: wanted.cause.clone(),
+        observed: cache.observed.kafka.as_ref().and_then(|kafka| unix_seconds(kafka.at)),
         stalled: conditions::is_true(&wanted.conditions, ConditionType::Stalled),
         data_lost: wanted.data_loss.is_some(),
         deletion_held: conditions::is_true(&wanted.conditions, ConditionType::DeletionHeld),

@@ -42,6 +42,19 @@ impl Problems {
         }
     }
 
+    /// Returns the result, or `before` after any error that only concerns one step. The step must be safe to repeat if
+    /// its failed write has taken effect after all.
+    pub(crate) fn or_last<T>(
+        &mut self,
+        result: Result<T, ReconcileError>,
+        before: Option<T>,
+    ) -> Result<T, ReconcileError> {
+        match before {
+            Some(before) => self.or(result, before),
+            None => result,
+        }
+    }
+
     pub fn into_result(self) -> Result<(), ReconcileError> {
         self.first.map_or(Ok(()), Err)
     }

@@ -17,6 +17,7 @@ use crate::controller::queue::requeue::Requeue;
 use crate::error::ReconcileError;
 use crate::k8s::applied_cache::ObjectKey;
 use crate::k8s::apply::{self, HashedObject};
+use crate::model::age::is_recent;
 use crate::model::names::{self, ClusterKey};
 use crate::model::{Cluster, ClusterState, Zones, validate};
 use crate::planner::cluster::action::IDLE_INTERVAL;
@@ -41,6 +42,10 @@ const REJECTED_INTERVAL: Duration = Duration::from_secs(30);
 
 /// Interval between checks while the finalizer blocks a deletion or can't be updated.
 const FINALIZER_CHECK_INTERVAL: Duration = Duration::from_secs(5);
+
+/// If reconciliations end before they observe Kafka for this long, the status says that it's out of date. A single
+/// failure changes no condition.
+const MAX_UNOBSERVED_TIME: jiff::SignedDuration = jiff::SignedDuration::from_secs(30);
 
 /// Runs one reconciliation and writes the status.
 pub async fn reconcile(
@@ -153,7 +158,7 @@ async fn reconcile_objects(
 
     let addresses = listeners::ensure(context, view, &mut cache.listeners).await;
     let before = cache.rendered.is_some().then(|| cache.listeners.addresses.clone());
-    let addresses = problems.or_before(addresses, before)?;
+    let addresses = problems.or_last(addresses, before)?;
     cache.listeners.addresses.clone_from(&addresses);
     if cache.listeners.has_unusable_secret {
         // Validation reports it, but reads Secrets only once for each generation.
@@ -165,7 +170,7 @@ async fn reconcile_objects(
     if let Ok(certs) = &certs {
         known.written = Some(Arc::clone(certs));
     }
-    let certs = problems.or_before(certs, known.written.clone())?;
+    let certs = problems.or_last(certs, known.written.clone())?;
     if certs.missing > 0 {
         return create_certificates(context, resource, certs.missing, cache).await;
     }
@@ -279,8 +284,16 @@ async fn write_last_status(
     let resource = with_last_status(resource, cache);
     let mut status = resource.status.clone().unwrap_or_default();
     let mut notices = spec::notices(&resource, cache.spec.refused.as_ref(), context.now());
+    let since = *cache.observed.unobserved_since.get_or_insert(context.now());
     match notice {
-        Some(notice) => notices.push(notice),
+        Some(notice) if is_recent(since, MAX_UNOBSERVED_TIME, context.now()) => notices.push(notice),
+        Some(notice) => {
+            notices.push(notice);
+            summary::mark_outdated(
+                &mut status,
+                "the operator doesn't get as far as observing Kafka; status.nextAction says why",
+            );
+        }
         None => summary::forget_kafka(&mut status),
     }
 

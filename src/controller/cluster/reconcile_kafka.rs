@@ -57,6 +57,7 @@ pub async fn reconcile(
     }
 
     let status = status_with_budgets(executor, &mut problems).await?;
+    executor.cache.observed.unobserved_since = None;
     let is_ready = conditions::is_true(&status.conditions, ConditionType::Ready);
     let again = next_interval(&executor.input, &plan, &status, executor.is_busy);
 

@@ -322,32 +322,30 @@ const GAUGES: [(&str, &str, Read); 45] = [
     }),
 ];
 
+/// A family for each row of `GAUGES`.
 #[derive(Clone)]
-pub(super) struct ClusterMetrics {
-    gauges: Vec<(Family<ClusterLabels, Gauge>, Read)>,
-}
+pub(super) struct ClusterMetrics(Vec<Family<ClusterLabels, Gauge>>);
 
 impl ClusterMetrics {
     pub(super) fn register(registry: &mut Registry) -> Self {
-        let gauges = GAUGES.iter().map(|(name, help, read)| {
+        let families = GAUGES.iter().map(|(name, help, _)| {
             let family = Family::<ClusterLabels, Gauge>::default();
             registry.register(*name, *help, family.clone());
-            (family, *read)
+            family
         });
-        Self {
-            gauges: gauges.collect(),
-        }
+        Self(families.collect())
     }
 
-    pub(super) fn set(&self, cluster: &ClusterLabels, report: &ClusterReport) {
-        for (family, read) in &self.gauges {
+    /// The gauges with the names in `unknown` get no series, whatever the report says.
+    pub(super) fn set(&self, cluster: &ClusterLabels, report: &ClusterReport, unknown: &[&str]) {
+        for (family, (name, _, read)) in self.0.iter().zip(GAUGES.iter()) {
             match read(report) {
-                Some(value) => {
+                Some(value) if !unknown.contains(name) => {
                     family
                         .get_or_create(cluster)
                         .set(i64::try_from(value).unwrap_or(i64::MAX));
                 }
-                None => {
+                _ => {
                     family.remove(cluster);
                 }
             }
@@ -355,7 +353,7 @@ impl ClusterMetrics {
     }
 
     pub(super) fn forget(&self, cluster: &ClusterLabels) {
-        for (family, _) in &self.gauges {
+        for family in &self.0 {
             family.remove(cluster);
         }
     }

@@ -285,9 +285,21 @@ impl Metrics {
 
     /// Replaces the gauges of a cluster. Values that are unknown in the report have no series.
     pub fn set_cluster(&self, cluster: &ClusterLabels, report: &ClusterReport) {
+        self.set_cause(cluster, report);
+        self.clusters.set(cluster, report, &[]);
+    }
+
+    /// The same for a cluster of which nothing current is known: not whether it's ready, and no lag.
+    pub(crate) fn set_unobserved_cluster(&self, cluster: &ClusterLabels, report: &ClusterReport) {
+        self.set_cause(cluster, report);
+        self.clusters.set(cluster, report, &["cluster_ready"]);
+        self.lags.set(cluster, []);
+        self.unknown_lags.set(cluster, []);
+    }
+
+    fn set_cause(&self, cluster: &ClusterLabels, report: &ClusterReport) {
         self.causes
             .set(cluster, report.cause.as_deref().map(|cause| (cause, 1)));
-        self.clusters.set(cluster, report);
     }
 
     /// Replaces the lag of a cluster's consumer groups, in records.

@@ -67,6 +67,11 @@ pub async fn ensure(
 
     let made_for = CertificateInputs::of(cluster, state, addresses.clone(), requests);
     let mut certs = ClusterCertificates::without_leaves(cluster_ca, clients_ca, made_for);
+    if known.is_none() && cache.written.is_none() {
+        // If a step below keeps failing, a new process continues with what the Secrets have.
+        cache.written = certs.with_stored(&wanted, &stored).map(Arc::new);
+    }
+
     let served = ServedEverywhere::of(view, known, &cache.served);
     for role in CaRole::BOTH {
         ca::rotate(context, view, role, &mut certs, served).await?;

@@ -125,6 +125,20 @@ impl ClusterCertificates {
         }
     }
 
+    /// The certificates as their Secrets have them. `None` unless all of them are there.
+    pub(crate) fn with_stored(
+        &self,
+        wanted: &[DesiredCertificate],
+        stored: &BTreeMap<String, StoredLeaf>,
+    ) -> Option<Self> {
+        let mut certs = self.clone();
+        for wanted in wanted {
+            let leaf = stored.get(&wanted.secret).filter(|leaf| !leaf.serial.is_empty())?;
+            certs.insert(wanted, leaf.clone());
+        }
+        Some(certs)
+    }
+
     pub fn ca(&self, role: CaRole) -> &StoredCa {
         role.choose(&self.cluster_ca, &self.clients_ca)
     }

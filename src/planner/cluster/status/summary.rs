@@ -2,9 +2,10 @@
 
 use super::verdict::Verdict;
 use crate::api::conditions::merge;
-use crate::api::{ConditionType, ProductionKafka, ProductionKafkaStatus};
+use crate::api::{Condition, ConditionType, NodePhase, ProductionKafka, ProductionKafkaStatus};
 use crate::planner::cluster::cause::{Cause, Effect, Notice};
 use crate::planner::cluster::certificates::expiry::CERTIFICATE_EXPIRED;
+use crate::planner::cluster::hibernation;
 use jiff::Timestamp;
 
 pub(super) fn settled() -> Verdict {
@@ -100,25 +101,61 @@ fn name_expired_certificate(status: &mut ProductionKafkaStatus, first: Cause, me
     status.next_action = Some(next);
 }
 
-/// Sets the conditions about Kafka to `Unknown`, because the operator has no spec with which it could observe it.
+/// The operator has no spec with which it could observe Kafka.
 pub fn forget_kafka(status: &mut ProductionKafkaStatus) {
+    mark_outdated(
+        status,
+        "the operator doesn't observe Kafka until the resource is corrected",
+    );
+}
+
+/// Makes all that the status says about Kafka unknown. `quorum` and the ids of the nodes stay, because a lost cluster
+/// state is restored from them.
+pub(crate) fn mark_outdated(status: &mut ProductionKafkaStatus, why: &str) {
+    // Nothing changes while no pod runs, and the conditions say since when that is.
+    if hibernation::stopped_since(status).is_some() {
+        return;
+    }
+    // A new cluster has no observation that could be out of date.
+    if status.nodes.is_empty() {
+        return;
+    }
+
+    status.brokers = None;
+    status.replication = None;
     status.broker_load = None;
     status.lagging_groups = Vec::new();
     for exception in &mut status.exceptions {
         exception.connections = None;
     }
+    for node in &mut status.nodes {
+        node.phase = NodePhase::Unknown;
+        node.message = None;
+    }
 
     for kind in [
+        ConditionType::Ready,
         ConditionType::QuorumHealthy,
         ConditionType::FullyReplicated,
+        ConditionType::CertificatesValid,
         ConditionType::CapacitySufficient,
         ConditionType::TieredStorageHealthy,
     ] {
-        if status.conditions.iter().any(|condition| condition.is(kind)) {
-            Verdict::not_observed("the operator doesn't observe Kafka until the resource is corrected")
-                .set(status, kind);
+        // An expired certificate stays expired.
+        let is_certain = |condition: &Condition| condition.reason == CERTIFICATE_EXPIRED;
+        if status
+            .conditions
+            .iter()
+            .any(|condition| condition.is(kind) && !is_certain(condition))
+        {
+            Verdict::not_observed(why).set(status, kind);
         }
     }
+}
+
+/// Whether [`mark_outdated`] has replaced the last observation.
+pub(crate) fn is_outdated(status: &ProductionKafkaStatus) -> bool {
+    status.brokers.is_none() && status.nodes.iter().any(|node| node.phase == NodePhase::Unknown)
 }
 
 #[cfg(test)]
