@@ -24,7 +24,7 @@ use serde::{Deserialize, Serialize};
     printcolumn(name = "Version", type_ = "string", json_path = ".status.kafkaVersion"),
     printcolumn(name = "Brokers", type_ = "string", json_path = ".status.brokers", description = "ready/desired, without those that leave"),
     printcolumn(name = "Under-replicated", type_ = "integer", json_path = ".status.replication.underReplicated"),
-    printcolumn(name = "Status", type_ = "string", json_path = ".status.conditions[?(@.type=='Ready')].reason"),
+    printcolumn(name = "Status", type_ = "string", json_path = ".status.cause"),
     printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp"),
     printcolumn(name = "Next", type_ = "string", json_path = ".status.nextAction", priority = 1),
     validation = ("size(self.metadata.name) <= 30", "metadata.name can have at most 30 characters: pod, Service and StatefulSet names are formed from it"),

@@ -223,7 +223,7 @@ mod tests {
             (
                 json!({"leaderId": 2, "leaderEpoch": 7, "voters": voters}),
                 "VotersBehind",
-                "voters behind the leader: 0",
+                "controller 0 is behind",
             )
         } else {
             let survivors = [json!({"id": 2, "epoch": 7, "logEndOffset": 500, "highWatermark": 490})];
@@ -254,7 +254,7 @@ mod tests {
     #[test]
     fn a_quorum_with_a_leader_is_told_by_its_votes() {
         insta::assert_snapshot!(report("orders", &status(true)), @r"
-        orders: voters behind the leader: 0
+        orders: controller 0 is behind
           controller 0: Pending, votes with disk disk-0, behind since 2026-01-31T12:00:00Z
           controller 1: Missing, votes with disk disk-1
           controller 2: Running, votes with disk disk-2

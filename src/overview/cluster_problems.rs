@@ -32,10 +32,11 @@ pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> V
             );
 
         all.extend(expired_certificate(status));
+        // The cause comes first. The problems after it often follow from it.
+        all.extend(next);
         if !is_explained {
             all.extend(unmet(ConditionType::QuorumHealthy, Runbook::QuorumLoss));
         }
-        all.extend(next);
         all.extend(no_broker(status));
         all.extend(lost_alias(status));
         all.extend(unavailable_partitions(status));
@@ -205,9 +206,7 @@ fn of_cause(cause: Cause, message: &str) -> Diagnosis {
         C::VolumeFull | C::WritesThrottled | C::WritesDenied => is(Health::Critical).see(Runbook::DiskFull),
         C::VolumeCannotGrow => is(Health::Warning).see(Runbook::DiskFull),
         C::KafkaNotObserved => is(Health::Unknown).see(Runbook::OperatorDown),
-        C::InvalidSpec | C::Failing | C::RequestUnreadable | C::ConfigRefused | C::DataLossUnknown | C::AclsFailing => {
-            is(Health::Warning).see(Runbook::OperatorDown)
-        }
+        C::Failing | C::DataLossUnknown | C::AclsFailing => is(Health::Warning).see(Runbook::OperatorDown),
         C::NodesFailing | C::PodRejected | C::NodesStarting | C::StaleMetadata => {
             is(Health::Warning).see(Runbook::BrokerFailure)
         }
@@ -217,9 +216,14 @@ fn of_cause(cause: Cause, message: &str) -> Diagnosis {
         C::TieredStorageFailing => is(Health::Warning).see(Runbook::TieredStorage),
         C::UnderReplicated => is(Health::Warning).see(Runbook::UnderReplicatedPartitions),
         C::VolumeDeleted | C::DeletionHeld => is(Health::Warning).see(Runbook::Deletion),
-        C::Waiting | C::VolumeCannotChange | C::BrokersUnknown | C::HibernationBlocked | C::SettingsNotInForce => {
-            is(Health::Warning)
-        }
+        C::InvalidSpec
+        | C::RequestUnreadable
+        | C::ConfigRefused
+        | C::Waiting
+        | C::VolumeCannotChange
+        | C::BrokersUnknown
+        | C::HibernationBlocked
+        | C::SettingsNotInForce => is(Health::Warning),
         C::CreatingCertificates
         | C::Hibernating
         | C::ChangingVoters

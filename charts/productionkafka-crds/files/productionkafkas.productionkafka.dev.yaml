@@ -28,7 +28,7 @@ spec:
     - jsonPath: .status.replication.underReplicated
       name: Under-replicated
       type: integer
-    - jsonPath: .status.conditions[?(@.type=='Ready')].reason
+    - jsonPath: .status.cause
       name: Status
       type: string
     - jsonPath: .metadata.creationTimestamp

@@ -73,9 +73,10 @@ situations:
       nodes: {b102: {phase: Failing, message: OOMKilled}}
       conditions: {FullyReplicated: ["False", UnderReplicated, 1240 partitions are missing replicas]}
     controller-down:
-      cause: NodesFailing
-      nextAction: "fix: node 2 is failing: OOMKilled (5 of 6 nodes run)"
-      conditions: {QuorumHealthy: ["False", VotersBehind, "voters behind the leader: 2"]}
+      cause: NodesStarting
+      nextAction: "wait: node 2 is starting: container kafka was killed (signal 9) (5 of 6 nodes run)"
+      conditions: {QuorumHealthy: ["False", VotersBehind, controller 2 is behind; no other controller may fail]}
+    controller-behind: {conditions: {QuorumHealthy: ["False", VotersBehind, controller 2 is behind; no other controller may fail]}}
     under-replicated: {cause: UnderReplicated, nextAction: "wait: 2 partitions are missing replicas", replication: {underReplicated: 2}}
     writes-rejected: {cause: NodesFailing, nextAction: "fix: node 101 is failing", replication: {underReplicated: 9, underMinIsr: 4}}
     offline: {cause: NodesFailing, nextAction: "fix: node 101 is failing", replication: {underReplicated: 9, underMinIsr: 4, offline: 1}}
@@ -119,7 +120,7 @@ situations:
     unreachable: {cause: KafkaNotObserved, nextAction: "wait: the operator can't reach Kafka", quorum: null, replication: null}
     invalid: {cause: InvalidSpec, nextAction: "correct the resource: spec.version is unknown"}
     not-observed: {observedGeneration: -1}
-    earlier-operator: {cause: null, conditions: {Ready: ["False", NodesStarting, node 100 is starting]}}
+    earlier-operator: {cause: null, conditions: {Ready: ["False", Progressing, broker 100 waits for an address]}}
     markup:
       cause: ConfigRefused
       nextAction: &text "\"><img id=injected src=x onerror=alert(1)></main> \e]0;title\a\e[2J\x9b1m\r\nforged \u202e"

@@ -129,7 +129,7 @@ pub fn healthy(quorum: Option<&QuorumStatus>, nodes: &[NodeStatus], input: &Clus
         more => format!("tolerates the loss of {more}"),
     };
     if !behind.is_empty() {
-        let message = format!("voters behind the leader: {}; {margin}", behind.join(", "));
+        let message = format!("{}; {margin}", behind.join(", "));
         return Verdict::no("VotersBehind", message);
     }
 
@@ -137,10 +137,10 @@ pub fn healthy(quorum: Option<&QuorumStatus>, nodes: &[NodeStatus], input: &Clus
     let missing: Vec<String> = wanted
         .iter()
         .filter(|id| quorum.voters.iter().all(|voter| voter.id != **id))
-        .map(i32::to_string)
+        .map(|id| format!("controller {id} has no vote"))
         .collect();
     if !missing.is_empty() {
-        let message = format!("controllers without a vote: {}; {margin}", missing.join(", "));
+        let message = format!("{}; {margin}", missing.join(", "));
         return Verdict::no("VotersMissing", message);
     }
 
@@ -168,8 +168,8 @@ pub fn healthy(quorum: Option<&QuorumStatus>, nodes: &[NodeStatus], input: &Clus
 
 fn behind(voter: &VoterStatus) -> String {
     match &voter.last_caught_up {
-        Some(since) => format!("{} (since {since})", voter.id),
-        None => voter.id.to_string(),
+        Some(since) => format!("controller {} is behind since {since}", voter.id),
+        None => format!("controller {} is behind", voter.id),
     }
 }
 
