@@ -51,8 +51,12 @@ fn of_entry(entry: &Entry) -> Vec<ProblemLabels> {
     for fact in entry.facts.iter().filter(|fact| fact.is_unknown()) {
         problems.push(labels(Health::Unknown, &format!("{}Unknown", fact.topic)));
     }
-    for node in entry.nodes.iter().filter(|node| node.health.needs_attention()) {
-        problems.push(labels(node.health, "UnhealthyNode"));
+    for node in &entry.nodes {
+        // One failing node is red, but the cluster may only have a warning.
+        let health = node.health.max(entry.diagnosis.health);
+        if health.needs_attention() {
+            problems.push(labels(health, "UnhealthyNode"));
+        }
     }
     problems
 }

@@ -65,6 +65,19 @@ fn the_first_line_tells_the_situations_of_the_runbooks_apart() {
 }
 
 #[test]
+fn no_metric_has_a_worse_health_than_the_first_line() {
+    let now = "2026-12-01T09:30:00Z".parse().unwrap();
+
+    let problems = super::problems::of(vec![observed(resource("broker-down"))], now);
+
+    assert!(problems.iter().any(|problem| problem.reason == "UnhealthyNode"));
+    assert!(
+        problems.iter().all(|problem| problem.health == "Warning"),
+        "{problems:?}"
+    );
+}
+
+#[test]
 fn a_name_selects_the_cluster_with_its_connectors_and_mirrors() {
     let mut all = overview(
         &["orders", "blocked", "east", "pipes", "shop"]

@@ -15,6 +15,9 @@ const PULL_FAILURE_REASONS: [&str; 2] = ["ErrImagePull", "ImagePullBackOff"];
 const OUT_OF_MEMORY: &str = "OOMKilled";
 /// Exit code after SIGTERM (128 + 15), which isn't a failure.
 const SIGTERM_EXIT_CODE: i32 = 143;
+/// Exit code after SIGKILL (128 + 9).
+const SIGKILL_EXIT_CODE: i32 = 137;
+const WAS_KILLED: &str = "was killed (signal 9)";
 
 /// The kubelet forgets the crashes of a container after this time.
 const BACKOFF_RESET: jiff::SignedDuration = jiff::SignedDuration::from_mins(10);
@@ -99,6 +102,12 @@ pub fn has_ended_once(container: &ContainerStatus) -> bool {
     times.is_some_and(|(ended, before)| ended.0.duration_since(before.0) > BACKOFF_RESET)
 }
 
+/// Whether a message of [`last_failure`] is about a process that was killed, and that the kubelet restarts without a
+/// delay. Nobody has to fix anything then.
+pub(crate) fn is_single_kill(failure: &str) -> bool {
+    failure.contains(WAS_KILLED) && !failure.contains("CrashLoopBackOff")
+}
+
 fn all(status: &PodStatus) -> impl Iterator<Item = &ContainerStatus> {
     let init = status.init_container_statuses.iter().flatten();
     init.chain(status.container_statuses.iter().flatten())
@@ -137,18 +146,23 @@ fn ended_badly(container: &ContainerStatus, state: &ContainerState) -> Option<St
     let ended = state.terminated.as_ref().filter(is_failure)?;
     let reason = ended.reason.as_deref().unwrap_or_default();
 
-    // The log can't contain this: the kernel kills the container without a warning.
+    let name = &container.name;
+
+    // The log can't contain the cause of a kill, which comes without a warning.
     let cause = if reason == OUT_OF_MEMORY {
         format!("{OUT_OF_MEMORY}, it needed more memory than its limit")
+    } else if ended.exit_code == SIGKILL_EXIT_CODE {
+        return Some(format!("container {name} {WAS_KILLED}"));
     } else {
-        cause(ended.message.as_deref().unwrap_or(reason))
+        bounded(&cause(ended.message.as_deref().unwrap_or(reason)))
     };
-    Some(format!(
-        "container {} ended with {}: {}",
-        container.name,
-        ended.exit_code,
-        bounded(&cause)
-    ))
+
+    let exit = format!("container {name} ended with {}", ended.exit_code);
+    Some(if cause.is_empty() {
+        exit
+    } else {
+        format!("{exit}: {cause}")
+    })
 }
 
 /// Extracts the cause from a termination message, which may be the end of the log: the innermost exception, else the
@@ -323,5 +337,19 @@ mod tests {
                 "{state} {last}"
             );
         }
+    }
+
+    #[test]
+    fn a_killed_process_is_named_as_such_whatever_its_log_says() {
+        let log = "[2026-12-01 09:00:00,000] INFO Kafka Server started (kafka.server.KafkaRaftServer)";
+        let ended = |code| json!({"terminated": {"exitCode": code, "reason": "Error", "message": log}});
+        let failure = |state: &Value, last: &Value| last_failure(&status(state, last)).unwrap();
+
+        let killed = failure(&ended(137), &json!({}));
+        assert_eq!(killed, "container kafka was killed (signal 9)");
+        assert!(is_single_kill(&killed));
+        assert!(is_single_kill(&failure(&json!({"running": {}}), &ended(137))));
+        assert!(!is_single_kill(&failure(&waiting("CrashLoopBackOff"), &ended(137))));
+        assert_eq!(failure(&ended(134), &json!({})), "container kafka ended with 134");
     }
 }

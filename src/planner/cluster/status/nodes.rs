@@ -5,6 +5,7 @@ use crate::api::{NodePhase, NodeStatus, ProductionKafkaStatus, VolumeStatus};
 use crate::model::{MountedVolume, Node, names};
 use crate::planner::capacity::Volume;
 use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::snapshot::container_status::is_single_kill;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::planner::cluster::{restart_input, volume_growth};
 use crate::planner::rolling_update::{Recovery, RestartReason};
@@ -103,7 +104,12 @@ fn phase(input: &ClusterInput, node: &Node<'_>, pod: Option<&KafkaPod>) -> (Node
 
     if !pod.running {
         if let Some(trouble) = &pod.trouble {
-            return (NodePhase::Failing, Some(with_zone(trouble, node, pod)));
+            let phase = if is_single_kill(trouble) {
+                NodePhase::Starting
+            } else {
+                NodePhase::Failing
+            };
+            return (phase, Some(with_zone(trouble, node, pod)));
         }
         let claim = node.disks.first().map(|disk| disk.claim.as_str());
         return (NodePhase::Pending, Some(not_running(input.now, claim, pod)));
@@ -199,7 +205,8 @@ fn late(input: &ClusterInput, node: &Node<'_>, pod: &KafkaPod) -> (NodePhase, Op
     let why = pod.trouble.as_deref().unwrap_or("Kafka is starting or not ready");
     // Between two crashes, the process runs for a moment.
     let has_served = input.state.observed.served_claims.contains_key(&node.id);
-    let is_outage = has_served && pod.trouble.is_some() && input.partitions().is_none();
+    let has_crashed = pod.trouble.as_deref().is_some_and(|trouble| !is_single_kill(trouble));
+    let is_outage = has_served && has_crashed && input.partitions().is_none();
     let phase = if is_outage {
         NodePhase::Failing
     } else {
