@@ -59,7 +59,11 @@ pub fn entry(resource: &ProductionKafka, now: Timestamp) -> Entry {
         replication: status.replication.clone(),
         lagging_groups: status.lagging_groups.clone(),
         conditions: status.conditions.clone(),
-        ..Entry::new(Kind::ProductionKafka, &resource.metadata, diagnose(resource, status))
+        ..Entry::new(
+            Kind::ProductionKafka,
+            &resource.metadata,
+            diagnose(resource, status, now),
+        )
     }
 }
 

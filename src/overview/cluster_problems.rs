@@ -1,9 +1,9 @@
 //! Finds what is wrong with a cluster, and how urgent it is.
 
-use super::dependents;
 use super::entry::{Diagnosis, Health, command};
 use super::runbook::Runbook;
 use super::text::{brokers, count, number};
+use super::{dependents, readiness};
 use crate::api::{
     Condition, ConditionStatus, ConditionType, Listener, NodePhase, ProductionKafka, ProductionKafkaStatus,
 };
@@ -13,8 +13,9 @@ use crate::planner::cluster::certificates::external_ca::CA_EXPIRING;
 use crate::planner::cluster::listeners::certificate_names;
 use crate::planner::cluster::shared_nodes;
 use crate::planner::cluster::status::summary;
+use jiff::Timestamp;
 
-pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> Vec<Diagnosis> {
+pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus, now: Timestamp) -> Vec<Diagnosis> {
     let cause = Cause::of(status);
     let mut all = Vec::from_iter(Diagnosis::of_generation(&resource.metadata, status.observed_generation));
     let next = next_action(status);
@@ -37,7 +38,7 @@ pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> V
         if !is_explained {
             all.extend(unmet(ConditionType::QuorumHealthy, Runbook::QuorumLoss));
         }
-        all.extend(no_broker(status));
+        all.extend(readiness::no_broker(status, now));
         all.extend(lost_alias(status));
         all.extend(unavailable_partitions(status));
         if !is_explained {
@@ -74,6 +75,7 @@ pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> V
         if !all.iter().any(|diagnosis| diagnosis.health.needs_attention()) {
             all.extend(unmet(ConditionType::Ready, Runbook::BrokerFailure));
         }
+        readiness::excuse_first_start(&mut all, status, now);
     }
 
     let held = status
@@ -254,22 +256,6 @@ fn unmet(status: &ProductionKafkaStatus, kind: ConditionType) -> Option<Diagnosi
         .parse()
         .map_or(Health::Warning, |cause| of_cause(cause, "").health.min(Health::Warning));
     Some(Diagnosis::new(health, &found.reason, &found.message))
-}
-
-/// Without a broker, nobody counts offline partitions. Brokers that are merely starting may be those of a new cluster.
-fn no_broker(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
-    let mut brokers = status.nodes.iter().filter(|node| node.is_broker());
-    if !status.brokers.as_ref()?.starts_with("0/") || status.replication.is_some() {
-        return None;
-    }
-
-    let failing = brokers.find(|node| node.phase == NodePhase::Failing)?;
-    let message = format!(
-        "no broker runs; broker {}: {}",
-        failing.id,
-        failing.message.as_deref().unwrap_or_default()
-    );
-    Some(Diagnosis::new(Health::Critical, "NoBroker", message).see(Runbook::BrokerFailure))
 }
 
 fn unavailable_partitions(status: &ProductionKafkaStatus) -> Option<Diagnosis> {

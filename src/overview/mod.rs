@@ -7,6 +7,7 @@ pub mod dependents;
 pub mod entry;
 pub mod page;
 pub(crate) mod problems;
+mod readiness;
 pub mod runbook;
 pub mod server;
 pub mod snapshot;

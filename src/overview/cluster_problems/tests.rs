@@ -21,7 +21,7 @@ fn assert_covered(diagnosis: &Diagnosis) {
 /// The problem with this reason, which the status must have.
 fn problem(reason: &str, status: Value) -> Diagnosis {
     let status: ProductionKafkaStatus = serde_json::from_value(status).unwrap();
-    let all = diagnose(&valid_resource(), &status);
+    let all = diagnose(&valid_resource(), &status, jiff::Timestamp::MAX);
     all.into_iter().find(|found| found.reason == reason).expect(reason)
 }
 
