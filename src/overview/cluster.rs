@@ -8,7 +8,7 @@ use super::text::{age, brokers, count, number};
 use crate::api::{
     ConditionType, NodePhase, NodeStatus, ProductionKafka, ProductionKafkaStatus, RebalancePhase, RolloutPhase,
 };
-use crate::planner::cluster::status::summary;
+use crate::planner::cluster::status::{has_shared_disk, summary};
 use crate::planner::rolling_update::node_list;
 use jiff::Timestamp;
 
@@ -207,10 +207,12 @@ fn disks(status: &ProductionKafkaStatus) -> Option<Fact> {
     let down: Vec<i32> = status.nodes.iter().filter(is_down).map(|node| node.id).collect();
     let outdated = brokers(&down).map(|brokers| format!("the usage of {brokers} may be outdated"));
 
+    let shared = has_shared_disk(status).then(|| "Kafka shares that disk, and other programs fill it".to_owned());
+
     Some(Fact::new(
         Topic::Disks,
         format!("the fullest at {} %", capacity.fullest_percent?),
-        outdated.into_iter().chain(full).chain(largest),
+        outdated.into_iter().chain(shared).chain(full).chain(largest),
     ))
 }
 

@@ -12,7 +12,7 @@ use crate::planner::cluster::certificates::expiry::{CERTIFICATE_EXPIRED, EXPIRES
 use crate::planner::cluster::certificates::external_ca::CA_EXPIRING;
 use crate::planner::cluster::listeners::certificate_names;
 use crate::planner::cluster::shared_nodes;
-use crate::planner::cluster::status::summary;
+use crate::planner::cluster::status::{has_shared_disk, summary};
 use jiff::Timestamp;
 
 pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus, now: Timestamp) -> Vec<Diagnosis> {
@@ -283,7 +283,8 @@ fn filling_disk(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> O
     let percent = status.capacity.as_ref()?.fullest_percent?;
     let limits = &resource.spec.monitoring.thresholds;
 
-    let is_filling = (limits.disk_warning_percent..limits.disk_critical_percent).contains(&percent);
+    let is_filling =
+        (limits.disk_warning_percent..limits.disk_critical_percent).contains(&percent) && !has_shared_disk(status);
     is_filling.then(|| {
         Diagnosis::new(
             Health::Warning,

@@ -8,7 +8,7 @@ use crate::api::{
 };
 use crate::controller::context::Context;
 use crate::planner::capacity::{Supply, Usage, Volume};
-use crate::planner::cluster::status::summary;
+use crate::planner::cluster::status::{has_shared_disk, summary};
 use crate::runtime::metrics::{CertificateGauges, ClusterLabels, ClusterReport, Thresholds};
 use kube::ResourceExt;
 use std::collections::BTreeMap;
@@ -151,7 +151,7 @@ fn report(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, cache: &Cl
             .and_then(unix_seconds),
         exception_connections: exception_connections(&wanted.exceptions),
         rollout_since: since.and_then(unix_seconds),
-        thresholds: thresholds(resource, cache),
+        thresholds: thresholds(resource, wanted, cache),
     }
 }
 
@@ -177,16 +177,22 @@ fn without_kafka(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, cac
         leaving_volumes: u64::try_from(cache.observed.deleted_pvcs.len()).unwrap_or(u64::MAX),
         certificates_valid: known(wanted, ConditionType::CertificatesValid),
         certificate_expiry: cache.observed.certificates_until.and_then(unix_seconds),
-        thresholds: thresholds(resource, cache),
+        thresholds: thresholds(resource, wanted, cache),
         ..ClusterReport::default()
     }
 }
 
-fn thresholds(resource: &ProductionKafka, cache: &ClusterCache) -> Thresholds {
+fn thresholds(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, cache: &ClusterCache) -> Thresholds {
     let stated = &resource.spec.monitoring.thresholds;
     let records = |value: i64| u64::try_from(value).ok();
+    let disk_warning_percent = if has_shared_disk(wanted) {
+        stated.disk_critical_percent
+    } else {
+        stated.disk_warning_percent
+    };
+
     Thresholds {
-        disk_warning_percent: unsigned(stated.disk_warning_percent),
+        disk_warning_percent: unsigned(disk_warning_percent),
         disk_critical_percent: unsigned(stated.disk_critical_percent),
         consumer_lag_warning: records(stated.consumer_lag_warning),
         consumer_lag_critical: records(stated.consumer_lag_critical),

@@ -5,13 +5,16 @@
 use super::balance;
 use super::verdict::Verdict;
 use crate::api::conditions::bounded;
-use crate::api::{CapacityStatus, NodeStatus, TopicShare, Writes};
+use crate::api::{CapacityStatus, NodeStatus, ProductionKafkaStatus, TopicShare, Writes};
 use crate::planner::capacity::{Supply, Usage, Volume, estimate};
 use crate::planner::cluster::cause::{Cause, Notice};
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::volume_growth;
 use crate::planner::rolling_update::node_list;
 use std::collections::BTreeSet;
+
+/// The reason of `CapacitySufficient` while only other programs fill the disk beyond the warning level, as on kind.
+const SHARED_DISK: &str = "SharedDisk";
 
 /// With fewer days left until a volume is full, there is no time to order a larger one.
 const MIN_DAYS_UNTIL_FULL: i32 = 7;
@@ -138,6 +141,12 @@ pub fn sufficient(input: &ClusterInput, notices: &[Notice]) -> Verdict {
         return Verdict::not_observed(format!("volumes of broker {brokers} are offline, and may be full"));
     }
 
+    if volume_growth::are_filled_by_others(input) {
+        let message =
+            format!("Kafka shares a disk that other programs fill, so the status only warns from {limit} % on");
+        return Verdict::yes(SHARED_DISK, message);
+    }
+
     let volumes = fullest.map(|_| format!("no volume is {limit} % full"));
     let workload = input.cluster.workload.map(|_| "the stated workload fits".to_owned());
     let known: Vec<String> = volumes.into_iter().chain(workload).collect();
@@ -146,6 +155,14 @@ pub fn sufficient(input: &ClusterInput, notices: &[Notice]) -> Verdict {
         return Verdict::not_observed(message.to_owned());
     }
     Verdict::yes("Sufficient", known.join(", "))
+}
+
+/// Whether the warning level doesn't apply, because Kafka's records aren't what fills the disk.
+pub(crate) fn has_shared_disk(status: &ProductionKafkaStatus) -> bool {
+    status
+        .conditions
+        .iter()
+        .any(|condition| condition.reason == SHARED_DISK)
 }
 
 /// The volumes that are so full that somebody has to act.

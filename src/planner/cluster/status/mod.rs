@@ -31,6 +31,7 @@ use crate::model::version::METADATA;
 use crate::render::{self, DesiredObject, DisruptionsAllowed};
 use verdict::Verdict;
 
+pub(crate) use capacity::has_shared_disk;
 pub use security_controls::of_objects;
 
 /// `notices`: what the planner can't know, such as a failed request.

@@ -111,6 +111,28 @@ pub fn pool_volumes(input: &ClusterInput) -> Vec<PoolVolume<'_>> {
     all
 }
 
+/// Whether only other programs fill the volumes that are above the warning level: each is a folder on a larger disk, and
+/// all records of the cluster together would stay below that level of its PVC.
+pub(crate) fn are_filled_by_others(input: &ClusterInput) -> bool {
+    let Some(usage) = input.snapshot.volumes.usage.as_deref() else {
+        return false;
+    };
+    let limit = input.cluster.thresholds.disk_warning_percent;
+
+    let mut filled_by_others = 0;
+    for volume in pool_volumes(input) {
+        let is_filled_by_others = |claim: &&NodeClaim<'_>| {
+            let has_room = usage.data.0 < claim.capacity / 100 * u64::from(limit.unsigned_abs());
+            let disk = input.volume_usage(claim.node, volume.index);
+            has_room && disk.is_some_and(|disk| disk.percent() >= limit && claim.shares_file_system(disk))
+        };
+        filled_by_others += volume.claims.iter().filter(is_filled_by_others).count();
+    }
+
+    let filling = usage.volumes.iter().filter(|volume| volume.percent() >= limit).count();
+    filling > 0 && filling == filled_by_others
+}
+
 /// `None` if the PVC has no volume yet, or is going to be replaced.
 fn claim<'a>(input: &'a ClusterInput, node: &Node<'_>, index: usize) -> Option<NodeClaim<'a>> {
     let disk = node.disks.get(index).filter(|disk| disk.size.is_some())?;
