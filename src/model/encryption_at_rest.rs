@@ -26,6 +26,17 @@ pub enum VolumeEncryption {
     NotShown(String),
 }
 
+/// The reason of `EncryptedAtRest` without evidence.
+pub(crate) const NOT_SHOWN: &str = "NotShown";
+const DENIED: &str = "is annotated as not encrypted";
+
+impl VolumeEncryption {
+    /// Whether somebody has stated that the volume isn't encrypted. Without any evidence, it may well be.
+    pub(crate) fn is_denied(&self) -> bool {
+        matches!(self, Self::NotShown(why) if why.ends_with(DENIED))
+    }
+}
+
 enum Rule {
     Always(&'static str),
     Parameter(&'static str),
@@ -61,7 +72,7 @@ pub fn judge(class: &StorageClassFact) -> VolumeEncryption {
     let name = &class.name;
     if let Some(why) = class.vouched.as_deref().map(str::trim).filter(|why| !why.is_empty()) {
         return match why {
-            "false" => VolumeEncryption::NotShown(format!("StorageClass {name} is annotated as not encrypted")),
+            "false" => VolumeEncryption::NotShown(format!("StorageClass {name} {DENIED}")),
             why => VolumeEncryption::Shown(format!("StorageClass {name}, vouched for: {why}")),
         };
     }

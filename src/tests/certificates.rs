@@ -216,7 +216,7 @@ fn encryption_at_rest_is_reported_and_can_be_required() {
         let encrypted = condition(&simulation);
         assert_eq!(
             (&encrypted["status"], &encrypted["reason"]),
-            (&json!("False"), &json!("NotShown")),
+            (&json!("Unknown"), &json!("NotShown")),
             "{encrypted}"
         );
         assert!(
@@ -239,7 +239,11 @@ fn encryption_at_rest_is_reported_and_can_be_required() {
                 .contains("isn't shown to be encrypted at rest"),
             "{stalled}"
         );
-        assert_eq!(condition(&simulation)["status"], "False", "what runs is told as before");
+        assert_eq!(
+            condition(&simulation)["status"],
+            "Unknown",
+            "what runs is told as before"
+        );
 
         simulation.edit("storageclasses", "standard", |class| {
             class["metadata"]["annotations"]["productionkafka.dev/encrypted-at-rest"] = json!("LUKS on every machine");
@@ -263,7 +267,7 @@ fn encryption_at_rest_is_reported_and_can_be_required() {
         });
         simulation.kill();
         simulation.settle().await.unwrap_err();
-        assert_eq!(condition(&simulation)["status"], "False");
+        assert_eq!(condition(&simulation)["status"], "Unknown");
         let ready = simulation.condition(CLUSTER.0, CLUSTER.1, "Stalled");
         assert_eq!(ready["status"], "True", "{ready}");
         assert_eq!(simulation.taken(), Vec::<String>::new());

@@ -14,7 +14,7 @@ fn the_condition_names_failing_controls_and_follows_the_resource() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         let (reason, message) = reason_and_message(&simulation);
-        assert_eq!(reason, "ControlsFail");
+        assert_eq!(reason, "ControlsPass", "the defaults only get advice");
         for named in [
             "8 (images are pinned by digest)",
             "21 (the cluster and its data are protected from deletion)",
@@ -31,7 +31,8 @@ fn the_condition_names_failing_controls_and_follows_the_resource() {
         });
         simulation.settle().await.unwrap();
 
-        let (_, message) = reason_and_message(&simulation);
+        let (reason, message) = reason_and_message(&simulation);
+        assert_eq!(reason, "ControlsFail");
         assert!(
             message.contains("35 (super users are the nodes and the operator)"),
             "{message}"

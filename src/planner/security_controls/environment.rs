@@ -6,6 +6,7 @@ use super::pods::selects;
 use super::verdict::{ControlResult, Verdict, items, name, text, unless};
 use crate::api::ConditionType;
 use crate::api::DELETION_PROTECTION;
+use crate::model::encryption_at_rest::NOT_SHOWN;
 use crate::model::text::first_chars;
 
 fn rules(seen: &LiveObjects, find_problems: impl Fn(&[Rule]) -> Vec<String>, fine: &str) -> ControlResult {
@@ -183,7 +184,8 @@ fn condition(seen: &LiveObjects, kind: ConditionType, is_fine: impl Fn(&str, &st
     let status = text(found, "/status");
     let reason = text(found, "/reason");
     let evidence = format!("{kind}={status}, {reason}: {}", text(found, "/message"));
-    let verdict = if status == "Unknown" {
+    // Encryption without evidence is unknown, but the control asks for the evidence.
+    let verdict = if status == "Unknown" && reason != NOT_SHOWN {
         Verdict::NotChecked
     } else if is_fine(status, reason) {
         Verdict::Pass

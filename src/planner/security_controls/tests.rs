@@ -517,7 +517,7 @@ const SABOTAGES: &[Sabotage] = &[
         seen.policies
             .retain(|policy| policy["metadata"]["name"] != "orders-nodes")
     }),
-    (43, |seen| reason(seen, "EncryptedAtRest", "False", "NotShown")),
+    (43, |seen| reason(seen, "EncryptedAtRest", "Unknown", "NotShown")),
     (44, |seen| {
         for files in seen.files.values_mut() {
             files.remove("log4j2.yaml");

@@ -137,7 +137,7 @@ fn a_password_for_the_principal_of_a_node_is_reported() {
         simulation.kafka.state().scram.remove(&of_node);
         assert!(
             simulation
-                .until(|simulation| reason(simulation) == "ControlsFail")
+                .until(|simulation| reason(simulation) == "ControlsPass")
                 .await
         );
         simulation.assert_no_violations();

@@ -1,9 +1,9 @@
 //! The conditions `FullyReplicated` and `EncryptedAtRest`.
 
 use super::verdict::Verdict;
-use crate::api::ReplicationStatus;
 use crate::api::conditions::bounded;
-use crate::model::encryption_at_rest::VolumeEncryption;
+use crate::api::{ConditionStatus, ReplicationStatus};
+use crate::model::encryption_at_rest::{NOT_SHOWN, VolumeEncryption};
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::shared_nodes;
 
@@ -57,7 +57,9 @@ pub fn encrypted_at_rest(known: Option<&[VolumeEncryption]>) -> Verdict {
 
     if others.is_empty() {
         Verdict::yes("ShownByStorageClass", joined(shown))
+    } else if others.iter().any(|volume| volume.is_denied()) {
+        Verdict::no(NOT_SHOWN, joined(others))
     } else {
-        Verdict::no("NotShown", joined(others))
+        Verdict::new(ConditionStatus::Unknown, NOT_SHOWN, joined(others))
     }
 }

@@ -33,6 +33,10 @@ pub fn of_objects(children: &[&DesiredObject]) -> Vec<Outcome> {
     security_controls::failing(&seen, &OF_OBJECTS)
 }
 
+/// Controls that no default can pass, because they need a digest, several zones, a decision about deletions or evidence
+/// of encryption. They fail in `verify`, but don't make the condition false.
+const ADVICE: [u8; 4] = [8, 11, 21, 43];
+
 /// Reason while Kafka has SCRAM users with names that are reserved for the operator or for nodes.
 const RESERVED_USERS: &str = "ReservedUsers";
 
@@ -91,23 +95,35 @@ pub fn secure(input: &ClusterInput, status: &ProductionKafkaStatus) -> Verdict {
     failing.extend_from_slice(&input.snapshot.failed_controls);
     failing.sort_by_key(|control| control.id);
 
-    let known = OF_OBJECTS.len() + OF_RESOURCE.len();
+    let (advised, failing): (Vec<Outcome>, Vec<Outcome>) =
+        failing.into_iter().partition(|control| ADVICE.contains(&control.id));
+    let known = OF_OBJECTS.len() + OF_RESOURCE.len() - ADVICE.len();
     let command = format!("`productionkafka verify {}`", cluster.names.cluster);
-    if failing.is_empty() {
-        let message = format!("{known} controls pass; {command} checks the others, too");
-        return Verdict::yes("ControlsPass", message);
+
+    if !failing.is_empty() {
+        let message = format!(
+            "{} of {known} security controls fail: {}; {command} says why and what to do",
+            failing.len(),
+            titles(&failing)
+        );
+        return Verdict::no("ControlsFail", bounded(&message));
     }
 
-    let named: Vec<String> = failing
+    let passed = format!("{known} security controls pass; {command} checks the others, too");
+    if advised.is_empty() {
+        return Verdict::yes("ControlsPass", passed);
+    }
+    Verdict::yes(
+        "ControlsPass",
+        bounded(&format!("{passed}, and has advice on {}", titles(&advised))),
+    )
+}
+
+fn titles(controls: &[Outcome]) -> String {
+    let titles = controls
         .iter()
-        .map(|control| format!("{} ({})", control.id, control.title))
-        .collect();
-    let message = format!(
-        "{} of {known} controls fail: {}; {command} says why and what to do",
-        failing.len(),
-        named.join(", ")
-    );
-    Verdict::no("ControlsFail", bounded(&message))
+        .map(|control| format!("{} ({})", control.id, control.title));
+    titles.collect::<Vec<_>>().join(", ")
 }
 
 #[cfg(test)]
