@@ -16,6 +16,7 @@ use kube::api::{Api, Patch, PatchParams};
 use kube::runtime::events::EventType;
 use kube::{Resource, ResourceExt};
 use serde_json::json;
+use std::collections::BTreeSet;
 
 /// Writes `wanted` as the status of the resource. The metrics get the same values.
 pub async fn write(
@@ -132,8 +133,8 @@ const WARNINGS: [ConditionType; 3] = [
     ConditionType::PodEvicted,
 ];
 
-/// Publishes an event for each condition whose status or reason has changed. `Reconciling` only repeats `Ready` and is
-/// left out.
+/// Publishes an event for each condition whose status or reason has changed. Nothing is said twice: `Reconciling` only
+/// repeats `Ready`, a halt has an event of its own, and two conditions can have the same message.
 async fn publish_events(
     context: &Context,
     resource: &ProductionKafka,
@@ -157,11 +158,11 @@ async fn publish_events(
         .rollout
         .as_ref()
         .is_some_and(|rollout| rollout.phase == RolloutPhase::Rolling);
-    for condition in new
-        .conditions
-        .iter()
-        .filter(|condition| !condition.is(ConditionType::Reconciling))
-    {
+    let is_news = |condition: &&Condition| {
+        !condition.is(ConditionType::Reconciling) && condition.reason != Cause::RolloutHalted.reason()
+    };
+    let mut published = BTreeSet::new();
+    for condition in new.conditions.iter().filter(is_news) {
         let before = old.and_then(|old| old.conditions.iter().find(|before| before.kind == condition.kind));
         // Each further eviction has a time of its own.
         let is_same = |before: &Condition| {
@@ -190,7 +191,8 @@ async fn publish_events(
         } else {
             EventType::Normal
         };
-        let note = format!("{}: {}", condition.kind, condition.message);
-        publish_event(context, resource, type_, &condition.reason, &note).await;
+        if published.insert((&condition.reason, &condition.message)) {
+            publish_event(context, resource, type_, &condition.reason, &condition.message).await;
+        }
     }
 }

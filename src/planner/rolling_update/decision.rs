@@ -66,7 +66,7 @@ impl fmt::Display for Restart {
         let names: Vec<&str> = reasons.into_iter().map(RestartReason::name).collect();
 
         let verb = if self.repair { "replace" } else { "restart" };
-        let first = if self.canary { ", the first one" } else { "" };
+        let first = if self.canary { ", as a canary" } else { "" };
         write!(out, "{verb} node {}{first}: {}", self.nodes(), names.join(", "))
     }
 }

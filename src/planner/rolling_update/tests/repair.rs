@@ -166,7 +166,7 @@ fn a_disk_with_the_only_replica_is_not_replaced_whatever_the_policy() {
     case.want(&[100], "2");
     assert_eq!(
         case.plan().0.to_string(),
-        "restart node 100, the first one: ConfigChanged"
+        "restart node 100, as a canary: ConfigChanged"
     );
 
     case.node(100).disks = Disks::Replaced;

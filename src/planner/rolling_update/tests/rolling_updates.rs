@@ -235,7 +235,7 @@ fn a_pause_blocks_all_restarts_and_reports_what_would_happen() {
     assert!(
         decision
             .to_string()
-            .contains("would replace node 100, the first one: ConfigChanged"),
+            .contains("would replace node 100, as a canary: ConfigChanged"),
         "{decision}"
     );
     assert_eq!(case.state.batch, None);

@@ -135,7 +135,7 @@ struct Event {
     note: Option<String>,
 }
 
-/// Reasons in the operator's restart events, for example `restart node 100, the first one: ConfigChanged` or
+/// Reasons in the operator's restart events, for example `restart node 100, as a canary: ConfigChanged` or
 /// `restart node 101, 102: ConfigChanged`.
 fn reasons(context: &Context) -> Result<Vec<String>> {
     let events: Vec<Event> = context.list(NAMESPACE, &["events.events.k8s.io"])?;
