@@ -1,10 +1,10 @@
 //! The entry of a `ProductionKafka`.
 
 use super::cluster_problems::{diagnose, first_step};
-use super::dependents;
 use super::entry::{Entry, Fact, Health, Kind, Node, Topic, command};
 use super::runbook::Runbook;
 use super::text::{age, brokers, count, number};
+use super::{dependents, partitions};
 use crate::api::{
     ConditionType, NodePhase, NodeStatus, ProductionKafka, ProductionKafkaStatus, RebalancePhase, RolloutPhase,
 };
@@ -32,7 +32,7 @@ pub fn entry(resource: &ProductionKafka, now: Timestamp) -> Entry {
         restarts(status, now).map(|fact| explained(fact, Runbook::Upgrade)),
         rebalance(status, now),
         known(
-            partitions(status),
+            status.replication.as_ref().map(partitions::fact),
             Topic::Partitions,
             Runbook::UnderReplicatedPartitions,
         ),
@@ -141,30 +141,6 @@ fn rebalance(status: &ProductionKafkaStatus, now: Timestamp) -> Option<Fact> {
         Topic::Rebalance,
         format!("{} % done", moves.percent),
         [left].into_iter().chain(moves.blocked_by.clone()),
-    ))
-}
-
-fn partitions(status: &ProductionKafkaStatus) -> Option<Fact> {
-    let all = status.replication.as_ref()?;
-    let in_sync = all.partitions.saturating_sub(all.under_replicated.max(all.offline));
-    let counts = format!(
-        "{} under-replicated, {} offline",
-        number(all.under_replicated),
-        number(all.offline)
-    );
-
-    let worst = all.worst.iter().filter(|problem| problem.in_sync < problem.replicas);
-    let worst = worst.map(|problem| {
-        format!(
-            "{}: {} of {} in sync (minimum {})",
-            problem.partition, problem.in_sync, problem.replicas, problem.min_in_sync
-        )
-    });
-
-    Some(Fact::new(
-        Topic::Partitions,
-        format!("{} of {} in sync", number(in_sync), number(all.partitions)),
-        [counts].into_iter().chain(worst),
     ))
 }
 

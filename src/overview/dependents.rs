@@ -61,7 +61,13 @@ impl Dependent {
 
     pub(crate) fn of_topic(topic: &KafkaTopic) -> Self {
         let partitions = topic.status.as_ref().and_then(|status| status.partitions);
-        let summary = partitions.map(|partitions| count(partitions, "partition"));
+        let other_name = topic
+            .spec
+            .topic_name
+            .as_ref()
+            .filter(|name| Some(*name) != topic.metadata.name.as_ref());
+        let other_name = other_name.map(|name| format!("topic {name}, ")).unwrap_or_default();
+        let summary = partitions.map(|partitions| other_name + &count(partitions, "partition"));
         Self::new(
             DependentKind::KafkaTopic,
             topic,

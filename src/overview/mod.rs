@@ -6,6 +6,7 @@ mod cluster_problems;
 pub mod dependents;
 pub mod entry;
 pub mod page;
+mod partitions;
 pub(crate) mod problems;
 mod readiness;
 pub mod runbook;

@@ -2,7 +2,9 @@
 //! partitions most at risk.
 
 use crate::api::{PartitionProblem, ReplicationStatus};
+use crate::kafka::internal_topics::belongs_to_cluster;
 use crate::kafka::views::{PartitionState, PartitionsView};
+use std::collections::BTreeSet;
 
 /// Maximum number of partitions in the status.
 const MAX_LISTED_PARTITIONS: usize = 10;
@@ -10,7 +12,7 @@ const MAX_LISTED_PARTITIONS: usize = 10;
 /// Counts the partitions. `min_isr` is the cluster's default: topics with another minimum are also counted by it.
 pub fn replication(view: &PartitionsView, min_isr: i32) -> ReplicationStatus {
     let mut status = ReplicationStatus::default();
-    let mut problems: Vec<PartitionProblem> = Vec::new();
+    let mut problems = Vec::new();
     for partition in &view.partitions {
         let in_sync = count(&partition.isr);
         let replicas = count(&partition.replicas);
@@ -25,21 +27,51 @@ pub fn replication(view: &PartitionsView, min_isr: i32) -> ReplicationStatus {
         status.preferred_leader_imbalance += i32::from(has_non_preferred_leader(partition));
 
         if in_sync < replicas || partition.leader.is_none() {
-            problems.push(PartitionProblem {
-                partition: format!("{}-{}", partition.topic, partition.partition),
+            problems.push(Problem {
+                spare: in_sync - minimum,
+                is_internal: belongs_to_cluster(&partition.topic),
+                topic: &partition.topic,
+                partition: partition.partition,
                 in_sync,
                 replicas,
-                min_in_sync: minimum,
             });
         }
     }
 
-    problems.sort_by(|left, right| {
-        (left.in_sync - left.min_in_sync, &left.partition).cmp(&(right.in_sync - right.min_in_sync, &right.partition))
-    });
-    problems.truncate(MAX_LISTED_PARTITIONS);
-    status.worst = problems;
+    status.worst = worst(problems);
     status
+}
+
+/// In the order of its fields, the worst first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Problem<'a> {
+    /// Replicas in sync beyond the minimum.
+    spare: i32,
+    is_internal: bool,
+    topic: &'a str,
+    partition: i32,
+    in_sync: i32,
+    replicas: i32,
+}
+
+/// Each topic gets a place before any gets a second one. Otherwise the 50 partitions of `__consumer_offsets` would hide
+/// the topics that people know.
+fn worst(mut problems: Vec<Problem<'_>>) -> Vec<PartitionProblem> {
+    problems.sort();
+
+    let mut topics = BTreeSet::new();
+    let (mut listed, others): (Vec<_>, Vec<_>) = problems.into_iter().partition(|problem| topics.insert(problem.topic));
+    listed.extend(others.into_iter().take(MAX_LISTED_PARTITIONS));
+    listed.truncate(MAX_LISTED_PARTITIONS);
+    listed.sort();
+
+    let for_status = |problem: &Problem<'_>| PartitionProblem {
+        partition: format!("{}-{}", problem.topic, problem.partition),
+        in_sync: problem.in_sync,
+        replicas: problem.replicas,
+        min_in_sync: problem.in_sync - problem.spare,
+    };
+    listed.iter().map(for_status).collect()
 }
 
 fn count(list: &[i32]) -> i32 {
@@ -92,6 +124,30 @@ mod tests {
         assert_eq!(status.preferred_leader_imbalance, 1);
         let names: Vec<&str> = status.worst.iter().map(|problem| problem.partition.as_str()).collect();
         assert_eq!(names, ["dead-0", "two-out-0", "one-out-0"]);
+    }
+
+    #[test]
+    fn the_partitions_of_an_internal_topic_hide_no_other_topic() {
+        let mut partitions: Vec<PartitionState> = (0..50)
+            .map(|number| PartitionState {
+                partition: number,
+                ..partition("__consumer_offsets", Some(1), &[1, 2, 3], &[1, 2])
+            })
+            .collect();
+        partitions.push(partition("payments", Some(1), &[1, 2, 3], &[1, 2]));
+        partitions.push(partition("wide", Some(1), &[1, 2, 3, 4], &[1, 2, 3]));
+
+        let worst = replication(
+            &PartitionsView {
+                partitions,
+                ..PartitionsView::default()
+            },
+            2,
+        )
+        .worst;
+
+        assert_eq!(worst[0].partition, "payments-0");
+        assert_eq!(worst[9].partition, "wide-0");
     }
 
     #[test]
