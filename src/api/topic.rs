@@ -28,6 +28,7 @@ use std::collections::BTreeMap;
         type_ = "string",
         json_path = ".status.conditions[?(@.type=='Ready')].status"
     ),
+    printcolumn(name = "Status", type_ = "string", json_path = ".status.conditions[?(@.type=='Ready')].reason"),
     printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp"),
     validation = OnceApplied::Topic.keeps("cluster", "create a KafkaTopic for the other cluster"),
     validation = OnceApplied::Topic.keeps("clusterNamespace", "delete the resource and create it again"),

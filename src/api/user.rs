@@ -24,6 +24,7 @@ use serde::{Deserialize, Serialize};
     printcolumn(name = "Authentication", type_ = "string", json_path = ".spec.authentication.type"),
     printcolumn(name = "Secret", type_ = "string", json_path = ".status.secret"),
     printcolumn(name = "Ready", type_ = "string", json_path = ".status.conditions[?(@.type=='Ready')].status"),
+    printcolumn(name = "Status", type_ = "string", json_path = ".status.conditions[?(@.type=='Ready')].reason"),
     printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp"),
     validation = ("size(self.metadata.name) <= 60", "metadata.name can have at most 60 characters: it's the user's name in Kafka and part of its certificate"),
     validation = OnceApplied::User.keeps("cluster", "create a KafkaUser for the other cluster"),
