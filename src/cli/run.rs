@@ -13,9 +13,9 @@ use crate::k8s::client::{self, ClientError, Clients};
 use crate::k8s::definitions;
 use crate::k8s::limits::MemoryLimit;
 use crate::model::quantities;
+use crate::overview::details::FullOverview;
 use crate::overview::runbook::Manual;
-use crate::overview::server::{Access, StatusServer};
-use crate::overview::snapshot::Overview;
+use crate::overview::server::{Access, PageServer};
 use crate::render::DEFAULT_OPERATOR_IMAGE;
 use crate::render::labels::MANAGER;
 use crate::runtime::lease::config::{LeaseConfig, LeaseError};
@@ -168,8 +168,9 @@ async fn operate(args: Args) -> Result<(), RunError> {
 
     if let Some(address) = args.status_page_address {
         let stores = Arc::clone(&stores);
-        let overview = Box::new(move || Overview::of(&stores.observed(), jiff::Timestamp::now()));
-        let page = StatusServer {
+        let overview =
+            Box::new(move || FullOverview::of(&stores.observed(), stores.pod_summaries(), jiff::Timestamp::now()));
+        let page = PageServer {
             overview,
             access: Access::Open,
             manual: args.manual.clone(),

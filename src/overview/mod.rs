@@ -1,9 +1,10 @@
 //! The health of all resources, for `status` in the terminal and for the status page. It comes from their statuses
-//! alone, so it needs no access to Kafka or to Secrets.
+//! and pods alone, so it needs no access to Kafka or to Secrets.
 
 pub(crate) mod cluster;
 mod cluster_problems;
 pub mod dependents;
+pub(crate) mod details;
 pub mod entry;
 pub mod page;
 mod partitions;

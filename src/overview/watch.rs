@@ -1,16 +1,17 @@
 //! Keeps the resources of an overview in memory, with one list and one watch for each kind.
 
 use super::dependents::{Dependent, DependentKind};
+use super::details::{FullOverview, PodSummary};
 use super::entry::Kind;
 use super::snapshot::{Observed, Overview};
 use crate::api::json;
 use crate::api::{GROUP, VERSION};
-use crate::render::labels::operator_selector;
+use crate::render::labels::{NODE_ID, operator_selector};
 use crate::runtime::telemetry::with_causes;
 use crate::runtime::watch_stream;
 use futures::TryStreamExt as _;
 use k8s_openapi::api::apps::v1::Deployment;
-use k8s_openapi::api::core::v1::Event;
+use k8s_openapi::api::core::v1::{Event, Pod};
 use kube::core::{ApiResource, DynamicObject, GroupVersionKind, ObjectMeta, Selector};
 use kube::runtime::watcher;
 use kube::{Api, Client, ResourceExt as _};
@@ -32,12 +33,14 @@ enum Source {
     Dependents(DependentKind),
     Events,
     Operators,
+    Pods,
 }
 
 /// What is kept of an object. It is parsed once for each change, and not for each request of the page.
 enum Item {
     Parsed(Observed),
     Operator { name: String, is_down: bool },
+    Pod(PodSummary),
 }
 
 /// The objects of a source by uid, or why they aren't known.
@@ -54,7 +57,7 @@ fn sources() -> impl Iterator<Item = Source> {
         .filter(|kind| *kind != Kind::TopicsAndUsers)
         .map(Source::Resources)
         .chain(DependentKind::iter().map(Source::Dependents))
-        .chain([Source::Events, Source::Operators])
+        .chain([Source::Events, Source::Operators, Source::Pods])
 }
 
 impl Watches {
@@ -91,13 +94,26 @@ impl Watches {
     }
 
     pub fn overview(&self) -> Overview {
-        let observed: Vec<Observed> = self
-            .listings
-            .borrow()
+        self.full_overview().overview
+    }
+
+    pub(crate) fn full_overview(&self) -> FullOverview {
+        let listings = self.listings.borrow();
+        let observed: Vec<Observed> = listings
             .iter()
             .flat_map(|(source, listing)| source.observed(listing))
             .collect();
-        Overview::of(&observed, jiff::Timestamp::now())
+
+        let items = listings
+            .get(&Source::Pods)
+            .into_iter()
+            .flatten()
+            .flat_map(BTreeMap::values);
+        let pods = items.filter_map(|item| match item {
+            Item::Pod(pod) => Some(pod.clone()),
+            _ => None,
+        });
+        FullOverview::of(&observed, pods.collect(), jiff::Timestamp::now())
     }
 }
 
@@ -109,6 +125,7 @@ impl Source {
             Self::Dependents(kind) => own(kind.to_string()),
             Self::Events => ApiResource::erase::<Event>(&()),
             Self::Operators => ApiResource::erase::<Deployment>(&()),
+            Self::Pods => ApiResource::erase::<Pod>(&()),
         };
 
         match namespace {
@@ -126,6 +143,7 @@ impl Source {
                  involvedObject.kind!=KafkaUser"
             )),
             Self::Operators => all.labels_from(&Selector::from_iter(operator_selector())),
+            Self::Pods => all.labels(NODE_ID),
         }
     }
 
@@ -142,6 +160,10 @@ impl Source {
             Self::Events => match json::typed(&object) {
                 Ok(event) => Observed::Event(Arc::new(event)),
                 Err(error) => Observed::Note(format!("an event isn't shown: {error}")),
+            },
+            Self::Pods => match json::typed(&object) {
+                Ok(pod) => return Item::Pod(PodSummary::of(&pod)),
+                Err(error) => Observed::Note(format!("a pod isn't shown: {error}")),
             },
             Self::Operators => {
                 return Item::Operator {
@@ -166,7 +188,7 @@ impl Source {
 
         let observed = items.filter_map(|item| match item {
             Item::Parsed(observed) => Some(observed.clone()),
-            Item::Operator { is_down: false, .. } => None,
+            Item::Operator { is_down: false, .. } | Item::Pod(_) => None,
             Item::Operator { name, .. } => Some(Observed::Note(format!(
                 "operator {name} has no ready pod, so the status of its resources may be out of date"
             ))),
@@ -179,6 +201,7 @@ impl Source {
             Self::Resources(kind) => Observed::unreadable(kind, &ObjectMeta::default(), why.to_owned()),
             Self::Dependents(kind) => Observed::Note(format!("no {kind} is shown: {why}")),
             Self::Events => Observed::Note(format!("events aren't shown: {why}")),
+            Self::Pods => Observed::Note(format!("Kubernetes nodes and restarts aren't shown: {why}")),
             Self::Operators => Observed::Note(format!("it's unknown whether the operator runs: {why}")),
         }
     }

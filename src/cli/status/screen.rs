@@ -1,6 +1,7 @@
 //! An overview as text. The first line names the worst problem.
 
 use crate::cli::terminal::{bold, coloured, plain, table};
+use crate::overview::details::{Details, FullOverview};
 use crate::overview::entry::{Entry, Node};
 use crate::overview::runbook::Manual;
 use crate::overview::snapshot::Overview;
@@ -11,7 +12,8 @@ const MAX_NODES: usize = 12;
 const MAX_DETAILS: usize = 4;
 const MAX_TOPICS_AND_USERS: usize = 10;
 
-pub fn text(overview: &Overview, manual: &Manual) -> String {
+pub fn text(all: &FullOverview, manual: &Manual) -> String {
+    let overview = &all.overview;
     let Some(worst) = overview.items.first() else {
         return String::new();
     };
@@ -19,9 +21,9 @@ pub fn text(overview: &Overview, manual: &Manual) -> String {
     let mut parts = vec![headline(worst, manual)];
     let mut listed: Vec<&Entry> = overview.items.iter().collect();
     if let [only] = *overview.roots() {
-        parts.push(details(only, !std::ptr::eq(only, worst)));
+        parts.push(facts(only, &all.details, !std::ptr::eq(only, worst)));
         if !only.nodes.is_empty() {
-            parts.push(nodes(&only.nodes));
+            parts.push(nodes(only, all));
         }
         listed.retain(|entry| !std::ptr::eq(*entry, only));
     }
@@ -95,7 +97,7 @@ fn headline(entry: &Entry, manual: &Manual) -> String {
     lines.concat()
 }
 
-fn details(entry: &Entry, needs_diagnosis: bool) -> String {
+fn facts(entry: &Entry, details: &Details, needs_diagnosis: bool) -> String {
     let mut rows = vec![[bold(&entry.name), plain(&entry.summary)]];
 
     let main_diagnosis = needs_diagnosis.then_some(&entry.diagnosis);
@@ -103,6 +105,16 @@ fn details(entry: &Entry, needs_diagnosis: bool) -> String {
         rows.push([
             coloured(diagnosis.health, diagnosis.health),
             plain(format_args!("{}: {}", diagnosis.reason, diagnosis.message)),
+        ]);
+    }
+
+    for (index, listener) in details.listeners_of(entry).into_iter().enumerate() {
+        rows.push([
+            bold(if index == 0 { "Bootstrap" } else { "" }),
+            plain(format_args!(
+                "{} (listener {})",
+                listener.bootstrap_servers, listener.name
+            )),
         ]);
     }
 
@@ -124,7 +136,8 @@ fn details(entry: &Entry, needs_diagnosis: bool) -> String {
     table(None, rows)
 }
 
-fn nodes(all: &[Node]) -> String {
+fn nodes(entry: &Entry, overview: &FullOverview) -> String {
+    let all = &entry.nodes;
     let mut shown: Vec<&Node> = all.iter().collect();
     shown.sort_by_key(|node| node.health);
     shown.truncate(MAX_NODES);
@@ -140,10 +153,15 @@ fn nodes(all: &[Node]) -> String {
             .as_ref()
             .map(|why| format!(": {}", shortened(why, 400)))
             .unwrap_or_default();
+        let pod = overview.details.pod_of(entry, node);
+        let restarts = pod.map(|pod| format!("{}{}", pod.restarts, pod.last_restart(overview.overview.time)));
         [
             plain(node.status.id),
             plain(node.role()),
+            plain(&node.status.pod),
+            plain(pod.and_then(|pod| pod.kubernetes_node.as_deref()).unwrap_or("-")),
             plain(node.status.rack.as_deref().unwrap_or("-")),
+            plain(restarts.as_deref().unwrap_or("-")),
             plain(disk),
             coloured(node.health, node.state() + &why),
         ]
@@ -155,5 +173,15 @@ fn nodes(all: &[Node]) -> String {
             count(all.len() - MAX_NODES, "more node")
         )
     });
-    table(Some(["NODE", "ROLE", "ZONE", "DISK", "STATE"]), rows) + &more.unwrap_or_default()
+    let header = [
+        "NODE",
+        "ROLE",
+        "POD",
+        "KUBERNETES NODE",
+        "ZONE",
+        "RESTARTS",
+        "DISK",
+        "STATE",
+    ];
+    table(Some(header), rows) + &more.unwrap_or_default()
 }

@@ -4,7 +4,7 @@ use crate::cli::error::{CommandError, CommandResult};
 use crate::cli::flags::{KubeFlags, OutputFlag};
 use crate::cli::output;
 use crate::overview::runbook::Manual;
-use crate::overview::server::{Access, StatusServer};
+use crate::overview::server::{Access, PageServer};
 use crate::overview::watch::Watches;
 use crate::runtime::server::AdminServer;
 use crate::runtime::shutdown::Shutdown;
@@ -62,8 +62,8 @@ pub async fn run(args: Args) -> CommandResult {
         ));
     }
 
-    let page = StatusServer {
-        overview: Box::new(move || watches.overview()),
+    let page = PageServer {
+        overview: Box::new(move || watches.full_overview()),
         access: Access::Local { port, token },
         manual: args.manual,
     };

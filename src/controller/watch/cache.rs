@@ -18,6 +18,7 @@ use crate::k8s::resource_cache::{Completeness, ResourceCache, Selection};
 use crate::model::Cluster;
 use crate::model::names::{ClusterKey, cluster_key};
 use crate::overview::dependents::Dependent;
+use crate::overview::details::PodSummary;
 use crate::overview::problems;
 use crate::overview::snapshot::Observed;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
@@ -30,11 +31,17 @@ use kube::{Resource, ResourceExt};
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 
+struct WatchedPod {
+    pod: KafkaPod,
+    /// For the status page.
+    summary: PodSummary,
+}
+
 #[derive(Default)]
 pub struct WatchCache {
     /// Objects that the operator created.
     pub objects: Arc<OwnedObjects>,
-    pods: Mutex<Tables<KafkaPod>>,
+    pods: Mutex<Tables<WatchedPod>>,
     evictions: Evictions,
     /// EndpointSlices of Services.
     slices: Mutex<Tables<Slice>>,
@@ -139,7 +146,13 @@ impl WatchCache {
             _ => Vec::new(),
         };
 
-        let row = |pod: &Pod| ((pod.namespace().unwrap_or_default(), pod.name_any()), KafkaPod::of(pod));
+        let row = |pod: &Pod| {
+            let watched = WatchedPod {
+                pod: KafkaPod::of(pod),
+                summary: PodSummary::of(pod),
+            };
+            ((pod.namespace().unwrap_or_default(), pod.name_any()), watched)
+        };
         lock(&self.pods)
             .entry(scope.clone())
             .or_insert_with(Table::new)
@@ -180,12 +193,19 @@ impl WatchCache {
     pub fn pods_of(&self, cluster: &ClusterKey) -> Vec<KafkaPod> {
         let pods = lock(&self.pods);
         let mut found: Vec<KafkaPod> = rows_of(&pods, &cluster.namespace)
-            .map(|(_, pod)| pod)
+            .map(|(_, watched)| &watched.pod)
             .filter(|pod| pod.cluster.as_ref() == Some(&cluster.name))
             .cloned()
             .collect();
         found.sort_by(|left, right| left.name.cmp(&right.name));
         found
+    }
+
+    /// The pods of the status page.
+    pub(crate) fn pod_summaries(&self) -> Vec<PodSummary> {
+        let pods = lock(&self.pods);
+        let all = pods.values().flat_map(|table| table.rows.values());
+        all.map(|watched| watched.summary.clone()).collect()
     }
 
     /// The resources of the status page.
@@ -237,7 +257,7 @@ impl WatchCache {
         let key = (namespace.to_owned(), name.to_owned());
         lock(&self.pods)
             .values()
-            .find_map(|table| table.rows.get(&key).cloned())
+            .find_map(|table| Some(table.rows.get(&key)?.pod.clone()))
     }
 
     /// The condition `PodEvicted` of a resource whose last status has the conditions `old`.

@@ -4,12 +4,14 @@ mod parts;
 mod tables;
 
 use self::parts::{MAX_MESSAGE_CHARS, badge};
+use super::details::Details;
 use super::entry::{Diagnosis, Entry, Fact, Health, Kind, Node, Topic};
 use super::runbook::{Manual, Runbook};
 use super::snapshot::Overview;
 use super::text::{age, count, shortened};
 use crate::api::{LoadPercent, ProductionKafkaStatus, ReplicationStatus};
 use crate::runtime::printable;
+use jiff::Timestamp;
 use maud::{DOCTYPE, Markup, html};
 use std::collections::BTreeMap;
 use strum::IntoEnumIterator as _;
@@ -36,6 +38,10 @@ pub struct Page<'a> {
 
 impl Page<'_> {
     pub fn render(&self, chosen: Option<&str>) -> String {
+        self.render_with(&Details::default(), chosen)
+    }
+
+    pub(crate) fn render_with(&self, details: &Details, chosen: Option<&str>) -> String {
         let entry = self
             .overview
             .items
@@ -67,7 +73,7 @@ impl Page<'_> {
                     main {
                         @if let Some(entry) = entry {
                             // Its own element, so that the open sections behind it keep their place in an update.
-                            .parts { (self.resource(entry)) }
+                            .parts { (self.resource(entry, details)) }
                             .parts { (tables::lagging_groups(&entry.lagging_groups)) }
                             .parts { (tables::topics_and_users(&self.overview.topics_and_users, self.filter)) }
                             (self.history(entry))
@@ -115,7 +121,7 @@ impl Page<'_> {
         }
     }
 
-    fn resource(&self, entry: &Entry) -> Markup {
+    fn resource(&self, entry: &Entry, details: &Details) -> Markup {
         let related: Vec<&Entry> = self
             .overview
             .items
@@ -136,8 +142,9 @@ impl Page<'_> {
             @for other in related.iter().filter(|other| is_worse(other)).take(3) {
                 (self.diagnosis(&other.diagnosis, Some(other)))
             }
-            @if !entry.nodes.is_empty() { (nodes(&entry.nodes)) }
+            @if !entry.nodes.is_empty() { (nodes(entry, details, self.overview.time)) }
             .facts { @for fact in &entry.facts { (self.fact(fact, entry)) } }
+            (tables::listeners(&details.listeners_of(entry)))
             @if !related.is_empty() {
                 h2 { @if entry.kind == Kind::KafkaConnect { "Connectors" } @else { "Mirrors, Connect and backups" } }
                 .rows { @for other in related.iter().take(MAX_RELATED) { (row(other, other)) } }
@@ -230,7 +237,8 @@ fn row(entry: &Entry, worst: &Entry) -> Markup {
     }
 }
 
-fn nodes(all: &[Node]) -> Markup {
+fn nodes(entry: &Entry, details: &Details, now: Timestamp) -> Markup {
+    let all = &entry.nodes;
     let mut zones: BTreeMap<Option<&str>, Vec<&Node>> = BTreeMap::new();
     for node in all {
         zones.entry(node.status.rack.as_deref()).or_default().push(node);
@@ -249,6 +257,13 @@ fn nodes(all: &[Node]) -> Markup {
                             li.(node.health) {
                                 p { (node.role()) " " b { (node.status.id) } }
                                 em { (node.state()) }
+                                small { (node.status.pod) }
+                                @if let Some(pod) = details.pod_of(entry, node) {
+                                    @if let Some(name) = &pod.kubernetes_node { small { "on " (name) } }
+                                    @if pod.restarts > 0 {
+                                        small { (count(pod.restarts, "restart")) (pod.last_restart(now)) }
+                                    }
+                                }
                                 @if let Some(percent) = node.disk_percent() {
                                     label { progress max="100" value=(percent) {} "disk " (percent) " %" }
                                 }

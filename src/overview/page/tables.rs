@@ -1,14 +1,29 @@
-//! The tables of a cluster: its lagging groups, topics and users.
+//! The tables of a cluster: its listeners, lagging groups, topics and users.
 
 use super::parts::{MAX_MESSAGE_CHARS, badge};
 use crate::api::LaggingGroup;
 use crate::overview::dependents::{DependentKind, Row};
+use crate::overview::details::ListenerAddress;
 use crate::overview::entry::Health;
 use crate::overview::text::{count, number, shortened};
 use maud::{Markup, html};
 
 /// Rows of one table. The filter finds the others.
 const MAX_ROWS: usize = 25;
+
+pub fn listeners(all: &[&ListenerAddress]) -> Markup {
+    html! {
+        @if !all.is_empty() {
+            section.table {
+                h2 { "Listeners" }
+                table {
+                    thead { tr { th { "Name" } th { "Bootstrap servers" } } }
+                    tbody { @for listener in all { tr { td { b { (listener.name) } } td { code { (listener.bootstrap_servers) } } } } }
+                }
+            }
+        }
+    }
+}
 
 pub fn lagging_groups(all: &[LaggingGroup]) -> Markup {
     html! {

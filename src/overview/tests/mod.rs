@@ -3,6 +3,7 @@
 mod situations;
 
 use super::dependents::{Dependent, DependentKind};
+use super::details::{Details, FullOverview, PodSummary};
 use super::entry::{Health, Kind};
 use super::page::{self, Page};
 use super::runbook::{Manual, Runbook};
@@ -30,7 +31,11 @@ fn overview(all: &[Observed]) -> Overview {
 
 fn text(overview: &Overview) -> String {
     console::set_colors_enabled(false);
-    screen::text(overview, &Manual::default())
+    let all = FullOverview {
+        overview: overview.clone(),
+        details: Details::default(),
+    };
+    screen::text(&all, &Manual::default())
 }
 
 #[test]
@@ -75,6 +80,50 @@ fn no_metric_has_a_worse_health_than_the_first_line() {
         problems.iter().all(|problem| problem.health == "Warning"),
         "{problems:?}"
     );
+}
+
+#[test]
+fn a_cluster_shows_its_addresses_and_each_pod_with_its_kubernetes_node_and_restarts() {
+    let pod = |namespace: &str, worker: &str| {
+        let ended = json!({"terminated": {"exitCode": 137, "finishedAt": "2026-12-01T09:25:00Z"}});
+        let kafka = json!({"name": "kafka", "restartCount": 2, "lastState": ended});
+        let pod = json!({
+            "metadata": {"name": "b-101", "namespace": namespace},
+            "spec": {"nodeName": worker},
+            "status": {"containerStatuses": [kafka]},
+        });
+        PodSummary::of(&serde_json::from_value(pod).unwrap())
+    };
+    let pods = vec![pod("other", "worker-of-others"), pod("kafka", "worker-7")];
+    let all = FullOverview::of(
+        &[observed(resource("orders"))],
+        pods,
+        "2026-12-01T09:30:00Z".parse().unwrap(),
+    );
+
+    console::set_colors_enabled(false);
+    let manual = &Manual::default();
+    let page = Page {
+        overview: &all.overview,
+        manual,
+        filter: "",
+    };
+    let page = page.render_with(&all.details, Some("ProductionKafka/kafka/orders"));
+
+    for shown in [screen::text(&all, manual), page] {
+        for expected in [
+            "orders-scram-bootstrap.kafka.svc:9094",
+            "b-101",
+            "worker-7",
+            "(5 min ago)",
+        ] {
+            assert!(shown.contains(expected), "{expected} in {shown}");
+        }
+    }
+    let json = json!(all);
+    assert_eq!(json["pods"].as_array().unwrap().len(), 1);
+    assert_eq!(json["pods"][0]["restarts"], 2);
+    assert_eq!(json["items"][0]["health"], "Healthy");
 }
 
 #[test]

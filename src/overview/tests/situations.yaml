@@ -11,6 +11,7 @@ healthy:
       kafkaVersion: 4.4.0
       brokers: 3/3
       cause: Settled
+      listeners: [{name: scram, bootstrapServers: "orders-scram-bootstrap.kafka.svc:9094", certificateAuthority: orders-cluster-ca-cert}]
       conditions:
         Ready: ["True", AllNodesRunning, all 6 nodes run]
         CertificatesValid: ["True", Current, all certificates are valid until 2027-03-01 or longer]

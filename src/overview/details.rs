@@ -1,0 +1,135 @@
+//! The addresses and the pods of clusters. They stand beside the `Overview`, whose types are released and get no fields.
+
+use super::entry::{Entry, Kind, Node};
+use super::snapshot::{Observed, Overview};
+use super::text::age;
+use jiff::Timestamp;
+use k8s_openapi::api::core::v1::Pod;
+use kube::ResourceExt as _;
+use serde::Serialize;
+
+/// All that the terminal, the page and their JSON show.
+#[derive(Serialize)]
+pub(crate) struct FullOverview {
+    #[serde(flatten)]
+    pub overview: Overview,
+    #[serde(flatten)]
+    pub details: Details,
+}
+
+#[derive(Default, Serialize)]
+pub(crate) struct Details {
+    listeners: Vec<ListenerAddress>,
+    pods: Vec<PodSummary>,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct ListenerAddress {
+    namespace: String,
+    cluster: String,
+    pub name: String,
+    pub bootstrap_servers: String,
+}
+
+#[derive(Clone, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct PodSummary {
+    namespace: String,
+    name: String,
+    pub kubernetes_node: Option<String>,
+    /// Of the Kafka process, since the pod was created.
+    pub restarts: i32,
+    last_restart: Option<Timestamp>,
+}
+
+impl PodSummary {
+    pub fn of(pod: &Pod) -> Self {
+        let mut containers = pod
+            .status
+            .iter()
+            .flat_map(|status| status.container_statuses.iter().flatten());
+        let kafka = containers.find(|container| container.name == "kafka");
+        let ended = kafka.and_then(|kafka| kafka.last_state.as_ref()?.terminated.as_ref());
+
+        Self {
+            namespace: pod.namespace().unwrap_or_default(),
+            name: pod.name_any(),
+            kubernetes_node: pod.spec.as_ref().and_then(|spec| spec.node_name.clone()),
+            restarts: kafka.map_or(0, |kafka| kafka.restart_count),
+            last_restart: ended.and_then(|ended| Some(ended.finished_at.as_ref()?.0)),
+        }
+    }
+
+    /// ` (5 min ago)`, or nothing without a restart.
+    pub fn last_restart(&self, now: Timestamp) -> String {
+        let ago = |time: Timestamp| format!(" ({} ago)", age(&time.to_string(), now));
+        self.last_restart.map(ago).unwrap_or_default()
+    }
+}
+
+impl FullOverview {
+    pub fn of(observed: &[Observed], pods: Vec<PodSummary>, now: Timestamp) -> Self {
+        let mut listeners = Vec::new();
+        for observation in observed {
+            let Observed::Cluster(cluster) = observation else {
+                continue;
+            };
+
+            let all = cluster.status.iter().flat_map(|status| &status.listeners);
+            listeners.extend(all.map(|listener| ListenerAddress {
+                namespace: cluster.namespace().unwrap_or_default(),
+                cluster: cluster.name_any(),
+                name: listener.name.clone(),
+                bootstrap_servers: listener.bootstrap_servers.clone(),
+            }));
+        }
+
+        let mut all = Self {
+            overview: Overview::of(observed, now),
+            details: Details { listeners, pods },
+        };
+        all.drop_unused_details();
+        all
+    }
+
+    /// Keeps the chosen resources, and what belongs to them.
+    pub fn retain(&mut self, is_chosen: impl Fn(&Entry) -> bool) {
+        self.overview.retain(is_chosen);
+        self.drop_unused_details();
+    }
+
+    fn drop_unused_details(&mut self) {
+        let entries = &self.overview.items;
+        let listeners = &mut self.details.listeners;
+        listeners.retain(|listener| entries.iter().any(|entry| listener.belongs_to(entry)));
+
+        let has_pod = |entry: &Entry, pod: &PodSummary| {
+            entry.namespace == pod.namespace && entry.nodes.iter().any(|node| node.status.pod == pod.name)
+        };
+        let pods = &mut self.details.pods;
+        pods.retain(|pod| entries.iter().any(|entry| has_pod(entry, pod)));
+    }
+}
+
+impl ListenerAddress {
+    fn belongs_to(&self, entry: &Entry) -> bool {
+        entry.kind == Kind::ProductionKafka && entry.namespace == self.namespace && entry.name == self.cluster
+    }
+}
+
+impl Details {
+    pub fn listeners_of(&self, entry: &Entry) -> Vec<&ListenerAddress> {
+        self.listeners
+            .iter()
+            .filter(|listener| listener.belongs_to(entry))
+            .collect()
+    }
+
+    /// `None` if the pod doesn't exist, or if pods can't be listed.
+    pub fn pod_of(&self, entry: &Entry, node: &Node) -> Option<&PodSummary> {
+        self.pods
+            .iter()
+            .find(|pod| pod.namespace == entry.namespace && pod.name == node.status.pod)
+    }
+}
