@@ -54,6 +54,8 @@ pub struct ClusterCache {
 pub struct Observations {
     pub client: Option<CachedClient>,
     pub kafka: Option<Arc<KafkaSnapshot>>,
+    /// When a broker or a controller last answered.
+    pub(crate) answered_at: Option<Timestamp>,
     /// Since when reconciliations have ended without a new status of Kafka.
     pub(crate) unobserved_since: Option<Timestamp>,
     /// PVCs whose file system can only grow when the pod restarts.

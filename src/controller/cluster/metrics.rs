@@ -135,7 +135,7 @@ fn report(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, cache: &Cl
         quorum_epoch: quorum(|quorum| quorum.leader_epoch),
         quorum_max_lag: lag.and_then(|lag| u64::try_from(lag).ok()),
         certificate_expiry: cache.observed.certificates_until.and_then(unix_seconds),
-        observed: snapshot.map(|snapshot| snapshot.at).and_then(unix_seconds),
+        observed: cache.observed.answered_at.and_then(unix_seconds),
         disk_used_percent: usage.and_then(Usage::fullest).map(Volume::percent).and_then(unsigned),
         days_until_full: cache.observed.disk_usage.days.and_then(unsigned),
         data_bytes: usage.map(|usage| usage.data.0),
@@ -170,7 +170,7 @@ fn exception_connections(exceptions: &[ExceptionStatus]) -> Option<u64> {
 fn without_kafka(resource: &ProductionKafka, wanted: &ProductionKafkaStatus, cache: &ClusterCache) -> ClusterReport {
     ClusterReport {
         cause: wanted.cause.clone(),
-        observed: cache.observed.kafka.as_ref().and_then(|kafka| unix_seconds(kafka.at)),
+        observed: cache.observed.answered_at.and_then(unix_seconds),
         stalled: conditions::is_true(&wanted.conditions, ConditionType::Stalled),
         data_lost: wanted.data_loss.is_some(),
         deletion_held: conditions::is_true(&wanted.conditions, ConditionType::DeletionHeld),

@@ -99,6 +99,9 @@ pub async fn kafka(context: &Context, input: &mut ClusterInput, certs: &ClusterC
     if let Some(access) = KafkaAccess::open(&*context.connections, input, certs, &mut last.client) {
         let kafka = kafka::or_last_complete(access.observe(context.now()).await, last.kafka.as_ref());
         input.snapshot.replication_factors = changed_replication_factors(context, &input.cluster, &kafka);
+        if kafka.partitions.is_some() || kafka.quorum.is_some() {
+            last.answered_at = Some(kafka.at);
+        }
         input.snapshot.kafka = Some(kafka);
     } else {
         last.client = None;
