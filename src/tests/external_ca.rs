@@ -2,34 +2,15 @@
 //! applies changes, and continues with the last known CA if the Secret is missing. Certificates from the CA's own
 //! issuer are not accepted.
 
+use super::simulation::user_secrets::{DAY, new_ca};
 use super::simulation::{CLUSTER, Simulation, clock, on_one_thread, secrets};
-use crate::pki::{self, AuthorityRequest, CertificateAuthority, KeyAlgorithm};
+use crate::pki::{self, CertificateAuthority};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-const DAY: i64 = 86_400;
-
 fn authority(name: &str) -> CertificateAuthority {
-    let request = AuthorityRequest {
-        common_name: name.into(),
-        organisation: Some("Example".into()),
-        algorithm: KeyAlgorithm::EcdsaP256,
-        lifetime: Duration::from_hours(24 * 1_000),
-    };
-    CertificateAuthority::generate(&request, clock::now()).unwrap()
-}
-
-/// Stores a CA in the Secret as cert-manager does.
-fn give(simulation: &Simulation, secret: &str, authority: &CertificateAuthority, root: &CertificateAuthority) {
-    let data = json!({
-        "tls.crt": secrets::encoded(authority.cert_pem()),
-        "tls.key": secrets::encoded(authority.key_pem().expose()),
-        "ca.crt": secrets::encoded(root.cert_pem()),
-    });
-    let object =
-        json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": secret, "namespace": "kafka"}, "data": data});
-    simulation.put("secrets", secret, object);
+    new_ca(name, 1_000)
 }
 
 fn texts(simulation: &Simulation, secret: &str) -> BTreeMap<String, String> {
@@ -66,8 +47,8 @@ async fn given() -> (Simulation, CertificateAuthority) {
     assert!(simulation.get("statefulsets", "orders-brokers-100").is_none());
 
     let root = authority("root");
-    give(&simulation, "for-nodes", &authority("nodes"), &root);
-    give(&simulation, "for-clients", &authority("clients"), &root);
+    simulation.put_ca("for-nodes", &authority("nodes"), &root);
+    simulation.put_ca("for-clients", &authority("clients"), &root);
     simulation.settle().await.unwrap();
     (simulation, root)
 }
@@ -109,7 +90,7 @@ fn changes_of_an_external_ca_are_applied() {
         let key = texts(&simulation, "orders-clients-ca")["ca.key"].clone();
         let known = CertificateAuthority::from_pem(&texts(&simulation, "orders-clients-ca")["ca.crt"], &key).unwrap();
         let renewed = known.renewed(Duration::from_hours(24 * 2_000), clock::now()).unwrap();
-        give(&simulation, "for-clients", &renewed, &root);
+        simulation.put_ca("for-clients", &renewed, &root);
         Simulation::pass_time(DAY);
         simulation.settle().await.unwrap();
         let stored = texts(&simulation, "orders-clients-ca");
@@ -117,7 +98,7 @@ fn changes_of_an_external_ca_are_applied() {
         assert!(!stored.contains_key("former.crt"));
 
         // Another key: both CAs are trusted for the overlap.
-        give(&simulation, "for-clients", &authority("newer"), &root);
+        simulation.put_ca("for-clients", &authority("newer"), &root);
         Simulation::pass_time(DAY);
         simulation.settle().await.unwrap();
         let stored = texts(&simulation, "orders-clients-ca");
@@ -159,8 +140,7 @@ fn a_missing_external_ca_is_reported_and_changes_nothing() {
         assert_eq!(simulation.taken().len(), 0);
 
         let key = &before["ca.key"];
-        give(
-            &simulation,
+        simulation.put_ca(
             "for-nodes",
             &CertificateAuthority::from_pem(&before["ca.crt"], key).unwrap(),
             &root,
@@ -242,8 +222,8 @@ fn a_new_cluster_gets_no_cas_of_which_one_has_signed_the_other() {
                 _ => (middle, below(&upper), upper),
             };
 
-            give(&simulation, "for-nodes", &nodes, &nodes);
-            give(&simulation, "for-clients", &clients, &issuer);
+            simulation.put_ca("for-nodes", &nodes, &nodes);
+            simulation.put_ca("for-clients", &clients, &issuer);
             simulation.create();
             simulation.edit(CLUSTER.0, CLUSTER.1, |resource| {
                 resource["spec"]["security"]["tls"] = json!({
@@ -274,7 +254,7 @@ fn a_stacked_ca_replaces_no_other_and_one_that_is_in_use_is_reported() {
         let before = texts(&simulation, "orders-clients-ca");
         let stacked = below(&of_nodes);
 
-        give(&simulation, "for-clients", &stacked, &of_nodes);
+        simulation.put_ca("for-clients", &stacked, &of_nodes);
         let notes = simulation.plan(simulation.file()).await.notes.join("\n");
         assert!(
             notes.contains("isn't independent") && !notes.contains("would be replaced"),
@@ -301,7 +281,7 @@ fn a_stacked_ca_replaces_no_other_and_one_that_is_in_use_is_reported() {
                 .await
         );
 
-        give(&simulation, "for-clients", &authority("independent"), &root);
+        simulation.put_ca("for-clients", &authority("independent"), &root);
         for _ in 0..6 {
             Simulation::pass_time(8 * DAY);
             crate::tests::incidents::ticks(&mut simulation, 70).await;
@@ -378,7 +358,7 @@ fn an_external_ca_gets_a_warning_a_month_before_its_end_and_is_renewed_on_reques
                 .contains("Secret old-cluster-ca-cert is created")
         );
 
-        give(&simulation, "for-nodes", &ending, &ending);
+        simulation.put_ca("for-nodes", &ending, &ending);
         Simulation::pass_time(600);
         assert!(simulation.until(|simulation| reason(simulation) == "CaExpiring").await);
 

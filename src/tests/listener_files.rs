@@ -2,6 +2,7 @@
 //! controllers. A new certificate restarts nothing. A Secret that was deleted changes nothing, and an unusable
 //! certificate is rejected.
 
+use super::simulation::user_secrets::hosts_of;
 use super::simulation::{CLUSTER, Simulation, clock, on_one_thread, secrets};
 use crate::pki::inspect;
 use base64::Engine;
@@ -100,7 +101,7 @@ fn a_new_keytab_restarts_only_brokers_and_a_deleted_one_changes_nothing() {
 }
 
 fn self_signed() -> (String, String) {
-    let made = rcgen::generate_simple_self_signed(vec!["kafka.example.com".to_owned()]).unwrap();
+    let made = rcgen::generate_simple_self_signed(["scram", "edge", "other"].map(hosts_of).concat()).unwrap();
     (made.cert.pem(), made.signing_key.serialize_pem())
 }
 

@@ -10,6 +10,8 @@ use super::request::Key;
 use super::{clock, end_state, kube_controllers, secrets};
 use crate::cli::yaml;
 use crate::k8s::limits::MemoryLimit;
+use crate::overview::entry::{Entry, Kind};
+use crate::overview::snapshot::{Observed, Overview};
 use serde_json::{Value, json};
 use std::sync::Arc;
 
@@ -423,6 +425,13 @@ impl Simulation {
             .find(|condition| condition["type"] == kind)
             .cloned()
             .unwrap_or_default()
+    }
+
+    /// What the command `status` shows of the cluster.
+    pub fn overview(&self) -> Entry {
+        let resource = serde_json::from_value(self.get(CLUSTER.0, CLUSTER.1).unwrap()).unwrap();
+        let observed = Observed::parse(Kind::ProductionKafka, resource);
+        Overview::of(&[observed], clock::now()).items.remove(0)
     }
 
     fn observes_canary(&self) -> bool {

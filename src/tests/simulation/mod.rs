@@ -31,6 +31,7 @@ pub mod secrets;
 mod server_side_apply;
 pub mod settings;
 mod stored;
+pub mod user_secrets;
 
 use futures::future::LocalBoxFuture;
 use std::ops::RangeInclusive;
@@ -40,7 +41,7 @@ pub use apiserver::{Apiserver, State};
 pub use driver::{CLUSTER, Simulation};
 pub use faults::Fault;
 pub use invariants::Actor;
-pub use kafka::{Kafka, KafkaState, metadata_claim, node_id};
+pub use kafka::{Kafka, KafkaState, metadata_claim, node_id, served_file};
 pub use request::Key;
 pub use rights::Rights;
 

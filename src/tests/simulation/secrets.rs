@@ -75,6 +75,12 @@ thread_local! {
     /// A cache by PEM text: every step reads the certificates, and they rarely change.
     static READ: RefCell<HashMap<[String; 2], Arc<Credentials>>> = RefCell::default();
     static SERIALS: RefCell<HashMap<String, Option<String>>> = RefCell::default();
+    static ENDS: RefCell<HashMap<String, jiff::Timestamp>> = RefCell::default();
+}
+
+/// When a certificate expires that a pod has mounted.
+pub fn end_of(serial: &str) -> jiff::Timestamp {
+    ENDS.with_borrow(|ends| ends[serial])
 }
 
 /// Serial number of a certificate in a Secret's data.
@@ -85,7 +91,10 @@ fn serial_of(encoded: &Value) -> Option<String> {
             return known.clone();
         }
 
-        let serial = pki::inspect(&decoded(encoded)).ok().map(|leaf| leaf.serial_hex);
+        let leaf = pki::inspect(&decoded(encoded)).ok();
+        ENDS.with_borrow_mut(|ends| ends.extend(leaf.iter().map(|leaf| (leaf.serial_hex.clone(), leaf.not_after))));
+
+        let serial = leaf.map(|leaf| leaf.serial_hex);
         serials.insert(text.to_owned(), serial.clone());
         serial
     })
