@@ -36,6 +36,7 @@ impl World {
     }
 
     pub async fn end(&mut self) -> Result<(), String> {
+        super::certificates::renew(self);
         self.settle().await?;
 
         for attempt in 0.. {
@@ -197,7 +198,9 @@ impl World {
             }
         }
 
-        self.status()["nextAction"] == "nothing to do" && self.unready().is_none()
+        let certificates = self.simulation.condition(CLUSTER.0, CLUSTER.1, "CertificatesValid");
+        let is_replacing_ca = certificates["message"].to_string().contains("is being replaced");
+        self.status()["nextAction"] == "nothing to do" && self.unready().is_none() && !is_replacing_ca
     }
 
     fn unready(&self) -> Option<String> {

@@ -46,6 +46,7 @@ pub enum Event {
     Capacity(super::capacity::CapacityEvent),
     Tiered(super::tiered_storage::TieredEvent),
     Team(super::teams::TeamEvent),
+    Certificate(super::certificates::CertificateEvent),
     Trouble(Trouble),
     /// The resource is deleted and created again.
     Recreate(Restore),

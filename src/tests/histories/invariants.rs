@@ -3,6 +3,7 @@
 
 use super::access::Access;
 use super::addresses;
+use super::witness::Witness;
 use super::world::RECORD_OF_USERS;
 use crate::render::labels::{BROKER, REVISION};
 use crate::tests::simulation::{
@@ -41,6 +42,7 @@ pub struct Checker {
     /// Images that don't start, with the first node that had each and the tick at which it failed.
     failed: BTreeMap<String, (i32, usize)>,
     access: Access,
+    witness: Witness,
     tick: usize,
     /// The last tick in which the operator couldn't see or change everything.
     disturbed: usize,
@@ -119,7 +121,8 @@ impl Checker {
         drop(kafka);
 
         self.check(&simulation.api, &simulation.kafka);
-        self.violation.take().or(general).or(status).map_or(Ok(()), Err)
+        self.violation.take().or(general).or(status).map_or(Ok(()), Err)?;
+        self.witness.after_tick(simulation)
     }
 
     pub fn at_the_end(&self, simulation: &Simulation) -> Result<(), String> {

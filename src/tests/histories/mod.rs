@@ -9,6 +9,7 @@ mod access;
 pub mod addresses;
 mod backup;
 mod capacity;
+mod certificates;
 mod connect;
 mod ending;
 mod events;
@@ -18,6 +19,7 @@ pub mod records;
 mod teams;
 mod themes;
 mod tiered_storage;
+mod witness;
 mod world;
 
 use super::simulation::on_one_thread;

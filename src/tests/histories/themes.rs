@@ -51,6 +51,8 @@ pub fn history(number: u64) -> History {
         17
     } else if number % 7 == 6 {
         14
+    } else if number % 11 == 6 {
+        18
     } else {
         number % 12
     };
@@ -103,6 +105,7 @@ pub fn history(number: u64) -> History {
             1 => trouble(select(vec![Trouble::RestartOperator, Trouble::KafkaUnreachable])),
         ]
         .boxed(),
+        18 => mostly(expiring_certificates()),
         _ => everything(),
     };
 
@@ -344,6 +347,14 @@ fn certificates() -> Events {
         2 => trouble(Just(Trouble::DenyBrokerEvictions)),
         1 => edits("security/tls/caSecretAlias", [json!("old-cluster-ca-cert"), json!("other-ca")]),
         1 => one_of(&[Event::Request("renew-certificates"), Event::Request("renew-node-certificates")]),
+    ]
+    .boxed()
+}
+
+fn expiring_certificates() -> Events {
+    prop_oneof![
+        5 => super::certificates::events().prop_map(Event::Certificate),
+        1 => select(vec![10, 30, 90]).prop_map(Event::PassDays),
     ]
     .boxed()
 }

@@ -228,6 +228,7 @@ impl World {
             Event::Capacity(event) => super::capacity::happen(self, event),
             Event::Tiered(event) => super::tiered_storage::happen(self, *event),
             Event::Team(event) => super::teams::happen(&self.simulation, *event),
+            Event::Certificate(event) => super::certificates::happen(self, *event).await?,
             Event::Trouble(trouble) => self.trouble(trouble).await?,
             Event::Recreate(restore) => self.recreate(*restore).await?,
             Event::LoseVolume(number) => {

@@ -44,6 +44,12 @@ fn authority(state: &State, name: &str) -> Option<CertificateAuthority> {
     CertificateAuthority::from_pem(texts.get("ca.crt")?, texts.get("ca.key")?).ok()
 }
 
+/// When the cluster CA expires that signs.
+pub fn end_of_cluster_ca(state: &State) -> Option<jiff::Timestamp> {
+    let secret = state.get(&Key::new("secrets", "orders-cluster-ca"))?;
+    Some(end_of(&serial_of(&secret["data"]["ca.crt"])?))
+}
+
 /// Serial number of the certificate in a node's Secret.
 pub fn serial(secret: &Value) -> Option<String> {
     serial_of(&secret["data"]["node.pem"])
