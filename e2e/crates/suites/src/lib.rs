@@ -6,3 +6,4 @@ pub mod ledger;
 pub mod plan;
 pub mod results;
 pub mod suites;
+pub mod witness;

@@ -325,7 +325,8 @@ suites:
       plugin/commands.rs, quorum/fixture.rs, rolling_updates]
     sources: [.cargo, Cargo.lock, Cargo.toml, rust-toolchain.toml, src/agent, src/api, src/controller, src/k8s,
       src/kafka, src/lib.rs, src/main.rs, src/model, src/pki, src/planner, src/render, src/unsafe_recovery,
-      e2e/crates/local-cluster, e2e/crates/suites/Cargo.toml, e2e/crates/suites/src/harness, e2e/crates/suites/src/ledger]
+      e2e/crates/local-cluster, e2e/crates/suites/Cargo.toml, e2e/crates/suites/src/harness, e2e/crates/suites/src/ledger,
+      e2e/crates/suites/src/witness, e2e/programs/ledger/Witness.java]
 
   traffic:
     minutes: 3

@@ -12,8 +12,9 @@ pub mod setup;
 
 use crate::harness::suite::Suite;
 use crate::harness::{Context, Report, resources};
+use crate::witness::Witness;
 use anyhow::Result;
-use fixture::NAMESPACE;
+use fixture::{CLUSTER, NAMESPACE};
 use local_cluster::versions::DEFAULT_KAFKA;
 use setup::start;
 
@@ -33,10 +34,14 @@ fn run(context: &Context) -> Result<Report> {
     resources::clean(context, NAMESPACE)?;
     let up = report.setup("one controller and three brokers are Ready", || start(context));
     if up {
+        let witness = Witness::new(context);
+        report.setup("the witness writes and reads", || witness.watch(NAMESPACE, CLUSTER));
+
         renewal::run(context, &mut report);
         foreign_certificates::run(context, &mut report);
         ca_rotation::run(context, &mut report);
         cert_manager::run(context, &mut report);
+        witness.judge(&mut report);
     }
     resources::end(context, NAMESPACE, report)
 }

@@ -15,9 +15,10 @@ use super::incidents::power_cuts;
 use crate::harness::suite::Suite;
 use crate::harness::{Context, Report, resources};
 use crate::ledger::{Ledger, Load};
+use crate::witness::{Expectation, Expected, Witness};
 use anyhow::{Context as _, Result, ensure};
 use faults::{Faults, Roles};
-use history::Event;
+use history::{Event, Step};
 use local_cluster::versions::DEFAULT_KAFKA;
 use std::time::{Duration, Instant};
 
@@ -56,42 +57,80 @@ fn run(context: &Context) -> Result<Report> {
 
     let seed = setting("CHAOS_SEED", 1)?;
     let time = Duration::from_mins(setting("CHAOS_MINUTES", 10)?);
-    if seed >= FIRST_SEED_WITH_BOTH_ROLES {
-        play_for(context, Roles::Both, seed, time, &mut report)?;
-    } else {
-        play_for(context, Roles::Separate, seed, time / 2, &mut report)?;
+
+    let witness = Witness::new(context);
+    for round in rounds(seed, time) {
         if report.failed.is_empty() {
-            play_for(
-                context,
-                Roles::Both,
-                FIRST_SEED_WITH_BOTH_ROLES + seed,
-                time / 2,
-                &mut report,
-            )?;
+            play_round(context, &witness, round, &mut report)?;
         }
     }
+
+    witness.judge(&mut report);
     resources::end(context, NAMESPACE, report)
 }
 
-fn play_for(context: &Context, roles: Roles, first_seed: u64, time: Duration, report: &mut Report) -> Result<()> {
-    let deadline = Instant::now() + time;
-    let cluster = match roles {
+/// The histories that share a cluster.
+#[derive(Clone, Copy)]
+struct Round {
+    roles: Roles,
+    first_seed: u64,
+    time: Duration,
+}
+
+fn rounds(first_seed: u64, time: Duration) -> Vec<Round> {
+    let round = |roles, first_seed, time| Round {
+        roles,
+        first_seed,
+        time,
+    };
+
+    if first_seed >= FIRST_SEED_WITH_BOTH_ROLES {
+        return vec![round(Roles::Both, first_seed, time)];
+    }
+    vec![
+        round(Roles::Separate, first_seed, time / 2),
+        round(Roles::Both, FIRST_SEED_WITH_BOTH_ROLES + first_seed, time / 2),
+    ]
+}
+
+fn play_round<'a>(context: &'a Context, witness: &Witness<'a>, round: Round, report: &mut Report) -> Result<()> {
+    let roles = round.roles;
+    let deadline = Instant::now() + round.time;
+    let mut cluster = match roles {
         Roles::Separate => TestCluster::start(context, 3, &["1Gi", "1Gi"])?,
         Roles::Both => TestCluster::start_with_both_roles(context, &["1Gi", "1Gi"])?,
     };
+    cluster.watch(witness)?;
+
     cluster.create_topic(ARCHIVE, &["100:101:102,101:102:100,102:100:101"; 4].join(","), 2)?;
     cluster.create_topic(UNREPLICATED, "100,101,102,100,101,102", 1)?;
     cluster.write(ARCHIVE, ARCHIVE_RECORDS)?;
     faults::set_capacity(&cluster, roles, true)?;
     let pipelines = Pipelines::start(&cluster)?;
 
-    for seed in first_seed.. {
+    for seed in round.first_seed.. {
         let has_passed = report.prerequisite(&format!("history {seed}"), || play(&cluster, roles, &pipelines, seed));
         if !has_passed || Instant::now() > deadline {
             break;
         }
     }
-    Ok(())
+    witness.leave()
+}
+
+/// What the events may do to other topics, and to the operator.
+fn expect_disagreements<'a>(witness: &Witness<'a>, steps: &[Step]) -> Vec<Expectation<'a>> {
+    let why = "each partition of the unreplicated topic is offline with its broker";
+    let mut expectations = vec![witness.expect(Expected::OtherPartitionsUnavailable, why)];
+
+    for step in steps {
+        expectations.push(match step.event {
+            Event::LoseVolume { .. } => witness.expect(Expected::OtherRecordsLost, "a volume has unreplicated records"),
+            Event::PowerCut { .. } => witness.expect(Expected::OtherRecordsLost, "disks lose the ends of their logs"),
+            Event::KillOperator => witness.expect(Expected::OperatorDown, "the operator is killed"),
+            _ => continue,
+        });
+    }
+    expectations
 }
 
 fn play(cluster: &TestCluster<'_>, roles: Roles, pipelines: &Pipelines<'_, '_>, seed: u64) -> Result<()> {
@@ -106,6 +145,8 @@ fn play(cluster: &TestCluster<'_>, roles: Roles, pipelines: &Pipelines<'_, '_>, 
     cluster.throttle("2Mi")?;
 
     let steps = history::generate(seed);
+    let _expected = expect_disagreements(&cluster.witness, &steps);
+
     let mut faults = Faults::new(cluster, roles, &ledger);
     for step in &steps {
         match faults.inject(step.event) {

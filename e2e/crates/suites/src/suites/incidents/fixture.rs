@@ -4,6 +4,7 @@ use crate::harness::kafka_tools::Admin;
 use crate::harness::objects::Cluster;
 use crate::harness::plugin::Plugin;
 use crate::harness::{Context, Processes, resources};
+use crate::witness::Witness;
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -18,6 +19,8 @@ pub struct TestCluster<'a> {
     pub context: &'a Context,
     pub admin: Admin<'a>,
     pub plugin: Plugin<'a>,
+    /// It watches nothing until [`TestCluster::watch`] is called.
+    pub witness: Witness<'a>,
 }
 
 pub fn pod(broker: i32) -> String {
@@ -99,7 +102,27 @@ impl<'a> TestCluster<'a> {
         let mut admin = Admin::start(context, NAMESPACE, CLUSTER, &pod(100))?;
         admin.set_bootstrap(BROKERS.map(address).join(","));
         let plugin = Plugin::install(context, NAMESPACE)?;
-        Ok(Self { context, admin, plugin })
+        Ok(Self {
+            context,
+            admin,
+            plugin,
+            witness: Witness::new(context),
+        })
+    }
+
+    /// Lets the suite's witness watch this cluster, unless it does already.
+    pub fn watch(&mut self, witness: &Witness<'a>) -> Result<()> {
+        self.witness = witness.clone();
+        witness.watch(NAMESPACE, CLUSTER)
+    }
+
+    /// Replaces this cluster by the one that `start` creates. The witness moves to it.
+    pub fn replace(&mut self, start: impl FnOnce(&'a Context) -> Result<Self>) -> Result<()> {
+        let witness = self.witness.clone();
+        witness.leave()?;
+
+        *self = start(self.context)?;
+        self.watch(&witness)
     }
 
     pub fn kubectl(&self, words: &[&str]) -> Result<String> {

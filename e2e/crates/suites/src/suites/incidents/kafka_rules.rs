@@ -2,6 +2,7 @@
 
 use super::fixture::{BROKERS, TIMEOUT, TestCluster, address, pod};
 use crate::harness::Processes;
+use crate::witness::Expected;
 use anyhow::{Context as _, Result, ensure};
 use local_cluster::build::ledger;
 use local_cluster::paths;
@@ -12,6 +13,14 @@ const JAR: &str = "/tmp/ledger.jar";
 const TOPIC: &str = "rules";
 
 pub fn agree(cluster: &mut TestCluster<'_>) -> Result<()> {
+    let _unavailable = cluster.witness.expect(
+        Expected::OtherPartitionsUnavailable,
+        "the table stops both replicas of rules-0",
+    );
+    let _lost = cluster
+        .witness
+        .expect(Expected::OtherRecordsLost, "the table erases the records of rules-0");
+
     let table = std::fs::read_to_string(paths::repository().join("e2e/inputs/kafka-rules.txt"))?;
     cluster.admin.put(&ledger::jar()?.to_string_lossy(), JAR)?;
     // The table leaves this broker alone.

@@ -1,6 +1,7 @@
 //! The last leader of a partition comes back with fewer records than its followers have.
 
 use super::fixture::{TIMEOUT, TestCluster};
+use crate::witness::Expected;
 use anyhow::{Result, ensure};
 use std::thread::sleep;
 use std::time::Duration;
@@ -32,6 +33,11 @@ pub(super) fn follow_status(cluster: &TestCluster<'_>) -> Result<()> {
 }
 
 pub fn empty_last_leader(cluster: &mut TestCluster<'_>) -> Result<()> {
+    let _lost = cluster.witness.expect(
+        Expected::OtherRecordsLost,
+        "only an unclean election replaces the empty leader",
+    );
+
     cluster.create_topic("payments", "100:101:102", 2)?;
     cluster.write("payments", 500)?;
 
@@ -51,6 +57,15 @@ pub fn empty_last_leader(cluster: &mut TestCluster<'_>) -> Result<()> {
 }
 
 pub fn older_snapshot(cluster: &mut TestCluster<'_>) -> Result<()> {
+    let _unavailable = cluster.witness.expect(
+        Expected::OtherPartitionsUnavailable,
+        "both replicas of ledger-0 are stopped",
+    );
+    let _lost = cluster.witness.expect(
+        Expected::OtherRecordsLost,
+        "the snapshot is missing records of ledger-0",
+    );
+
     cluster.create_topic("ledger", "100:101", 1)?;
     cluster.write("ledger", 400)?;
     let mut leader = cluster.process(100)?;
@@ -85,6 +100,14 @@ pub fn older_snapshot(cluster: &mut TestCluster<'_>) -> Result<()> {
 }
 
 pub fn one_of_two(cluster: &mut TestCluster<'_>) -> Result<()> {
+    let _unavailable = cluster.witness.expect(
+        Expected::OtherPartitionsUnavailable,
+        "both replicas of three topics are stopped",
+    );
+    let _lost = cluster
+        .witness
+        .expect(Expected::OtherRecordsLost, "their last leader loses a volume");
+
     let topics = ["left", "middle", "right"];
     for topic in topics {
         cluster.create_topic(topic, "100:101", 1)?;
@@ -113,6 +136,13 @@ pub fn one_of_two(cluster: &mut TestCluster<'_>) -> Result<()> {
 }
 
 pub fn two_losses(cluster: &mut TestCluster<'_>) -> Result<()> {
+    let _unavailable = cluster
+        .witness
+        .expect(Expected::OtherPartitionsUnavailable, "two topics have only one replica");
+    let _lost = cluster
+        .witness
+        .expect(Expected::OtherRecordsLost, "those replicas lose their volumes");
+
     for (topic, broker) in [("first", 101), ("second", 102)] {
         cluster.create_topic(topic, &broker.to_string(), 1)?;
         cluster.write(topic, 100)?;

@@ -17,6 +17,7 @@ mod volume_status;
 
 use crate::harness::suite::Suite;
 use crate::harness::{Context, Report, resources};
+use crate::witness::Witness;
 use anyhow::Result;
 use fixture::{NAMESPACE, TestCluster};
 use local_cluster::versions::DEFAULT_KAFKA;
@@ -201,16 +202,21 @@ fn run(context: &Context, tests: &[(&str, Test)], start: fn(&Context) -> Result<
         return Ok(report);
     }
 
+    let witness = Witness::new(context);
+    let start_anew = || witness.leave().and_then(|()| start(context));
+
     let mut healthy = None;
     for (name, test) in tests {
         report.test(name, || {
-            let mut cluster = healthy.take().map_or_else(|| start(context), Ok)?;
+            let mut cluster = healthy.take().map_or_else(start_anew, Ok)?;
+            cluster.watch(&witness)?;
             test(&mut cluster)?;
             healthy = Some(cluster);
             Ok(())
         });
     }
 
+    witness.judge(&mut report);
     drop(healthy);
     resources::end(context, NAMESPACE, report)
 }

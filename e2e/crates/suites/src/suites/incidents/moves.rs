@@ -1,6 +1,6 @@
 //! Replica moves that take long enough for something else to happen.
 
-use super::fixture::{TIMEOUT, TestCluster};
+use super::fixture::{NAMESPACE, TIMEOUT, TestCluster};
 use anyhow::{Result, ensure};
 use serde_json::json;
 use std::thread::sleep;
@@ -67,6 +67,7 @@ pub fn lower_replication_factor(cluster: &mut TestCluster<'_>) -> Result<()> {
     cluster.write("kept", 100)?;
     // The first group creates `__consumer_offsets`.
     cluster.expect_records("kept", 100)?;
+    cluster.witness.client(NAMESPACE)?.set_replication_factor(2)?;
 
     cluster.edit(&json!({
         "nodePools/1/replicas": 2,

@@ -4,6 +4,7 @@ use super::fixture::{BROKERS, CLUSTER, NAMESPACE, TIMEOUT, TestCluster, address,
 use super::lost_volumes::follow_status;
 use crate::harness::{Processes, install};
 use crate::ledger::{Ledger, Load};
+use crate::witness::Expected;
 use anyhow::{Result, ensure};
 use local_cluster::build::ledger;
 use std::collections::BTreeSet;
@@ -98,6 +99,13 @@ pub fn all_return(cluster: &mut TestCluster<'_>) -> Result<()> {
 
 /// No disk has the newest records, and no operator has seen them.
 pub fn without_operator(cluster: &mut TestCluster<'_>) -> Result<()> {
+    let _down = cluster
+        .witness
+        .expect(Expected::OperatorDown, "the operator is stopped during the power cut");
+    let _lost = cluster
+        .witness
+        .expect(Expected::OtherRecordsLost, "no disk has the end of unseen-0");
+
     cluster.create_topic("unseen", "100:101:102", 2)?;
     install::scale(cluster.context, 0)?;
     cluster.write("unseen", 1000)?;
@@ -167,6 +175,13 @@ pub fn write_future_record(cluster: &TestCluster<'_>, topic: &str) -> Result<()>
 }
 
 pub fn timestamps_out_of_order(cluster: &mut TestCluster<'_>) -> Result<()> {
+    let _unavailable = cluster
+        .witness
+        .expect(Expected::OtherPartitionsUnavailable, "dated-0 waits for an election");
+    let _lost = cluster
+        .witness
+        .expect(Expected::OtherRecordsLost, "its last leader loses its volumes");
+
     cluster.create_topic("dated", "100:101:102", 2)?;
     write_future_record(cluster, "dated")?;
 
@@ -256,7 +271,7 @@ pub fn under_load(cluster: &mut TestCluster<'_>) -> Result<()> {
 }
 
 pub fn both_roles(cluster: &mut TestCluster<'_>) -> Result<()> {
-    *cluster = TestCluster::start_with_both_roles(cluster.context, &["1Gi", "1Gi"])?;
+    cluster.replace(|context| TestCluster::start_with_both_roles(context, &["1Gi", "1Gi"]))?;
 
     cluster.create_topic("shared", THREE_PARTITIONS, 2)?;
     cluster.write("shared", 3000)?;

@@ -1,11 +1,13 @@
 //! Brokers that fail, and the restarts that repair them.
 
 use super::fixture::{NAMESPACE, TestCluster, pod};
+use crate::witness::Expected;
 use anyhow::{Result, ensure};
 use serde_json::json;
 
 pub fn two_failed_volumes(cluster: &mut TestCluster<'_>) -> Result<()> {
-    // A new cluster, because the two brokers must share no partition.
+    // A new cluster, because the two brokers must share no partition. The witness's would be one, so it joins later.
+    cluster.witness.leave()?;
     *cluster = TestCluster::start(cluster.context, 3, &["1Gi", "1Gi"])?;
     cluster.create_topic("spread", "100:101,100:101,100:102,100:102", 1)?;
     cluster.write("spread", 1000)?;
@@ -63,6 +65,11 @@ pub fn crashing_canary(cluster: &mut TestCluster<'_>) -> Result<()> {
 }
 
 pub fn halt_beside_failed_volume(cluster: &mut TestCluster<'_>) -> Result<()> {
+    let _unavailable = cluster.witness.expect(
+        Expected::OtherPartitionsUnavailable,
+        "the failed volume may have replicas of other topics only",
+    );
+
     cluster.create_topic("shared", &["100:101:102"; 6].join(","), 2)?;
     cluster.write("shared", 1000)?;
 

@@ -1,6 +1,7 @@
 //! A broker that has the only copy of its records.
 
 use super::fixture::{CLUSTER, NAMESPACE, TIMEOUT, TestCluster, broker_pool, pod};
+use crate::witness::Expected;
 use anyhow::{Result, ensure};
 use serde_json::json;
 use std::time::Duration;
@@ -78,6 +79,11 @@ pub fn unequal_volumes(cluster: &mut TestCluster<'_>) -> Result<()> {
 }
 
 pub fn heap_dump(cluster: &mut TestCluster<'_>) -> Result<()> {
+    let _expected = cluster.witness.expect(
+        Expected::Outage,
+        "the spec lets the only broker restart, and heap dumps slow its start",
+    );
+
     // This option writes to the same place as the one for an `OutOfMemoryError`, and a small metaspace triggers it.
     let options = [
         "-XX:TieredStopAtLevel=1",

@@ -52,7 +52,7 @@ pub fn shared_file_system(cluster: &mut TestCluster<'_>) -> Result<()> {
         "nodePools": [resources::pool("controllers", "Controller", 1), brokers],
         "monitoring": {"thresholds": {"diskWarningPercent": 1, "diskCriticalPercent": 2}},
     });
-    *cluster = TestCluster::start_with(cluster.context, 1, &[], &spec)?;
+    cluster.replace(|context| TestCluster::start_with(context, 1, &[], &spec))?;
 
     cluster.in_volume(
         100,

@@ -11,6 +11,7 @@ use super::rolling_updates::fixture::{self, NAMESPACE};
 use super::tour;
 use crate::harness::suite::Suite;
 use crate::harness::{Context, Measurement, Report, resources};
+use crate::witness::Witness;
 use anyhow::Result;
 use local_cluster::versions::DEFAULT_KAFKA;
 use serde_json::{Value, json};
@@ -62,7 +63,7 @@ fn tests(context: &Context, mut report: Report) -> Result<Report> {
         report.test("a restarted broker leads once DNS has its new address", || {
             dns_cache::leads_with_known_address(context)
         });
-        tour::steps(context, &mut report)?;
+        tour::steps(context, &mut report, &Witness::new(context))?;
     }
     tour::end(context, report)
 }

@@ -7,6 +7,7 @@ use super::fixture::{
 use super::pod_history;
 use crate::harness::objects::{Pod, Pvc, Secret};
 use crate::harness::{Context, Report, install, resources};
+use crate::witness;
 use anyhow::{Context as _, Result, ensure};
 use jiff::Timestamp;
 use local_cluster::build::operator::Purpose;
@@ -77,7 +78,11 @@ fn kept(context: &Context) -> Result<Kept> {
     let id = resource(context)?.status.cluster_id;
     kept.insert("the cluster id".into(), id.context("the status has a cluster id")?);
 
-    for secret in context.list::<Secret>(NAMESPACE, &["secrets", "-l", OURS])? {
+    // The witness proves that its own Secret keeps working.
+    let mut secrets: Vec<Secret> = context.list(NAMESPACE, &["secrets", "-l", OURS])?;
+    secrets.retain(|secret| !witness::Client::owns(&secret.metadata.name));
+
+    for secret in secrets {
         let data = secret.data.into_iter();
         // Client settings may change between versions. The credentials are in other keys. The certificate of client
         // listeners is issued again with more names.

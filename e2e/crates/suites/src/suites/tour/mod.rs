@@ -15,6 +15,7 @@ use super::{connect, disaster, mirror};
 use crate::harness::objects::Cluster;
 use crate::harness::suite::Suite;
 use crate::harness::{Context, Report, resources};
+use crate::witness::Witness;
 use anyhow::{Context as _, Result, ensure};
 use application::Application;
 use local_cluster::versions::{DEFAULT_KAFKA, FOURTH_RELEASE, LAST_RELEASE, SECOND_RELEASE, THIRD_RELEASE};
@@ -49,7 +50,7 @@ fn upgrade_from_earlier_releases(context: &Context) -> Result<Report> {
     for release in [SECOND_RELEASE, THIRD_RELEASE, FOURTH_RELEASE] {
         println!("  from {release:.8}:");
         resources::clean(context, NAMESPACE)?;
-        start(context, &mut report, release)?;
+        start(context, &mut report, release, None)?;
     }
     resources::end(context, NAMESPACE, report)
 }
@@ -61,14 +62,17 @@ fn run(context: &Context) -> Result<Report> {
         return Ok(report);
     }
     resources::clean(context, NAMESPACE)?;
-    if start(context, &mut report, LAST_RELEASE)? {
-        steps(context, &mut report)?;
+
+    let witness = Witness::new(context);
+    if start(context, &mut report, LAST_RELEASE, Some(&witness))? {
+        steps(context, &mut report, &witness)?;
     }
+    witness.judge(&mut report);
     end(context, report)
 }
 
 /// The tests for a cluster that is Ready.
-pub(super) fn steps(context: &Context, report: &mut Report) -> Result<()> {
+pub(super) fn steps(context: &Context, report: &mut Report, witness: &Witness<'_>) -> Result<()> {
     let application = Application::start(context)?;
 
     report.test("manifests as people write them take effect without a restart", || {
@@ -112,7 +116,7 @@ pub(super) fn steps(context: &Context, report: &mut Report) -> Result<()> {
 
     report.unless_quick(
         "after hibernation and a restore, the brokers start on PVCs that weren't bound yet",
-        || restore::unbound_claims(context, &application),
+        || restore::unbound_claims(context, &application, witness),
     );
 
     report.test("Debezium copies a table of PostgreSQL into a topic", || {
@@ -141,8 +145,8 @@ pub(super) fn end(context: &Context, report: Report) -> Result<Report> {
     Ok(report)
 }
 
-/// Starts the cluster with the release of this commit, and upgrades the operator.
-fn start(context: &Context, report: &mut Report, release: &str) -> Result<bool> {
+/// Starts the cluster with the release of this commit, and upgrades the operator. A witness starts before the upgrade.
+fn start(context: &Context, report: &mut Report, release: &str, witness: Option<&Witness<'_>>) -> Result<bool> {
     let has_stacked_cas = release == SECOND_RELEASE;
     context.restricted_namespace(NAMESPACE)?;
 
@@ -156,6 +160,10 @@ fn start(context: &Context, report: &mut Report, release: &str) -> Result<bool> 
             rolling_updates::fixture::start_as(context, &manifest(CLUSTER, false)?)
         }
     });
+    if let Some(witness) = witness.filter(|_| is_up) {
+        report.setup("the witness writes and reads", || witness.watch(NAMESPACE, CLUSTER));
+    }
+
     if !is_up || !is_released {
         report.skip(
             "the upgrade from the last release",

@@ -8,13 +8,16 @@ use crate::harness::objects::Pvc;
 use crate::suites::rolling_updates::fixture::{
     CLUSTER, NAMESPACE, ROLLED, change, generation, resource, settled, wait,
 };
+use crate::witness::{Expected, Witness};
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
 const BROKERS: &str = "productionkafka.dev/broker=true";
 const CLASS: &str = "restored";
 
-pub fn unbound_claims(context: &Context, application: &Application<'_>) -> Result<()> {
+pub fn unbound_claims(context: &Context, application: &Application<'_>, witness: &Witness<'_>) -> Result<()> {
+    let _expected = witness.expect(Expected::Outage, "the cluster is hibernated, deleted and restored");
+
     let claims = claims_in_use(context)?;
     change(context, &json!({"maintenance": {"hibernated": true}}))?;
     let stopped = wait(context, "the cluster is hibernated", ROLLED, |resource| {

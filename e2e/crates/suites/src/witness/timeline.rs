@@ -1,0 +1,153 @@
+//! What the witness has experienced, and what people were shown meanwhile. Pure.
+
+use anyhow::{Context as _, Result, bail};
+use serde::Deserialize;
+use std::fmt;
+
+/// A time, in seconds since 1970.
+pub type Second = i64;
+
+pub fn now() -> Second {
+    jiff::Timestamp::now().as_second()
+}
+
+/// The notes about one Kafka cluster. Probes of a listener, and views, are in the order of their time.
+#[derive(Debug, Default)]
+pub struct Timeline {
+    /// `namespace/name`
+    pub cluster: String,
+    pub begun: Second,
+    pub ended: Second,
+    pub probes: Vec<Probe>,
+    pub views: Vec<View>,
+}
+
+/// One write and read through a listener.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Probe {
+    pub begun: Second,
+    pub listener: String,
+    pub outcome: Outcome,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Outcome {
+    Worked,
+    /// It has worked, but a record that was acknowledged earlier is gone.
+    Lost,
+    /// With the client's error.
+    Failed(String),
+}
+
+impl Probe {
+    /// Parses a line of the client's output.
+    pub fn parse(line: &str) -> Result<Self> {
+        let words: Vec<&str> = line.splitn(4, ' ').collect();
+        let [second, listener, rest @ ..] = words.as_slice() else {
+            bail!("the witness has printed {line:?}");
+        };
+
+        let outcome = match rest {
+            ["worked"] => Outcome::Worked,
+            ["lost"] => Outcome::Lost,
+            ["failed", error] => Outcome::Failed((*error).to_owned()),
+            _ => bail!("the witness has printed {line:?}"),
+        };
+
+        Ok(Self {
+            begun: second.parse().with_context(|| format!("parse the time of {line:?}"))?,
+            listener: (*listener).to_owned(),
+            outcome,
+        })
+    }
+}
+
+/// What people see of the cluster at one time.
+#[derive(Clone, Debug)]
+pub struct View {
+    pub time: Second,
+    pub headline: Headline,
+    /// The cluster's row in `kubectl get`.
+    pub columns: String,
+    pub alerts: Vec<Alert>,
+}
+
+impl fmt::Display for View {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let alerts: Vec<String> = self.alerts.iter().map(ToString::to_string).collect();
+        write!(
+            formatter,
+            "status: {}; kubectl get: {}; alerts: [{}]",
+            self.headline,
+            self.columns,
+            alerts.join(", ")
+        )
+    }
+}
+
+/// The first line of `productionkafka status`.
+#[derive(Clone, Debug, Deserialize)]
+pub struct Headline {
+    pub health: Health,
+    pub reason: String,
+    pub message: String,
+    pub runbook: Option<String>,
+}
+
+impl fmt::Display for Headline {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{:?} ({}): {:.240}", self.health, self.reason, self.message)
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+pub enum Health {
+    Critical,
+    Unknown,
+    Warning,
+    Progressing,
+    Paused,
+    Healthy,
+}
+
+/// An alert that is pending or firing.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Alert {
+    pub name: String,
+    /// Whether it is firing, and its severity is critical.
+    pub pages: bool,
+}
+
+impl fmt::Display for Alert {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{}{}", self.name, if self.pages { " (pages)" } else { "" })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_line_of_the_client_is_a_probe() {
+        for (line, outcome) in [
+            ("17 scram worked", Outcome::Worked),
+            ("17 scram lost", Outcome::Lost),
+            ("17 scram failed A: b c", Outcome::Failed("A: b c".to_owned())),
+        ] {
+            let expected = Probe {
+                begun: 17,
+                listener: "scram".to_owned(),
+                outcome,
+            };
+            assert_eq!(Probe::parse(line).unwrap(), expected);
+        }
+    }
+
+    #[test]
+    fn any_other_line_is_an_error() {
+        for line in ["", "17 scram", "now scram worked", "Exception in thread main"] {
+            assert!(Probe::parse(line).is_err(), "{line}");
+        }
+    }
+}
