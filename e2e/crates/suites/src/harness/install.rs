@@ -121,15 +121,19 @@ fn image_mark() -> String {
     format!("podAnnotations: {{e2e/image-built: \"{}\"}}\n", time.as_secs())
 }
 
-/// Value of the operator's first metric whose name and labels end with `ends`.
-pub fn metric(context: &Context, ends: &str) -> Result<Option<u64>> {
+/// All metrics of the operator, as text.
+pub fn metrics(context: &Context) -> Result<String> {
     let pods = pods(context)?;
     let pod = pods.first().context("the operator's pod")?;
     let name = &pod.metadata.name;
 
     let path = format!("/api/v1/namespaces/{NAMESPACE}/pods/{name}:8080/proxy/metrics");
-    let text = context.kubectl(&["get", "--raw", &path])?;
-    let value = text
+    context.kubectl(&["get", "--raw", &path])
+}
+
+/// Value of the operator's first metric whose name and labels end with `ends`.
+pub fn metric(context: &Context, ends: &str) -> Result<Option<u64>> {
+    let value = metrics(context)?
         .lines()
         .find_map(|line| line.split_once(ends)?.1.trim().parse().ok());
     Ok(value)

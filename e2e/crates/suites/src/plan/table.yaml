@@ -217,6 +217,13 @@ suites:
     code: [operator_rbac.rs]
     sources: [charts/productionkafka/templates, e2e/crates/suites/src/harness/permissions.rs, docs/security.md]
 
+  own-certificates:
+    minutes: 11
+    estimated: true
+    code: [own_certificates, certificates/fixture.rs]
+    sources: [src/controller/cluster/certificates, src/pki, src/planner/cluster/certificates,
+      src/planner/cluster/listeners/files.rs, e2e/inputs/own-certificates]
+
   platforms:
     minutes: 20
     code: [platforms, networks/mod.rs, tour]

@@ -25,6 +25,7 @@ mod neighbours;
 mod networks;
 mod observability;
 mod operator_rbac;
+mod own_certificates;
 mod platforms;
 mod plugin;
 mod quorum;
@@ -107,6 +108,7 @@ pub const ALL: &[Suite] = &[
     smoke::SUITE,
     access::SUITE,
     certificates::SUITE,
+    own_certificates::SUITE,
     security::SUITE,
     observability::SUITE,
     traffic::SUITE,
