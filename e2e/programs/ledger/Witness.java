@@ -97,7 +97,8 @@ public final class Witness {
             throws ExecutionException, InterruptedException, TimeoutException {
         String value = UUID.randomUUID().toString();
         var record = new ProducerRecord<String, String>(partition.topic(), partition.partition(), null, value);
-        long offset = producer.send(record).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS).offset();
+        long offset =
+                producer.send(record).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS).offset();
 
         // Kafka assigns an offset a second time only after it has lost the first record.
         if (expected.ceilingKey(offset) != null) {
