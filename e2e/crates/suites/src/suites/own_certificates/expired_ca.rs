@@ -55,7 +55,7 @@ impl<'a> ExpiringCa<'a> {
         let outcomes = client.outcomes_since(self.first.end)?;
         ensure!(!outcomes.contains(&Outcome::Lost), "the witness has lost records");
 
-        site.wait_healthy()?;
+        site.wait_recovered()?;
         ensure!(site.pod()?.metadata.uid != former_pod, "the node hasn't restarted");
         Ok(())
     }

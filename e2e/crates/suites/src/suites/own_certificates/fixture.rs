@@ -144,12 +144,21 @@ impl<'a> Site<'a> {
         })
     }
 
-    pub fn wait_healthy(&self) -> Result<()> {
-        self.context.wait_until("the cluster is Healthy", APPLIED, || {
-            let status = self.status()?;
-            let headline = status.lines().next().unwrap_or_default();
+    /// Waits until nothing is left to do, and nothing is `Critical`. A warning may stay, because the node's volume is as
+    /// full as the disk of this computer.
+    pub fn wait_recovered(&self) -> Result<()> {
+        self.context.wait_until("the cluster has recovered", APPLIED, || {
+            let resource = self.resource()?;
+            let is_settled = resource.status.cause.as_deref() == Some("Settled");
+            ensure!(
+                is_settled && resource.holds("CertificatesValid"),
+                "{}",
+                resource.summary()
+            );
 
-            ensure!(headline.contains(": Healthy ("), "{headline}");
+            let status = self.status()?;
+            let headline = status.lines().next().context("status has printed nothing")?;
+            ensure!(!headline.contains(": Critical ("), "{headline}");
             Ok(Some(()))
         })
     }

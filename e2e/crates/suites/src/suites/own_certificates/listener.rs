@@ -71,7 +71,7 @@ impl<'a> OwnListener<'a> {
         let blocked = self.is_blocked(&edit, &host);
         site.apply(INPUT, &json!({}))?;
         blocked?;
-        site.wait_healthy()
+        site.wait_recovered()
     }
 
     fn is_blocked(&self, edit: &Value, host: &str) -> Result<()> {
@@ -123,11 +123,7 @@ impl<'a> OwnListener<'a> {
         self.serve(YEAR)?;
 
         self.site.client()?.wait_until_working()?;
-        self.site.wait_healthy()?;
-
-        let resource = self.site.resource()?;
-        ensure!(resource.holds("CertificatesValid"), "{}", resource.summary());
-        Ok(())
+        self.site.wait_recovered()
     }
 
     /// Three tests share this certificate. The first that runs gives it to the listener.
