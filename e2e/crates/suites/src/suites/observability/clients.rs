@@ -132,7 +132,10 @@ fn full(context: &Context) -> Result<()> {
     let capacity = resource.last_condition("CapacitySufficient");
     let reason = capacity.map(|condition| condition.reason.as_str());
     // Whether the volumes are full also depends on other users of the machine's disk.
-    ensure!(matches!(reason, Some("Sufficient" | "VolumeFull")), "{capacity:?}");
+    ensure!(
+        matches!(reason, Some("Sufficient" | "SharedDisk" | "VolumeFull")),
+        "{capacity:?}"
+    );
     Ok(())
 }
 
