@@ -78,10 +78,7 @@ pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus, now:
         readiness::excuse_first_start(&mut all, status, now);
     }
 
-    let held = status
-        .conditions
-        .iter()
-        .find(|condition| condition.is(ConditionType::DeletionHeld));
+    let held = condition(status, ConditionType::DeletionHeld);
     all.extend(held.map(|held| Diagnosis::new(Health::Warning, &held.kind, &held.message).see(Runbook::Deletion)));
 
     for diagnosis in &mut all {
@@ -96,7 +93,7 @@ pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus, now:
     all
 }
 
-fn condition(status: &ProductionKafkaStatus, kind: ConditionType) -> Option<&Condition> {
+pub(super) fn condition(status: &ProductionKafkaStatus, kind: ConditionType) -> Option<&Condition> {
     status.conditions.iter().find(|condition| condition.is(kind))
 }
 
@@ -120,9 +117,7 @@ fn invalid_certificates(resource: &ProductionKafka, status: &ProductionKafkaStat
 }
 
 fn evicted_pod(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
-    let mut conditions = status.conditions.iter();
-    let evicted = conditions
-        .find(|condition| condition.is(ConditionType::PodEvicted) && condition.status == ConditionStatus::True)?;
+    let evicted = condition(status, ConditionType::PodEvicted).filter(|found| found.status == ConditionStatus::True)?;
     Some(Diagnosis::new(Health::Warning, &evicted.reason, &evicted.message))
 }
 
@@ -246,10 +241,7 @@ fn of_cause(cause: Cause, message: &str) -> Diagnosis {
 
 /// A condition that is false. A more urgent cause, such as an invalid spec, can hide it in `nextAction`.
 fn unmet(status: &ProductionKafkaStatus, kind: ConditionType) -> Option<Diagnosis> {
-    let found = status
-        .conditions
-        .iter()
-        .find(|condition| condition.is(kind) && condition.status == ConditionStatus::False)?;
+    let found = condition(status, kind).filter(|found| found.status == ConditionStatus::False)?;
 
     let health = found
         .reason

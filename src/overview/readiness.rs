@@ -1,5 +1,6 @@
 //! Tells the first start of a cluster from an outage, by the times of its conditions.
 
+use super::cluster_problems::condition;
 use super::entry::{Diagnosis, Health};
 use super::runbook::Runbook;
 use crate::api::{Condition, ConditionStatus, ConditionType, NodePhase, ProductionKafkaStatus};
@@ -28,8 +29,7 @@ fn time_of(condition: &Condition) -> Option<Timestamp> {
 }
 
 fn unready_since(status: &ProductionKafkaStatus) -> Option<Timestamp> {
-    let mut conditions = status.conditions.iter();
-    let ready = conditions.find(|condition| condition.is(ConditionType::Ready))?;
+    let ready = condition(status, ConditionType::Ready)?;
     if ready.status != ConditionStatus::False {
         return None;
     }
