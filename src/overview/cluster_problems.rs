@@ -108,9 +108,11 @@ fn invalid_certificates(resource: &ProductionKafka, status: &ProductionKafkaStat
         return None;
     }
 
+    // The status has no field for the affected listeners, so they are recognised by the operator's own words.
     let is_missing_names =
         |listener: &Listener| diagnosis.message.contains(&certificate_names::subject(&listener.name));
-    if resource.spec.listeners.iter().all(is_missing_names) {
+    let listeners = &resource.spec.listeners;
+    if !listeners.is_empty() && listeners.iter().all(is_missing_names) {
         diagnosis.health = Health::Critical;
     }
     Some(diagnosis)

@@ -3,7 +3,7 @@
 use super::{diagnose, of_cause};
 use crate::api::ProductionKafkaStatus;
 use crate::model::validate::tests::valid_resource;
-use crate::overview::entry::Diagnosis;
+use crate::overview::entry::{Diagnosis, Health};
 use crate::overview::runbook::Runbook;
 use crate::planner::cluster::cause::Cause;
 use serde_json::{Value, json};
@@ -100,4 +100,22 @@ fn the_runbook_of_each_other_problem_covers_it() {
     ] {
         assert_covered(&problem(reason, status));
     }
+}
+
+#[test]
+fn an_expiring_certificate_is_not_critical_in_a_cluster_without_listeners() {
+    let condition = json!({
+        "type": "CertificatesValid",
+        "status": "False",
+        "reason": "Expiring",
+        "message": "",
+        "lastTransitionTime": "2026-12-01T09:30:00Z",
+    });
+    let status = serde_json::from_value(json!({"conditions": [condition]})).unwrap();
+    let mut resource = valid_resource();
+    resource.spec.listeners.clear();
+
+    let all = diagnose(&resource, &status, jiff::Timestamp::MAX);
+    let expiring = all.iter().find(|found| found.reason == "Expiring").unwrap();
+    assert_eq!(expiring.health, Health::Warning);
 }
