@@ -34,7 +34,8 @@ impl Problems {
         Ok(otherwise)
     }
 
-    /// Returns the result, or `before` if Kubernetes rejects the change.
+    /// Returns the result, or `before` if Kubernetes rejects the change. After any other error, the write may have taken
+    /// effect, so `before` may be wrong.
     pub fn or_before<T>(&mut self, result: Result<T, ReconcileError>, before: Option<T>) -> Result<T, ReconcileError> {
         match (result, before) {
             (Err(error), Some(before)) if error.is_rejection() => self.or(Err(error), before),
@@ -102,6 +103,13 @@ mod tests {
         assert_eq!(problems.or(Err(rejected("a")), 0).unwrap(), 0);
         assert_eq!(problems.or(Err(rejected("b")), 0).unwrap(), 0);
         assert!(problems.first().unwrap().to_string().contains("kafka/a"));
+    }
+
+    #[test]
+    fn after_a_timeout_only_a_step_that_is_safe_to_repeat_uses_its_last_result() {
+        assert!(Problems::default().or_before(Err(timeout()), Some(0)).is_err());
+        assert_eq!(Problems::default().or_last(Err(timeout()), Some(0)).unwrap(), 0);
+        assert!(Problems::default().or_last::<i32>(Err(timeout()), None).is_err());
     }
 
     #[test]
