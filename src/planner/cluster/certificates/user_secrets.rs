@@ -6,7 +6,7 @@ use crate::api::{KafkaBackup, KafkaMirror, MirrorAuthenticationType, MirrorRole,
 use crate::model::{ClientAuth, Cluster};
 use crate::pki::expiry::{end_of_chain, end_of_issuers, end_of_trust};
 use crate::pki::{inspect, issuers};
-use crate::planner::cluster::listeners::files::AUTHORITY;
+use crate::planner::cluster::listeners::files::CA_KEY_PREFIX;
 use crate::planner::cluster::snapshot::watched_certificate::{NoticePeriods, WatchedCertificate};
 use crate::render::certificate_file;
 use crate::secret::SecretData;
@@ -160,7 +160,7 @@ pub(crate) fn of_sources(sources: &[CertificateSource], secrets: &UserSecrets) -
 pub(crate) fn of_listeners(cluster: &Cluster, files: &SecretData, secrets: &UserSecrets) -> Vec<WatchedCertificate> {
     let watched = |listener: &str, secret: &String| {
         let chain = files.0.get(&certificate_file(listener))?;
-        let cas = files.0.get(&format!("{AUTHORITY}{listener}"));
+        let cas = files.0.get(&format!("{CA_KEY_PREFIX}{listener}"));
         let ca_end = cas.and_then(|cas| end_of_issuers(cas, &issuers::issuers(chain)));
         let not_after = end_of_chain(chain).into_iter().chain(ca_end).min()?;
 

@@ -30,7 +30,7 @@ const SALT: &str = "salt";
 /// and the operator restarts.
 const MARK: &str = "mark";
 /// Prefix of the keys with the CA of a listener's own certificate.
-pub(crate) const AUTHORITY: &str = "authority-";
+pub(crate) const CA_KEY_PREFIX: &str = "authority-";
 /// Key with the names of the plugin's Secrets that the hash covers.
 const PLUGIN_SECRETS: &str = "plugin-secrets";
 
@@ -265,7 +265,7 @@ fn keep_previous(
     data: &mut BTreeMap<String, String>,
 ) {
     let keys = match source {
-        Source::Certificate(_) => vec![certificate_file(listener), format!("{AUTHORITY}{listener}")],
+        Source::Certificate(_) => vec![certificate_file(listener), format!("{CA_KEY_PREFIX}{listener}")],
         // A broker wouldn't start, so the hash must not restart it.
         Source::PlainUsers(_) | Source::Mounted(..) | Source::Plugin(_) => vec![MARK.to_owned()],
     };
@@ -302,7 +302,7 @@ fn fits(cluster: &Cluster, SecretData(data): &SecretData) -> bool {
 /// Adds what brokers and clients need to know of the files.
 pub fn describe(SecretData(data): &SecretData, addresses: &mut ObservedListeners) {
     let authorities = data.iter().filter_map(|(key, text)| {
-        let listener = key.strip_prefix(AUTHORITY)?;
+        let listener = key.strip_prefix(CA_KEY_PREFIX)?;
         Some((listener.to_owned(), text.clone()))
     });
     let serials = data.iter().filter_map(|(file, text)| {
@@ -320,7 +320,7 @@ fn without_authority(data: &BTreeMap<String, String>) -> BTreeMap<String, ChainI
     let mut by_listener = BTreeMap::new();
     for (file, text) in data {
         if let Some(listener) = file.strip_suffix(CERTIFICATE_SUFFIX)
-            && !data.contains_key(&format!("{AUTHORITY}{listener}"))
+            && !data.contains_key(&format!("{CA_KEY_PREFIX}{listener}"))
         {
             let names = issuers::issuers(text);
             let public_roots = issuers::public_roots(&names);
@@ -351,7 +351,7 @@ impl ListenerFiles {
                 let file = format!("{}\n{}\n", key.trim_end(), chain.trim_end());
                 self.files.insert(certificate_file(listener), file);
                 if !ca.is_empty() {
-                    self.files.insert(format!("{AUTHORITY}{listener}"), ca.to_owned());
+                    self.files.insert(format!("{CA_KEY_PREFIX}{listener}"), ca.to_owned());
                 }
             }
             Source::Mounted(secret, keys) => {
@@ -370,7 +370,7 @@ impl ListenerFiles {
 
     fn finish(mut self, salt: String) -> SecretData {
         // Brokers reload certificates while they run, so those stay out of the hash that restarts them.
-        let is_certificate = |key: &str| key.starts_with(AUTHORITY) || key.ends_with(CERTIFICATE_SUFFIX);
+        let is_certificate = |key: &str| key.starts_with(CA_KEY_PREFIX) || key.ends_with(CERTIFICATE_SUFFIX);
         let read_at_start = self.files.iter().filter(|(key, _)| !is_certificate(key));
         let texts: String = read_at_start.map(|(key, text)| format!("{key} {text}")).collect();
         let mark = render::hash_of(format!("{salt}{texts}{}", self.mounted).as_bytes());
