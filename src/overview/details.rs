@@ -7,6 +7,7 @@ use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt as _;
 use serde::Serialize;
+use std::collections::BTreeSet;
 
 /// All that the terminal, the page and their JSON show.
 #[derive(Serialize)]
@@ -104,11 +105,12 @@ impl FullOverview {
         let listeners = &mut self.details.listeners;
         listeners.retain(|listener| entries.iter().any(|entry| listener.belongs_to(entry)));
 
-        let has_pod = |entry: &Entry, pod: &PodSummary| {
-            entry.namespace == pod.namespace && entry.nodes.iter().any(|node| node.status.pod == pod.name)
-        };
+        let mut used_pods = BTreeSet::new();
+        for entry in entries {
+            used_pods.extend(entry.nodes.iter().map(|node| (&entry.namespace, &node.status.pod)));
+        }
         let pods = &mut self.details.pods;
-        pods.retain(|pod| entries.iter().any(|entry| has_pod(entry, pod)));
+        pods.retain(|pod| used_pods.contains(&(&pod.namespace, &pod.name)));
     }
 }
 
