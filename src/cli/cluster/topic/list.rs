@@ -4,9 +4,11 @@ use crate::cli::cluster::session::{Session, SessionArgs};
 use crate::cli::error::{CommandResult, exit_code};
 use crate::cli::output;
 use crate::cli::terminal::{Cell, Progress, known, plain, table};
+use crate::kafka::internal_topics::belongs_to_cluster;
 use crate::kafka::{KafkaAdmin as _, KafkaClient, KafkaError, PartitionState, TopicPartition};
 use crate::planner::capacity::units::Bytes;
 use serde::Serialize;
+use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Debug, clap::Args)]
@@ -48,7 +50,7 @@ pub async fn run(args: Args) -> CommandResult {
     let kafka = Session::open(&args.session).await?.kafka;
     let mut view = kafka.partitions_without_copies().await?;
     view.partitions
-        .sort_by(|left, right| (&left.topic, left.partition).cmp(&(&right.topic, right.partition)));
+        .sort_by(|left, right| compare_topics(&left.topic, &right.topic).then(left.partition.cmp(&right.partition)));
 
     let mut problems = Vec::new();
     let (items, text) = if args.under_replicated {
@@ -72,6 +74,11 @@ pub async fn run(args: Args) -> CommandResult {
         output::note(format_args!("topic {topic} is left out: {error}"));
     }
     Ok(exit_code(!view.errors.is_empty()))
+}
+
+/// Orders by name, with the topics of Kafka and of the operator last.
+fn compare_topics(left: &str, right: &str) -> Ordering {
+    (belongs_to_cluster(left), left).cmp(&(belongs_to_cluster(right), right))
 }
 
 /// The size of each partition's largest replica. Brokers that don't answer leave theirs unknown, and so does a user
@@ -182,4 +189,20 @@ pub fn broker_ids(ids: &[i32]) -> Cell {
         return plain("none");
     }
     plain(ids.iter().map(i32::to_string).collect::<Vec<_>>().join(","))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::compare_topics;
+
+    #[test]
+    fn the_topics_of_applications_come_first() {
+        let mut topics = ["payments", "__transaction_state", "__consumer_offsets", "audit"];
+        topics.sort_by(|left, right| compare_topics(left, right));
+
+        assert_eq!(
+            topics,
+            ["audit", "payments", "__consumer_offsets", "__transaction_state"]
+        );
+    }
 }
