@@ -56,9 +56,13 @@ fn add_timeline(verdict: &mut Verdict, timeline: &Timeline, excuses: &[Excuse]) 
             experience.add(probe);
         }
 
-        let Some(view) = view_at(&timeline.views, now).filter(|_| experience.is_known(now)) else {
+        if !experience.is_known(now) {
+            continue;
+        }
+        let Some(view) = view_at(&timeline.views, now) else {
             continue;
         };
+
         verdict.observed += 1;
         verdict.failing += i64::from(experience.is_failing());
         experience.forget_loss_once_calm(now, view);

@@ -160,7 +160,7 @@ fn start(context: &Context, report: &mut Report, release: &str, witness: Option<
             rolling_updates::fixture::start_as(context, &manifest(CLUSTER, false)?)
         }
     });
-    if let Some(witness) = witness.filter(|_| is_up) {
+    if is_up && let Some(witness) = witness {
         report.setup("the witness writes and reads", || witness.watch(NAMESPACE, CLUSTER));
     }
 
