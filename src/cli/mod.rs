@@ -10,6 +10,7 @@ pub(crate) mod backup;
 mod capacity;
 mod client_config;
 mod cluster;
+mod cluster_name;
 pub(crate) mod command_reference;
 pub(crate) mod completion;
 mod connector;

@@ -4,6 +4,8 @@
 //! This command only requests the recovery with a single controller, and only with the flag that accepts the data loss.
 //! The operator repeats the checks and does the recovery. This command must not choose the controller by itself.
 
+use super::cluster_name::ClusterName;
+use super::error::CommandError;
 use super::flags::{KubeFlags, OutputFlag};
 use super::output;
 use crate::api::{ConditionType, NodePhase, NodeStatus, ProductionKafka, ProductionKafkaStatus};
@@ -21,8 +23,8 @@ use std::process::ExitCode;
 /// Arguments of `quorum`.
 #[derive(Debug, clap::Args)]
 pub struct Args {
-    /// The ProductionKafka resource.
-    name: String,
+    #[command(flatten)]
+    name: ClusterName,
     #[command(flatten)]
     kube: KubeFlags,
     #[command(flatten)]
@@ -39,6 +41,8 @@ pub struct Args {
 enum QuorumError {
     #[error(transparent)]
     Client(#[from] ClientError),
+    #[error(transparent)]
+    Name(#[from] CommandError),
     #[error("read ProductionKafka {0}")]
     Read(String, #[source] kube::Error),
     #[error("ask for it on ProductionKafka {0}")]
@@ -52,8 +56,9 @@ pub async fn run(args: Args) -> ExitCode {
 }
 
 async fn explain(args: &Args) -> Result<(), QuorumError> {
-    let api: Api<ProductionKafka> = Api::default_namespaced(args.kube.client().await?);
-    let name = &args.name;
+    let client = args.kube.client().await?;
+    let name = &args.name.resolve(&client).await?;
+    let api: Api<ProductionKafka> = Api::default_namespaced(client);
     let resource = api
         .get(name)
         .await

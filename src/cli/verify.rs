@@ -8,6 +8,8 @@ mod readers;
 
 use self::account::{Account, Clients, deployment};
 use self::ask::{MAX_CONCURRENT_REQUESTS, ask};
+use super::cluster_name::ClusterName;
+use super::error::CommandError;
 use super::flags::KubeFlags;
 use super::output;
 use crate::api::{KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka};
@@ -36,8 +38,8 @@ use std::process::ExitCode;
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Exit codes: 0 no control failed; 3 a control failed; 1 an error.")]
 pub struct Args {
-    /// The ProductionKafka resource.
-    name: String,
+    #[command(flatten)]
+    name: ClusterName,
     #[command(flatten)]
     kube: KubeFlags,
     /// The operator's account, as namespace:name.
@@ -62,20 +64,27 @@ enum Output {
 enum VerifyError {
     #[error(transparent)]
     Client(#[from] ClientError),
+    #[error(transparent)]
+    Name(#[from] CommandError),
     #[error("read {0}")]
     Read(String, #[source] kube::Error),
 }
 
+struct Verified {
+    name: String,
+    outcomes: Vec<Outcome>,
+}
+
 pub async fn run(args: Args) -> ExitCode {
-    let outcomes = match verify(&args).await {
-        Ok(outcomes) => outcomes,
+    let Verified { name, outcomes } = match verify(&args).await {
+        Ok(verified) => verified,
         Err(error) => return output::exit(Err::<(), _>(error)),
     };
 
     match args.output {
         Output::Table => output::print(table(&outcomes, &args.except)),
-        Output::Json => output::print(format_args!("{:#}\n", document(&args.name, &outcomes))),
-        Output::Sarif => output::print(format_args!("{:#}\n", sarif(&args.name, &outcomes))),
+        Output::Json => output::print(format_args!("{:#}\n", document(&name, &outcomes))),
+        Output::Sarif => output::print(format_args!("{:#}\n", sarif(&name, &outcomes))),
     }
 
     let failed = outcomes
@@ -84,24 +93,27 @@ pub async fn run(args: Args) -> ExitCode {
     if failed { ExitCode::from(3) } else { ExitCode::SUCCESS }
 }
 
-async fn verify(args: &Args) -> Result<Vec<Outcome>, VerifyError> {
+async fn verify(args: &Args) -> Result<Verified, VerifyError> {
     let client = args.kube.client().await?;
     let namespace = client.default_namespace().to_owned();
-    Ok(judge(&observe(&client, &namespace, args).await?))
+    let name = args.name.resolve(&client).await?;
+
+    let outcomes = judge(&observe(&client, &namespace, &name, args).await?);
+    Ok(Verified { name, outcomes })
 }
 
-async fn observe(client: &Client, namespace: &str, args: &Args) -> Result<LiveObjects, VerifyError> {
-    let objects = objects(client, namespace, args).await?;
-    let secret_names = secrets(&args.name, &objects.pods);
+async fn observe(client: &Client, namespace: &str, name: &str, args: &Args) -> Result<LiveObjects, VerifyError> {
+    let objects = objects(client, namespace, name).await?;
+    let secret_names = secrets(name, &objects.pods);
     let account = Account::parse(&args.operator);
 
     let (definitions, attempts, certificates, readers, users, mirrors) = tokio::join!(
         ask("read the definitions", definitions(client)),
-        ask("try dangerous settings", attempts::of(client, namespace, &args.name)),
+        ask("try dangerous settings", attempts::of(client, namespace, name)),
         ask("read Secrets", certificates(client, namespace, secret_names)),
         ask(
             "ask who may read Secrets",
-            readers::of_keys(client, namespace, &args.name, account.as_ref())
+            readers::of_keys(client, namespace, name, account.as_ref())
         ),
         ask("list KafkaUsers", users(client, namespace)),
         ask("list KafkaMirrors", mirrors(client, namespace)),
@@ -158,16 +170,16 @@ async fn operator(
 }
 
 /// Reads the resource and the Kubernetes objects of the cluster.
-async fn objects(client: &Client, namespace: &str, args: &Args) -> Result<LiveObjects, VerifyError> {
+async fn objects(client: &Client, namespace: &str, name: &str) -> Result<LiveObjects, VerifyError> {
     let clusters: Api<ProductionKafka> = Api::namespaced(client.clone(), namespace);
-    let named = |what: &str| format!("{what} of {namespace}/{}", args.name);
+    let named = |what: &str| format!("{what} of {namespace}/{name}");
     let resource = clusters
-        .get(&args.name)
+        .get(name)
         .await
         .map_err(|error| VerifyError::Read(named("ProductionKafka"), error))?;
 
     let namespaces: Api<Namespace> = Api::all(client.clone());
-    let labels = format!("productionkafka.dev/cluster={}", args.name);
+    let labels = format!("productionkafka.dev/cluster={name}");
     let pods = list::<Pod>(client, namespace, &format!("{labels},productionkafka.dev/node-id")).await?;
 
     Ok(LiveObjects {

@@ -104,7 +104,7 @@ fn collect_secret_names(value: &Value, names: &mut BTreeSet<String>) {
 pub async fn run(args: Args) -> CommandResult {
     let client = args.cluster.kube.client().await?;
     let names = ClusterNames {
-        cluster: args.cluster.name.clone(),
+        cluster: args.cluster.name.resolve(&client).await?,
         namespace: client.default_namespace().to_owned(),
         domain: String::new(),
     };

@@ -1,8 +1,9 @@
 //! A cluster as a command has read it, and the way to its pods and to Kafka.
 
 use crate::api::ProductionKafka;
+use crate::cli::cluster_name::ClusterName;
 use crate::cli::error::CommandError;
-use crate::cli::flags::{self, KubeFlags, OutputFlag};
+use crate::cli::flags::{KubeFlags, OutputFlag};
 use crate::cli::port_forward::{PortForward, client_identity, nodes_of};
 use crate::k8s::client::Clients;
 use crate::k8s::request::bounded;
@@ -17,9 +18,8 @@ use kube::{Api, Resource, ResourceExt as _};
 
 #[derive(Debug, clap::Args)]
 pub struct ClusterArgs {
-    /// The ProductionKafka resource.
-    #[arg(value_parser = flags::name)]
-    pub name: String,
+    #[command(flatten)]
+    pub name: ClusterName,
     #[command(flatten)]
     pub kube: KubeFlags,
     #[command(flatten)]
@@ -35,7 +35,9 @@ pub struct SelectedCluster {
 
 impl SelectedCluster {
     pub async fn open(args: &ClusterArgs) -> Result<Self, CommandError> {
-        Self::read(args.kube.clients().await?, &args.name).await
+        let clients = args.kube.clients().await?;
+        let name = args.name.resolve(&clients.calls).await?;
+        Self::read(clients, &name).await
     }
 
     pub async fn read(clients: Clients, name: &str) -> Result<Self, CommandError> {

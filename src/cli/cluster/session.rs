@@ -141,11 +141,12 @@ async fn as_user(args: &ClusterArgs, name: &str) -> Result<KafkaClient, CommandE
 
     let users = Api::<KafkaUser>::default_namespaced(clients.calls.clone());
     let user = bounded("get", "KafkaUser", namespace, name, users.get(name)).await?;
-    if user.spec.cluster != args.name {
-        let cluster = &user.spec.cluster;
+    let cluster = &user.spec.cluster;
+    if let Some(given) = args.name.given()
+        && given != cluster
+    {
         return Err(CommandError::Failed(format!(
-            "KafkaUser {name} belongs to cluster {cluster}, not to {}",
-            args.name
+            "KafkaUser {name} belongs to cluster {cluster}, not to {given}"
         )));
     }
 
@@ -164,7 +165,7 @@ async fn as_user(args: &ClusterArgs, name: &str) -> Result<KafkaClient, CommandE
 
     let dialer = Arc::new(ListenerDialer {
         api: Api::namespaced(clients.watches.clone(), user.cluster_namespace().unwrap_or(namespace)),
-        cluster: args.name.clone(),
+        cluster: cluster.clone(),
         pods: OnceCell::new(),
     });
     let trust = if text("kcat.conf").contains(CA_LOCATION) {

@@ -25,6 +25,8 @@ const EXIT_CODES: &str =
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXIT_CODES)]
+// These commands act without a question. Somebody who types `hibernate` to see its usage must not stop a cluster.
+#[command(mut_arg("name", |name| name.required(true).help("The ProductionKafka resource")))]
 pub struct EditArgs {
     #[command(flatten)]
     cluster: ClusterArgs,

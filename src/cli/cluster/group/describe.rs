@@ -15,14 +15,16 @@ use serde_json::{Value, json};
 pub struct Args {
     #[command(flatten)]
     session: SessionArgs,
-    /// The consumer group or share group.
-    group: String,
+    /// The consumer group or share group. A single argument is the group.
+    #[arg(required_unless_present = "name")]
+    group: Option<String>,
 }
 
-pub async fn run(args: Args) -> CommandResult {
+pub async fn run(mut args: Args) -> CommandResult {
+    let name = args.session.cluster.name.take_last_argument(args.group.take());
     let session = Session::open(&args.session).await?;
-    let group = read(&session, &args.group).await?;
-    let group = group.ok_or_else(|| CommandError::Failed(format!("group {} doesn't exist", args.group)))?;
+    let group = read(&session, &name).await?;
+    let group = group.ok_or_else(|| CommandError::Failed(format!("group {name} doesn't exist")))?;
 
     let ranges = lag::ranges(&session.kafka, std::slice::from_ref(&group)).await?;
     let partitions = lag::partitions(&group, &ranges);

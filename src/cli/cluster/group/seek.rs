@@ -18,8 +18,9 @@ use std::process::ExitCode;
 pub struct Args {
     #[command(flatten)]
     session: SessionArgs,
-    /// The consumer group or share group. If it doesn't exist, it is created as a consumer group.
-    group: String,
+    /// The consumer group or share group. If it doesn't exist, it is created as a consumer group. A single argument is the group.
+    #[arg(required_unless_present = "name")]
+    group: Option<String>,
     /// `start`, `end`, or the first record from a time on, such as 2026-12-01T09:00:00Z or 1796115600.
     #[arg(long, group = "target", value_name = "PLACE", value_parser = Place::parse_edge_or_time)]
     to: Option<Place>,
@@ -46,21 +47,21 @@ struct Move<'a> {
     new_offset: i64,
 }
 
-pub async fn run(args: Args) -> CommandResult {
+pub async fn run(mut args: Args) -> CommandResult {
+    let name = args.session.cluster.name.take_last_argument(args.group.take());
     let session = Session::open(&args.session).await?;
-    let group = describe::read(&session, &args.group).await?;
+    let group = describe::read(&session, &name).await?;
     let prior = group.as_ref().map(|group| group.offsets.clone()).unwrap_or_default();
-    let new = new_offsets(&session, &args, &prior).await?;
+    let new = new_offsets(&session, &name, &args, &prior).await?;
 
     let has_members = group.as_ref().is_some_and(|group| group.has_members);
     if args.execute {
         if has_members {
             return Err(CommandError::Failed(format!(
-                "group {} has members: stop its consumers first",
-                args.group
+                "group {name} has members: stop its consumers first"
             )));
         }
-        commit(&session, &args.group, group.as_ref(), &new).await?;
+        commit(&session, &name, group.as_ref(), &new).await?;
     }
 
     let moves = new.iter().map(|(id, offset)| Move {
@@ -84,15 +85,19 @@ pub async fn run(args: Args) -> CommandResult {
     Ok(ExitCode::SUCCESS)
 }
 
-async fn new_offsets(session: &Session, args: &Args, prior: &GroupOffsets) -> Result<GroupOffsets, CommandError> {
+async fn new_offsets(
+    session: &Session,
+    group: &str,
+    args: &Args,
+    prior: &GroupOffsets,
+) -> Result<GroupOffsets, CommandError> {
     let mut topics: BTreeSet<&String> = args.topics.iter().collect();
     if topics.is_empty() {
         topics.extend(prior.keys().map(|id| &id.topic));
     }
     if topics.is_empty() {
         return Err(CommandError::Failed(format!(
-            "group {} has no offsets: check its name, or add --topics",
-            args.group
+            "group {group} has no offsets: check its name, or add --topics"
         )));
     }
 

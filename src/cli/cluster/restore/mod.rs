@@ -69,7 +69,8 @@ struct Restore {
 pub async fn run(args: Args) -> CommandResult {
     let client = args.cluster.kube.client().await?;
     let format = args.cluster.output;
-    let backup = find_backup(&client, &args).await?;
+    let cluster = args.cluster.name.resolve(&client).await?;
+    let backup = find_backup(&client, &cluster, &args).await?;
 
     if args.topic.is_empty() {
         let status = backup.status.clone().unwrap_or_default();
@@ -77,7 +78,7 @@ pub async fn run(args: Args) -> CommandResult {
         return Ok(ExitCode::SUCCESS);
     }
 
-    let spec = spec(&args, &backup);
+    let spec = spec(&args, cluster, &backup);
     if let (None, Some(until)) = (args.until, &spec.until) {
         output::note(format_args!("the topic was deleted, so this restores it as of {until}"));
     }
@@ -115,14 +116,13 @@ fn print(format: OutputFlag, value: &impl serde::Serialize, text: &str) {
     }
 }
 
-async fn find_backup(client: &Client, args: &Args) -> Result<KafkaBackup, CommandError> {
+async fn find_backup(client: &Client, cluster: &str, args: &Args) -> Result<KafkaBackup, CommandError> {
     let namespace = client.default_namespace();
     let api: Api<KafkaBackup> = Api::default_namespaced(client.clone());
     if let Some(name) = &args.backup {
         return Ok(bounded("get", "KafkaBackup", namespace, name, api.get(name)).await?);
     }
 
-    let cluster = &args.cluster.name;
     let listed = bounded(
         "list",
         "the backups of",
@@ -132,7 +132,7 @@ async fn find_backup(client: &Client, args: &Args) -> Result<KafkaBackup, Comman
     )
     .await?;
     let mut backups = listed.items;
-    backups.retain(|backup| backup.spec.cluster == *cluster);
+    backups.retain(|backup| backup.spec.cluster == cluster);
 
     if backups.len() > 1 {
         let names: Vec<String> = backups.iter().map(KafkaBackup::name_any).collect();
@@ -149,7 +149,7 @@ async fn find_backup(client: &Client, args: &Args) -> Result<KafkaBackup, Comman
     })
 }
 
-fn spec(args: &Args, backup: &KafkaBackup) -> KafkaRestoreSpec {
+fn spec(args: &Args, cluster: String, backup: &KafkaBackup) -> KafkaRestoreSpec {
     let wildcards = |names: &[String]| names.iter().cloned().map(TopicWildcard).collect();
     let saved = backup.status.as_ref().map_or(&[][..], |status| &status.topics);
 
@@ -159,7 +159,7 @@ fn spec(args: &Args, backup: &KafkaBackup) -> KafkaRestoreSpec {
         (None, _) => None,
     };
     KafkaRestoreSpec {
-        cluster: args.cluster.name.clone(),
+        cluster,
         storage: backup.spec.storage.clone(),
         topics: args.topic.iter().map(|name| pattern(name)).collect(),
         exclude_topics: wildcards(&args.exclude),

@@ -30,8 +30,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 pub struct Args {
     #[command(flatten)]
     session: SessionArgs,
-    /// The name of the topic in Kafka.
-    topic: String,
+    /// The name of the topic in Kafka. A single argument is the topic.
+    #[arg(required_unless_present = "name")]
+    topic: Option<String>,
     /// Where to begin in each partition: `start`, `end`, an offset, -N for the last N, or a time such as @2026-12-01T09:00:00Z.
     #[arg(long, default_value = "start", allow_negative_numbers = true, value_parser = Place::parse)]
     offset: Place,
@@ -53,9 +54,10 @@ struct Consumer<'a> {
     remaining: u64,
 }
 
-pub async fn run(args: Args) -> CommandResult {
+pub async fn run(mut args: Args) -> CommandResult {
+    let topic = args.session.cluster.name.take_last_argument(args.topic.take());
     let session = Session::open(&args.session).await?;
-    let mut logs = session.logs(&args.topic, &args.partitions).await?;
+    let mut logs = session.logs(&topic, &args.partitions).await?;
     let mut positions = offsets::resolve(&session.kafka, &logs, args.offset).await?;
     let mut consumer = Consumer {
         session: &session,
@@ -77,7 +79,7 @@ pub async fn run(args: Args) -> CommandResult {
             return Ok(ExitCode::SUCCESS);
         }
         tokio::time::sleep(POLL_INTERVAL).await;
-        logs = session.logs(&args.topic, &args.partitions).await?;
+        logs = session.logs(&topic, &args.partitions).await?;
     }
 }
 

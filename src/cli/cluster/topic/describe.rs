@@ -24,8 +24,9 @@ const MAIN_SETTINGS: [&str; 6] = [
 pub struct Args {
     #[command(flatten)]
     session: SessionArgs,
-    /// The name of the topic in Kafka.
-    topic: String,
+    /// The name of the topic in Kafka. A single argument is the topic.
+    #[arg(required_unless_present = "name")]
+    topic: Option<String>,
     /// Show all settings. By default, those that the topic sets, and the main ones.
     #[arg(short = 'a', long)]
     print_all: bool,
@@ -56,15 +57,14 @@ enum Source {
     Cluster,
 }
 
-pub async fn run(args: Args) -> CommandResult {
+pub async fn run(mut args: Args) -> CommandResult {
+    let topic = args.session.cluster.name.take_last_argument(args.topic.take());
     let session = Session::open(&args.session).await?;
-    let partitions = partitions(&session, &args.topic).await?;
-    let settings = settings(&session, &args).await;
+    let partitions = partitions(&session, &topic).await?;
+    let settings = settings(&session, &topic, &args).await;
 
     if args.session.cluster.output.is_json() {
-        output::json(
-            &serde_json::json!({"name": args.topic, "partitions": partitions, "settings": settings.as_ref().ok()}),
-        );
+        output::json(&serde_json::json!({"name": topic, "partitions": partitions, "settings": settings.as_ref().ok()}));
     } else {
         output::styled(partition_table(&partitions));
         if let Ok(settings) = &settings {
@@ -108,19 +108,19 @@ async fn partitions(session: &Session, topic: &str) -> Result<Vec<Partition>, Co
     Ok(all.collect())
 }
 
-async fn settings(session: &Session, args: &Args) -> Result<Vec<Setting>, CommandError> {
-    let resource = ConfigResource::Topic(args.topic.clone());
+async fn settings(session: &Session, topic: &str, args: &Args) -> Result<Vec<Setting>, CommandError> {
+    let resource = ConfigResource::Topic(topic.to_owned());
     let mut described = session.kafka.describe_configs(vec![resource.clone()]).await?;
     let entries = described
         .remove(&resource)
-        .ok_or_else(|| KafkaError::missing("DescribeConfigs", &args.topic))?;
+        .ok_or_else(|| KafkaError::missing("DescribeConfigs", &topic))?;
     let entries = entries.map_err(|error| {
         let error = KafkaError::Broker {
             api: "DescribeConfigs",
             address: "the cluster".into(),
             error,
         };
-        session.explain(error, Needs::on_topic(AclOperation::DescribeConfigs, &args.topic))
+        session.explain(error, Needs::on_topic(AclOperation::DescribeConfigs, topic))
     })?;
 
     let all = entries.into_iter().map(|entry| Setting {

@@ -18,8 +18,9 @@ const MAX_LINE_BYTES: usize = 16 << 20;
 pub struct Args {
     #[command(flatten)]
     session: SessionArgs,
-    /// The name of the topic in Kafka.
-    topic: String,
+    /// The name of the topic in Kafka. A single argument is the topic.
+    #[arg(required_unless_present = "name")]
+    topic: Option<String>,
     /// The key of each record. It chooses the partition as Java's producer does.
     #[arg(short, long)]
     key: Option<String>,
@@ -53,9 +54,10 @@ impl Header {
     }
 }
 
-pub async fn run(args: Args) -> CommandResult {
+pub async fn run(mut args: Args) -> CommandResult {
+    let topic = args.session.cluster.name.take_last_argument(args.topic.take());
     let session = Session::open(&args.session).await?;
-    let mut logs = session.logs(&args.topic, args.partition.as_slice()).await?;
+    let mut logs = session.logs(&topic, args.partition.as_slice()).await?;
     if let Some(key) = &args.key {
         let chosen = partition_of(key.as_bytes(), logs.len());
         logs = logs.into_iter().skip(chosen).take(1).collect();
@@ -79,8 +81,7 @@ pub async fn run(args: Args) -> CommandResult {
         };
 
         let written = write(&session, log, &fields).await;
-        let offset =
-            written.map_err(|error| session.explain(error, Needs::on_topic(AclOperation::Write, &args.topic)))?;
+        let offset = written.map_err(|error| session.explain(error, Needs::on_topic(AclOperation::Write, &topic)))?;
 
         let partition = log.partition.partition;
         if args.session.cluster.output.is_json() {

@@ -28,6 +28,17 @@ pub fn inspect(plugin: &Plugin<'_>, namespace: &str) -> Result<()> {
     );
     println!("{status}{}", plugin.expect("topics orders", 0, &["PARTITIONS"])?);
 
+    // The namespace has only one cluster.
+    plugin.expect("topics", 0, &["PARTITIONS"])?;
+    plugin.expect("quorum -o json", 0, &["leaderEpoch"])?;
+    plugin.expect(
+        "topic describe No_Such_Topic",
+        1,
+        &["topic No_Such_Topic doesn't exist"],
+    )?;
+    plugin.expect("topic describe orders -o json none", 1, &["topic none doesn't exist"])?;
+    plugin.expect("hibernate", 1, &["required arguments"])?;
+
     plugin.expect("status other", 1, &["nothing is named other"])?;
     plugin.expect("status --context other", 1, &["kubeconfig"])?;
     plugin.expect("quorum orders -o json", 0, &["leaderEpoch"])?;
