@@ -2,6 +2,9 @@
 
 use clap::Command;
 
+/// The width of `--help`.
+pub const MAX_COLUMNS: usize = 100;
+
 const EXAMPLES: &[&str] = &[
     "status -A",
     "status orders -n kafka --watch",
@@ -84,7 +87,18 @@ pub fn added_to_help(parent: Command, path: &str) -> Command {
         }
 
         let notes = command.get_after_help().map(ToString::to_string).unwrap_or_default();
-        let help = format!("Examples:\n  {}\n\n{notes}", examples.join("\n  "));
+        let examples: Vec<String> = examples.iter().map(|example| indented(example)).collect();
+        let help = format!("Examples:\n{}\n\n{notes}", examples.join("\n"));
         command.after_help(help.trim_end().to_owned())
     })
+}
+
+/// A long example continues after a backslash. If clap wrapped the line, people couldn't paste it into a shell.
+fn indented(example: &str) -> String {
+    let line = format!("  {example}");
+
+    match line.rsplit_once(" --") {
+        Some((start, last_flag)) if line.len() > MAX_COLUMNS => format!("{start} \\\n    --{last_flag}"),
+        _ => line,
+    }
 }

@@ -21,6 +21,7 @@ pub(crate) mod examples;
 mod field_managers;
 mod files;
 pub(crate) mod flags;
+mod help;
 mod import;
 mod mirror;
 mod offline;
@@ -172,7 +173,7 @@ pub fn main() -> ExitCode {
         _ => command(),
     };
 
-    let definition = examples::added_to_help(definition, "");
+    let definition = help::added_to(definition);
     let matches = definition.try_get_matches_from(flags::after_subcommand(words));
     match matches.and_then(|matches| <Cli as clap::FromArgMatches>::from_arg_matches(&matches)) {
         Ok(cli) => dispatch(cli.command),

@@ -16,8 +16,13 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use thiserror::Error;
 
+/// Clap doesn't wrap the usage, which would be longer than a line of `--help`.
+const USAGE: &str = "productionkafka import [OPTIONS] --bootstrap <HOST:PORT> --tls <DIR>
+           --cluster <NAME> --namespace <NAMESPACE>
+       productionkafka import <COMMAND>";
+
 #[derive(Debug, clap::Args)]
-#[command(args_conflicts_with_subcommands = true, arg_required_else_help = true)]
+#[command(args_conflicts_with_subcommands = true, arg_required_else_help = true, override_usage = USAGE)]
 pub struct Sources {
     #[command(subcommand)]
     pub operator: Option<Operator>,
