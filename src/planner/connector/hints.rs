@@ -4,10 +4,12 @@ use super::access::{WorkerAccess, missing_acl};
 use super::settings::Settings;
 use crate::kafka::{AclOperation, AclResourceType};
 
-const UNREACHABLE: [&str; 5] = [
+const UNREACHABLE: [&str; 6] = [
     "Connection refused",
     "onnect timed out",
     "Connection timed out",
+    // The words of musl, which the published Kafka image has instead of glibc.
+    "Operation timed out",
     "connection attempt failed",
     "Communications link failure",
 ];
@@ -36,7 +38,7 @@ impl Hints<'_> {
         } else if error.contains("RecordTooLargeException") {
             "raise producer.override.max.request.size, and max.message.bytes of the topic; errors.tolerance doesn't skip \
              such a record"
-        } else if UNREACHABLE.iter().any(|text| error.contains(text)) {
+        } else if is_unreachable(error) {
             "check that the server runs, and that spec.egress of the KafkaConnect allows its address"
         } else if error.contains("TimeoutException") {
             return client_without_login(self.settings);
@@ -86,6 +88,10 @@ impl Hints<'_> {
     }
 }
 
+fn is_unreachable(error: &str) -> bool {
+    UNREACHABLE.iter().any(|text| error.contains(text))
+}
+
 fn name_after<'a>(text: &'a str, mark: &str) -> Option<&'a str> {
     let (_, rest) = text.split_once(mark)?;
     rest.split([']', ',', ';', ' ', '\'', '\n'])
@@ -108,4 +114,16 @@ pub fn client_without_login(settings: &Settings) -> Option<String> {
              the workers' login, as docs/connectors.md shows"
         )
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::is_unreachable;
+
+    #[test]
+    fn a_timeout_is_recognised_in_the_words_of_glibc_and_of_musl() {
+        assert!(is_unreachable("java.net.ConnectException: Connection timed out"));
+        assert!(is_unreachable("java.net.ConnectException: Operation timed out"));
+        assert!(!is_unreachable("java.net.SocketTimeoutException: Read timed out"));
+    }
 }
