@@ -103,11 +103,14 @@ jobs:
           # The line is NAME:TAG@DIGEST.
           echo "name=$(cut -d: -f1 release/image.txt)" >> "$GITHUB_OUTPUT"
           echo "digest=$(cut -d@ -f2 release/image.txt)" >> "$GITHUB_OUTPUT"
+      # In a private repository, attestations need GitHub Enterprise Cloud.
       - name: Attest the provenance of the files
+        if: ${{ !github.event.repository.private }}
         uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
         with:
           subject-checksums: release/SHA256SUMS
       - name: Attest the provenance of the image
+        if: ${{ !github.event.repository.private }}
         uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
         with:
           subject-name: ${{ steps.release.outputs.name }}
@@ -115,6 +118,7 @@ jobs:
           push-to-registry: true
           create-storage-record: false
       - name: Attest the bill of materials of the image
+        if: ${{ !github.event.repository.private }}
         uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
         with:
           subject-name: ${{ steps.release.outputs.name }}
