@@ -81,7 +81,8 @@ pub fn for_npm() -> Result<()> {
 pub fn for_maven() -> Result<()> {
     ensure(&[package("maven", "mvn")])?;
     if jdk::home().is_err() {
-        install(&["openjdk-17-jdk-headless"])?;
+        // Debian 12 has only the first, and Debian 13 only the second.
+        install(&["openjdk-17-jdk-headless"]).or_else(|_| install(&["openjdk-21-jdk-headless"]))?;
     }
     Ok(())
 }

@@ -21,28 +21,8 @@ pub const IMAGE: &str = "localhost/authentication-peers:1";
 const KEYCLOAK_MODULES: &str =
     "java.se,jdk.crypto.ec,jdk.jfr,jdk.management,jdk.naming.dns,jdk.net,jdk.unsupported,jdk.zipfs";
 
-const PACKAGES: [&str; 20] = [
-    "bash",
-    "busybox-static",
-    "krb5-admin-server",
-    "krb5-kdc",
-    "libc6",
-    "libcom-err2",
-    "libev4",
-    "libgssapi-krb5-2",
-    "libgssrpc4",
-    "libk5crypto3",
-    "libkadm5srv-mit12",
-    "libkdb5-10",
-    "libkeyutils1",
-    "libkrb5-3",
-    "libkrb5support0",
-    "libss2",
-    "libssl3",
-    "libtinfo6",
-    "libverto-libev1",
-    "libverto1",
-];
+/// Their libraries are looked up, because the names differ between the releases of Debian and Ubuntu.
+const PACKAGES: [&str; 4] = ["bash", "busybox-static", "krb5-admin-server", "krb5-kdc"];
 
 /// The CRDs of the standard channel, as published by the Gateway API.
 pub fn gateway_crds() -> Result<Vec<String>> {
@@ -100,7 +80,9 @@ pub fn image() -> Result<PathBuf> {
 
         let layer = archive.with_extension("layer");
         remove(&layer)?;
-        debian::layer(&layer, &PACKAGES)?;
+        let libraries = libraries()?;
+        let all: Vec<&str> = libraries.iter().map(String::as_str).chain(PACKAGES).collect();
+        debian::layer(&layer, &all)?;
         fs::copy(&traefik, layer.join("usr/bin/traefik"))?;
         fs::write(
             layer.join("etc/passwd"),
@@ -116,4 +98,13 @@ pub fn image() -> Result<PathBuf> {
         docker_archive(&image, std::slice::from_ref(&layer), archive)?;
         remove(&layer)
     })
+}
+
+/// The libraries of [`PACKAGES`], except for the large ones that only their installation scripts or an alternative need.
+fn libraries() -> Result<Vec<String>> {
+    let is_unused = |name: &str| ["perl", "glib", "icu"].iter().any(|part| name.contains(part));
+
+    let mut all = debian::with_dependencies(&PACKAGES)?;
+    all.retain(|name| name.starts_with("lib") && !is_unused(name));
+    Ok(all)
 }
