@@ -5,8 +5,11 @@ use anyhow::{Context as _, Result, ensure};
 use local_cluster::build::sources::{self, DOCKERIGNORE};
 use local_cluster::build::{cargo, from_git, operator};
 use local_cluster::{exec, paths};
+use std::fs;
 use std::path::PathBuf;
 use std::process::Command;
+
+const AGENT_BUILD_SCRIPT: &str = "images/operator/metrics-agent/build.sh";
 
 /// Cargo must load the workspace and accept its lock file in a copy of the build context.
 pub fn context_loads() -> Result<()> {
@@ -35,6 +38,23 @@ pub fn context_has_all_inputs() -> Result<()> {
     ensure!(
         inputs.is_empty(),
         "`docker build` would fail: add {inputs:?} to {DOCKERIGNORE}"
+    );
+    Ok(())
+}
+
+/// Git for Windows clones with `core.autocrlf`. The shell can't run the scripts of the build context with CRLF.
+pub fn windows_checkout_has_unix_line_ends() -> Result<()> {
+    let checkout = tempfile::tempdir()?;
+    let mut git = Command::new("git");
+    git.current_dir(paths::repository());
+    git.args(["-c", "core.autocrlf=true", "checkout-index"]);
+    git.arg(format!("--prefix={}/", checkout.path().display()));
+    exec::quietly(git.arg(AGENT_BUILD_SCRIPT))?;
+
+    let script = fs::read_to_string(checkout.path().join(AGENT_BUILD_SCRIPT))?;
+    ensure!(
+        !script.contains('\r'),
+        "{AGENT_BUILD_SCRIPT} has CRLF in a checkout on Windows: set eol=lf in .gitattributes"
     );
     Ok(())
 }

@@ -96,6 +96,10 @@ pub fn check(arguments: CheckArgs) -> Result<ExitCode> {
             steps.cargo("format", "fmt --all --check");
             steps.step("docker build: Cargo loads the build context", install::context_loads);
             steps.step(
+                "docker build: a checkout on Windows has Unix line ends",
+                install::windows_checkout_has_unix_line_ends,
+            );
+            steps.step(
                 "cargo install --git: Cargo finds one program",
                 from_git::check_without_compiling,
             );
