@@ -32,6 +32,8 @@ spec:
     targetRevision: main
     path: charts/productionkafka
     helm:
+      # By default, the release has the name of the Application, and a renamed one would install a second operator.
+      releaseName: productionkafka
       valuesObject:
         replicas: 2
         # Where you have pushed the image.

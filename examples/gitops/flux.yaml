@@ -27,7 +27,12 @@ spec:
   interval: 1h
   releaseName: productionkafka
   targetNamespace: productionkafka-system
-  install: {createNamespace: true}
+  # Without retries, the release stays failed if the image is pushed too late. `strategy` needs Flux 2.7.
+  install:
+    createNamespace: true
+    strategy: {name: RetryOnFailure}
+  upgrade:
+    strategy: {name: RetryOnFailure}
   chart:
     spec:
       chart: charts/productionkafka

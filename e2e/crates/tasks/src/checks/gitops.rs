@@ -92,8 +92,14 @@ impl Checkout {
                     return Ok(fs::read_to_string(source.join(file))?);
                 }
 
+                // The names of the definitions don't depend on the release.
+                let name = if source.ends_with("productionkafka-crds") {
+                    text("/metadata/name")?
+                } else {
+                    text("/spec/source/helm/releaseName")?
+                };
                 let release = Release {
-                    name: text("/metadata/name")?,
+                    name,
                     namespace: text("/spec/destination/namespace")?,
                     values: object.pointer("/spec/source/helm/valuesObject"),
                 };
