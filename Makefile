@@ -1,19 +1,34 @@
-# Each target only calls cargo, which does the work and prints what it does.
+# The targets call cargo, which does the work and prints what it does. This file also works with the tools of macOS and
+# BusyBox, so that it can say why a target doesn't run there.
 
-.PHONY: help runner demo unit test test-all lint e2e bench screenshots crds
+.PHONY: help runner demo demo-local demo-kind unit test test-all lint e2e bench screenshots crds
 .DEFAULT_GOAL := help
 
 help:
-	@sed -n 's/^\([a-z0-9-]*\):.*## /make \1\t/p' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z0-9-]*:.*## / { printf "make %-12s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+
+# Fails with the command that helps if a target can't run on this computer. Otherwise, it prints where the target runs.
+CHECK_COMPUTER = sh e2e/scripts/check-computer.sh
+
+# The targets that need the local cluster check the computer before they compile.
+LOCAL_TARGETS = test test-all e2e screenshots
 
 # `cargo e2e` compiles itself in silence, so this step shows every 25th line of Cargo's output. If it fails, `cargo e2e`
 # fails next, with the whole error.
 runner:
+	@for target in $(filter $(LOCAL_TARGETS),$(MAKECMDGOALS)); do $(CHECK_COMPUTER) $$target >/dev/null || exit; done
 	@echo 'compiling `cargo e2e`, which runs all other steps (about a minute the first time)'
-	@cargo build --package e2e --example e2e 2>&1 | sed -un '0~25p'
+	@cargo build --package e2e --example e2e 2>&1 | \
+		while IFS= read -r line; do count=$$((count + 1)); [ $$((count % 25)) != 0 ] || echo "$$line"; done
 
-demo: runner ## start a local Kubernetes cluster with the operator, a Kafka cluster, and a client that writes and reads records
+demo: ## start Kubernetes with the operator and a Kafka cluster, and write and read records
+	@cluster=$$($(CHECK_COMPUTER) demo) && $(MAKE) --no-print-directory demo-$$cluster
+
+demo-local: runner
 	cargo e2e demo
+
+demo-kind:
+	sh e2e/scripts/demo-on-kind.sh
 
 # The tests in `src/tests` take eight times as long without optimisation, so they only run if TEST names them.
 UNIT = cargo test --profile dev --lib

@@ -245,10 +245,10 @@ suites:
       src/planner/quorum, src/unsafe_recovery]
 
   readme:
-    minutes: 2
+    minutes: 3
     code: [readme.rs]
     sources: [README.md, charts/productionkafka, charts/productionkafka-crds, examples/client-pod.yaml,
-      examples/dev.yaml, images/operator, docs/tutorial.md]
+      examples/dev.yaml, images/operator, docs/tutorial.md, e2e/scripts/demo-on-kind.sh]
 
   release:
     # Most of it is the compilation of two unoptimised binaries for the release, and of one for arm64.
@@ -348,4 +348,4 @@ suites:
 # No suite runs these. `cargo e2e check` compiles or tests them.
 checks: [src/tests, e2e/README.md, e2e/programs/go/actionlint, e2e/inputs/rules, e2e/crates/tasks/src/checks, e2e/crates/tasks/src/demo,
   e2e/crates/suites/src/checkout.rs, e2e/crates/suites/src/lib.rs, e2e/crates/suites/src/plan, e2e/crates/suites/src/results,
-  e2e/crates/suites/src/suites/screenshots.rs, e2e/programs/dashboards]
+  e2e/crates/suites/src/suites/screenshots.rs, e2e/programs/dashboards, e2e/scripts/check-computer.sh]

@@ -35,6 +35,7 @@ const HEADING: &str = "\n## Install it on your cluster\n";
 pub(super) const NAMESPACE: &str = "kafka";
 const ZONE: &str = "topology.kubernetes.io/zone";
 const DEFINITIONS: &str = "productionkafka-crds";
+const DEMO_CLUSTER: &str = "productionkafka-demo";
 
 /// Runs the commands on this computer, with kind and Docker.
 pub fn on_kind(target: &Target) -> Result<()> {
@@ -64,7 +65,12 @@ fn run(context: &Context) -> Result<Report> {
     // The nodes of kind have none.
     context.kubectl(&["label", "nodes", "--all", &format!("{ZONE}-")])?;
 
-    let passed = report.test(name, || install_and_use(context));
+    let mut passed = report.test(name, || install_and_use(context));
+
+    remove(context)?;
+    passed &= report.test("the demo for kind leads to a record, also a second time", || {
+        demo_on_kind(context)
+    });
 
     for node in Spec::read(&context.target().name)?.node_list() {
         context.kubectl(&["label", "node", &node.name, &format!("{ZONE}={}", node.zone)])?;
@@ -84,6 +90,34 @@ pub(super) fn install_and_use(context: &Context) -> Result<()> {
     tutorial(context)
 }
 
+/// Runs the demo's script twice. The kubeconfig has no current context, so a command that doesn't name one fails.
+fn demo_on_kind(context: &Context) -> Result<()> {
+    let programs = stand_ins()?;
+    let folder = programs.path().display();
+    let script = paths::repository().join("e2e/scripts/demo-on-kind.sh");
+
+    let own_kubeconfig = format!("export KUBECONFIG={folder}/kubeconfig");
+    context.sh(&format!(
+        "set -e
+         kubectl config view --raw > {folder}/kubeconfig
+         {own_kubeconfig}
+         kubectl config rename-context \"$(kubectl config current-context)\" kind-{DEMO_CLUSTER}
+         kubectl config unset current-context"
+    ))?;
+
+    for run in ["first", "second"] {
+        let printed = context.sh(&format!(
+            "{own_kubeconfig}; PATH={folder}:$PATH sh '{}'",
+            script.display()
+        ))?;
+        ensure!(
+            printed.contains("\tHello, Kafka\n"),
+            "the {run} demo has read no record: {printed}"
+        );
+    }
+    Ok(())
+}
+
 /// A shell script with the commands. It stops at the first one that fails, and prints each.
 pub(super) fn script() -> Result<String> {
     let root = paths::repository();
@@ -100,7 +134,9 @@ fn stand_ins() -> Result<TempDir> {
     let unknown = "*) echo \"$0 $*: not expected by the suite\" >&2; exit 1;;\nesac\n";
     let kind = format!(
         "#!/bin/sh\ncase \"$*\" in\n'create cluster') kubectl wait --for=condition=Ready nodes --all;;\n\
-         'load docker-image {image}') ;;\n{unknown}"
+         'load docker-image {image}' | 'load docker-image {image} --name {DEMO_CLUSTER}') ;;\n\
+         'get clusters') cat \"$0.clusters\" 2>/dev/null;;\n\
+         'create cluster --name {DEMO_CLUSTER}') set -C; echo \"$4\" > \"$0.clusters\";;\n{unknown}"
     );
     let docker = format!(
         "#!/bin/sh\ncase \"$*\" in\n'build -f images/operator/Dockerfile -t {image} .') test -f \"$3\";;\n{unknown}"

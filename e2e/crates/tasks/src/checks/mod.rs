@@ -12,6 +12,7 @@ mod gitops;
 mod install;
 pub(crate) mod kubernetes_schemas;
 mod languages;
+mod makefile;
 pub(crate) mod manifests;
 pub(crate) mod prose;
 pub(crate) mod workflows;
@@ -150,6 +151,10 @@ fn quick(steps: &mut Steps) -> Result<()> {
     }
     steps.step("alert rules: each is tested and has a runbook", alerts::complete);
     steps.step("kubeconform refuses what is broken", || broken(&kubeconform));
+    steps.step(
+        "the Makefile says what helps on other computers",
+        makefile::says_what_helps,
+    );
     steps.step("workflows: actionlint", || workflows::check(&tool("actionlint")?));
     Ok(())
 }

@@ -1,0 +1,85 @@
+#!/bin/sh
+# Says how a target of the Makefile can run on this computer, before anything is compiled. It prints "local" for the local
+# cluster, or "kind" for the demo on kind. If the target can't run, it prints the command that helps, and fails.
+#
+# Usage: check-computer.sh TARGET
+#
+# The script also runs with the tools of macOS and BusyBox.
+set -eu
+
+target=$1
+with_root="sudo --preserve-env env \"PATH=\$PATH\" \"HOME=\$HOME\" make $target"
+oldest_go=$(sed -n 's/^go //p' "$(dirname "$0")/../programs/go/programs/go.mod")
+
+has() {
+    command -v "$1" >/dev/null 2>&1
+}
+
+has_recent_go() {
+    has go || return 1
+
+    installed=$(GOTOOLCHAIN=local go env GOVERSION | sed 's/^go//')
+    oldest=$(printf '%s\n' "$oldest_go" "$installed" | sort -t . -k 1,1n -k 2,2n -k 3,3n | head -n 1)
+    [ "$oldest" = "$oldest_go" ]
+}
+
+# Prints what keeps the local cluster from running, or nothing.
+local_obstacle() {
+    if [ "$(uname -s)" != Linux ] || ! has apt-get; then
+        echo "The local cluster needs Debian or Ubuntu. Run \`make $target\` in a virtual machine that has one of them."
+    elif ! has cargo && [ -n "${SUDO_USER:-}" ]; then
+        echo "cargo isn't found, because sudo has replaced your PATH. Run: $with_root"
+    elif ! has cargo; then
+        echo "The local cluster needs Rust. Install it from https://rustup.rs, and run \`make $target\` again."
+    elif ! has_recent_go; then
+        echo "The local cluster needs Go $oldest_go or newer. Install it from https://go.dev/dl, and run \`make $target\` again."
+    elif [ "$(id -u)" != 0 ]; then
+        echo "The local cluster needs root. Run: $with_root"
+    elif has unshare && ! unshare --mount --net true 2>/dev/null; then
+        echo "The local cluster needs Linux namespaces, which root may not create here. Run \`make $target\` outside of a container."
+    fi
+}
+
+# Prints what keeps the demo from running on kind, or nothing.
+kind_obstacle() {
+    if ! has docker; then
+        echo "The demo can also run on kind, which needs no root, Rust or Go. For that, install Docker, kind, kubectl and Helm."
+        return
+    elif ! docker version >/dev/null 2>&1; then
+        echo "The demo can also run on kind, but Docker doesn't answer. Start Docker, and check it with: docker version"
+        return
+    fi
+
+    missing=
+    for program in kind kubectl helm; do
+        has "$program" || missing="$missing $program"
+    done
+    if [ -n "$missing" ]; then
+        echo "The demo can also run on kind, because Docker answers. For that, install:$missing"
+    fi
+}
+
+# `cargo e2e` then uses the caller's own cluster.
+if [ "${E2E_USE_CURRENT_CONTEXT:-}" = true ]; then
+    echo local
+    exit
+fi
+
+obstacle=$(local_obstacle)
+if [ -z "$obstacle" ]; then
+    echo local
+    exit
+fi
+
+if [ "$target" = demo ]; then
+    alternative=$(kind_obstacle)
+    if [ -z "$alternative" ]; then
+        echo kind
+        exit
+    fi
+else
+    alternative="The unit tests need only Rust. Run: make unit"
+fi
+
+printf '%s\n' "make $target can't run on this computer." "$obstacle" "$alternative" >&2
+exit 1

@@ -1,0 +1,58 @@
+#!/bin/sh
+# The demo for computers on which the local cluster can't run. It builds the operator's image, installs the operator in a
+# kind cluster of its own, creates a Kafka cluster with one node, and writes and reads a record. It needs Docker, kind,
+# kubectl and Helm, and leaves everything running.
+set -eu
+cd "$(dirname "$0")/../.."
+
+cluster=productionkafka-demo
+image=localhost/productionkafka/operator:$(sed -n 's/^appVersion: //p' charts/productionkafka/Chart.yaml)
+
+# Each command names the context, so the demo never changes another cluster.
+demo_kubectl() {
+    kubectl --context "kind-$cluster" "$@"
+}
+
+install_chart() {
+    helm --kube-context "kind-$cluster" upgrade --install "$1" "charts/$1" \
+        --namespace productionkafka-system --create-namespace --wait
+}
+
+productionkafka() {
+    demo_kubectl -n productionkafka-system exec -i deploy/productionkafka -- /productionkafka "$@" -n kafka
+}
+
+# The compiler needs about 4 GiB of memory, so it runs before kind takes its share.
+echo "building the operator's image; the first time takes about a quarter of an hour on two cores"
+docker build -f images/operator/Dockerfile -t "$image" .
+
+is_repeated=false
+if kind get clusters | grep -qx "$cluster"; then
+    is_repeated=true
+else
+    kind create cluster --name "$cluster"
+fi
+kind load docker-image "$image" --name "$cluster"
+
+install_chart productionkafka-crds
+install_chart productionkafka
+if $is_repeated; then
+    # The new image has the same name as the one that runs.
+    demo_kubectl -n productionkafka-system rollout restart deploy/productionkafka
+    demo_kubectl -n productionkafka-system rollout status deploy/productionkafka --timeout=5m
+fi
+
+echo "starting Kafka"
+demo_kubectl apply -f examples/dev.yaml
+demo_kubectl -n kafka wait --for=condition=Ready pk/dev pkt/hello pku/app --timeout=10m
+
+echo 'Hello, Kafka' | productionkafka topic produce hello --user app
+productionkafka topic consume hello --offset -1 </dev/null
+
+cat <<END
+
+The demo has written and read a record. Kafka keeps running in the kind cluster $cluster.
+  Look around:  kubectl --context kind-$cluster -n kafka get pkafka
+  Read on:      docs/tutorial.md
+  Delete it:    kind delete cluster --name $cluster
+END
