@@ -339,6 +339,22 @@ fn documented_commands_parse() {
     assert!(count > 30, "{count}");
 }
 
+/// An interactive zsh, which is the shell of macOS, passes `# comment` on to the command as arguments.
+#[test]
+fn no_command_has_a_comment() {
+    let mut commented = Vec::new();
+    for page in pages() {
+        let text = std::fs::read_to_string(&page).unwrap();
+        for block in text.split("```").skip(1).step_by(2) {
+            let lines = block.lines().map(str::trim);
+            let commands = lines.filter(|line| block.starts_with("sh\n") || line.starts_with("$ "));
+            let with_comment = commands.filter(|line| line.starts_with("# ") || line.contains(" # "));
+            commented.extend(with_comment.map(|line| format!("{}: {line}", page.display())));
+        }
+    }
+    assert!(commented.is_empty(), "move the comments into the text: {commented:#?}");
+}
+
 #[test]
 fn every_page_is_in_the_table_of_contents() {
     let contents = std::fs::read_to_string(root().join("docs/SUMMARY.md")).unwrap();
