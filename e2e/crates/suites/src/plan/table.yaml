@@ -245,7 +245,7 @@ suites:
       src/planner/quorum, src/unsafe_recovery]
 
   readme:
-    minutes: 3
+    minutes: 5
     code: [readme.rs]
     sources: [README.md, charts/productionkafka, charts/productionkafka-crds, examples/client-pod.yaml,
       examples/dev.yaml, images/operator, docs/tutorial.md, e2e/scripts/demo-on-kind.sh]

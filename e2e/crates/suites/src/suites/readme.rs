@@ -9,7 +9,7 @@ use crate::harness::suite::Suite;
 use crate::harness::{Context, RELEASE, Report, diagnosis, documented, install, resources};
 use anyhow::{Context as _, Result, ensure};
 use local_cluster::args::Target;
-use local_cluster::build::operator;
+use local_cluster::build::{operator, packages};
 use local_cluster::cluster::Spec;
 use local_cluster::versions::DEFAULT_KAFKA;
 use local_cluster::{exec, paths};
@@ -36,6 +36,8 @@ pub(super) const NAMESPACE: &str = "kafka";
 const ZONE: &str = "topology.kubernetes.io/zone";
 const DEFINITIONS: &str = "productionkafka-crds";
 const DEMO_CLUSTER: &str = "productionkafka-demo";
+/// The second is the shell of macOS: interactive, and with its default options.
+const SHELLS: [&str; 2] = ["bash", "zsh --no-rcs --interactive"];
 
 /// Runs the commands on this computer, with kind and Docker.
 pub fn on_kind(target: &Target) -> Result<()> {
@@ -55,21 +57,25 @@ pub fn on_kind(target: &Target) -> Result<()> {
 
 fn run(context: &Context) -> Result<Report> {
     let mut report = Report::of(context);
-    let name = "the commands of README.md and of the tutorial lead to a record, on nodes without zones";
     if !context.is_local() {
-        report.skip(name, "they create a cluster with kind: cargo e2e readme");
+        report.skip(
+            "the commands of README.md",
+            "they create a cluster with kind: cargo e2e readme",
+        );
         return Ok(report);
     }
 
-    remove(context)?;
+    packages::for_zsh()?;
     // The nodes of kind have none.
     context.kubectl(&["label", "nodes", "--all", &format!("{ZONE}-")])?;
 
-    let mut passed = report.test(name, || install_and_use(context));
-
-    remove(context)?;
+    let mut passed = true;
+    for shell in SHELLS {
+        let name = format!("README.md and the tutorial lead to a record in `{shell}`, on nodes without zones");
+        passed &= report.test(&name, || remove(context).and_then(|()| type_into(context, shell)));
+    }
     passed &= report.test("the demo for kind leads to a record, also a second time", || {
-        demo_on_kind(context)
+        remove(context).and_then(|()| demo_on_kind(context))
     });
 
     for node in Spec::read(&context.target().name)?.node_list() {
@@ -151,13 +157,32 @@ fn stand_ins() -> Result<TempDir> {
 
 /// Runs the commands of the tutorial, which need the operator and `examples/dev.yaml`, but no checkout.
 pub(super) fn tutorial(context: &Context) -> Result<()> {
+    has_both_records(&context.sh(&tutorial_script()?)?)
+}
+
+fn tutorial_script() -> Result<String> {
     let text = fs::read_to_string(paths::repository().join("docs/tutorial.md")).context("read the tutorial")?;
-    let printed = context.sh(&format!("set -e\ncd /\n{}", documented::all_commands(&text).join("\n")))?;
-    ensure!(
-        printed.contains("\nHello, Kafka\n"),
-        "the record wasn't read: {printed}"
-    );
+    Ok(format!(
+        "set -e\ncd /\n{}\n",
+        documented::all_commands(&text).join("\n")
+    ))
+}
+
+/// The command line prints the first record after a tab. The Java consumer prints both.
+fn has_both_records(printed: &str) -> Result<()> {
+    for record in ["\tHello, Kafka\n", "\nHello, Kafka\nHello from Java\n"] {
+        ensure!(printed.contains(record), "{record:?} wasn't read: {printed}");
+    }
     Ok(())
+}
+
+/// Types the commands of README.md and of the tutorial into a shell, which reads them from its standard input.
+fn type_into(context: &Context, shell: &str) -> Result<()> {
+    let programs = stand_ins()?;
+    let folder = programs.path().display();
+    fs::write(programs.path().join("typed"), script()? + &tutorial_script()?)?;
+
+    has_both_records(&context.sh(&format!("PATH={folder}:$PATH {shell} < {folder}/typed"))?)
 }
 
 /// Uninstalls everything, also the definitions, because README.md installs them with another Helm release than the
@@ -203,6 +228,16 @@ mod tests {
             assert!(!try_out(&line.replace("/operator:", "/other:")), "{line}");
         }
         assert!(!try_out("kind delete cluster"));
+    }
+
+    #[test]
+    fn the_first_record_takes_at_most_nine_commands() {
+        let typed = (script().unwrap() + &tutorial_script().unwrap()).replace("\\\n", "");
+        let is_printed = |line: &&str| !line.starts_with("set -") && !line.starts_with("cd ");
+        let mut commands = typed.lines().filter(is_printed);
+
+        let before_the_last = commands.position(|line| line.contains("topic consume")).unwrap();
+        assert!(before_the_last < 9, "{typed}");
     }
 
     #[test]
