@@ -77,6 +77,9 @@ fn repeated_defaults_match_the_crds() {
         assert_says("monitoring", &format!("{name}: # "), &unquoted(&threshold["default"]));
     }
 
+    let interval = default_of("KafkaBackup", "interval");
+    assert_says("disaster-recovery", "`interval` (`#` by default)", &interval);
+
     let overlap = default_of("KafkaUser", "authentication.rotation.overlap");
     assert_says("users", "`overlap` (# by default)", &overlap);
 }
