@@ -24,6 +24,12 @@ fn assert_says(simulation: &Simulation, reason: &str, words: &[&str]) {
     }
 }
 
+fn assert_asks_to_fix(simulation: &Simulation, words: &str) {
+    let next = simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"]["nextAction"].clone();
+    let next = next.as_str().unwrap();
+    assert!(next.starts_with("fix: ") && next.contains(words), "{next}");
+}
+
 fn edit(simulation: &Simulation, patch: &Value) {
     simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
         json_patch::merge(&mut cluster["spec"], patch);
@@ -103,6 +109,7 @@ fn the_certificate_of_a_listener_gets_a_warning_and_is_critical_once_it_has_expi
 
         after(&mut simulation, 12 * DAY + 3_600).await;
         assert_says(&simulation, "Expiring", &["Secret edge"]);
+        assert_asks_to_fix(&simulation, "Secret edge expires at");
 
         after(&mut simulation, DAY).await;
         let headline = simulation.overview().diagnosis;
@@ -256,6 +263,7 @@ fn the_hosts_that_a_new_listener_is_missing_are_reported() {
             Health::Warning,
             "two other listeners work"
         );
+        assert_asks_to_fix(&simulation, "listener edge");
     });
 }
 

@@ -2,7 +2,7 @@
 
 use super::verdict::Verdict;
 use crate::api::conditions::merge;
-use crate::api::{Condition, ConditionType, NodePhase, ProductionKafka, ProductionKafkaStatus};
+use crate::api::{Condition, ConditionStatus, ConditionType, NodePhase, ProductionKafka, ProductionKafkaStatus};
 use crate::planner::cluster::cause::{Cause, Effect, Notice};
 use crate::planner::cluster::certificates::expiry::CERTIFICATE_EXPIRED;
 use crate::planner::cluster::hibernation;
@@ -75,6 +75,8 @@ pub(super) fn summarize_with_expiry(
     status.next_action = Some(next);
     if let Some(message) = expired {
         name_expired_certificate(&mut status, first.cause, message);
+    } else if first.cause == Cause::Settled {
+        name_invalid_certificate(&mut status);
     }
 
     let old = resource.status.as_ref().map(|old| old.conditions.as_slice());
@@ -99,6 +101,17 @@ fn name_expired_certificate(status: &mut ProductionKafkaStatus, first: Cause, me
     Verdict::no(CERTIFICATE_EXPIRED, &next).set(status, ConditionType::Reconciling);
     status.cause = Some(CERTIFICATE_EXPIRED.to_owned());
     status.next_action = Some(next);
+}
+
+/// `kubectl get` must not say "nothing to do" while a certificate is about to expire, or is missing a name. The cluster
+/// stays `Ready`, because its clients may work: not all of them check host names.
+fn name_invalid_certificate(status: &mut ProductionKafkaStatus) {
+    let is_invalid = |condition: &&Condition| {
+        condition.is(ConditionType::CertificatesValid) && condition.status == ConditionStatus::False
+    };
+    if let Some(invalid) = status.conditions.iter().find(is_invalid) {
+        status.next_action = Some(format!("fix: {}", invalid.message));
+    }
 }
 
 /// The operator has no spec with which it could observe Kafka.
