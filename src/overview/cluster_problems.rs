@@ -4,13 +4,11 @@ use super::entry::{Diagnosis, Health, command};
 use super::runbook::Runbook;
 use super::text::{brokers, count, number};
 use super::{dependents, readiness};
-use crate::api::{
-    Condition, ConditionStatus, ConditionType, Listener, NodePhase, ProductionKafka, ProductionKafkaStatus,
-};
+use crate::api::{Condition, ConditionStatus, ConditionType, NodePhase, ProductionKafka, ProductionKafkaStatus};
 use crate::planner::cluster::cause::Cause;
 use crate::planner::cluster::certificates::expiry::{CERTIFICATE_EXPIRED, EXPIRES_SOON};
 use crate::planner::cluster::certificates::external_ca::CA_EXPIRING;
-use crate::planner::cluster::listeners::certificate_names;
+use crate::planner::cluster::listeners::certificate_names::{self, NAMES_MISSING};
 use crate::planner::cluster::shared_nodes;
 use crate::planner::cluster::status::{has_shared_disk, summary};
 use jiff::Timestamp;
@@ -102,20 +100,43 @@ fn expired_certificate(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
     Some(Diagnosis::new(Health::Critical, CERTIFICATE_EXPIRED, &ready.message).see(Runbook::CertificateExpiry))
 }
 
-fn invalid_certificates(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> Option<Diagnosis> {
-    let mut diagnosis = unmet(status, ConditionType::CertificatesValid)?.see(Runbook::CertificateExpiry);
-    if expired_certificate(status).is_some_and(|expired| expired.message == diagnosis.message) {
-        return None;
-    }
+/// The condition has one reason, but its message lists all problems. Missing names become a diagnosis of their own, so
+/// that a certificate which has yet to expire doesn't hide a listener that nobody can use.
+fn invalid_certificates(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> Vec<Diagnosis> {
+    let Some(mut invalid) = unmet(status, ConditionType::CertificatesValid) else {
+        return Vec::new();
+    };
 
     // The status has no field for the affected listeners, so they are recognised by the operator's own words.
-    let is_missing_names =
-        |listener: &Listener| diagnosis.message.contains(&certificate_names::subject(&listener.name));
     let listeners = &resource.spec.listeners;
-    if !listeners.is_empty() && listeners.iter().all(is_missing_names) {
-        diagnosis.health = Health::Critical;
+    let subjects = listeners
+        .iter()
+        .map(|listener| certificate_names::subject(&listener.name));
+    let subjects: Vec<String> = subjects.collect();
+    let is_about_names = |sentence: &&str| subjects.iter().any(|subject| sentence.starts_with(subject));
+    let (about_names, others): (Vec<&str>, Vec<&str>) = invalid.message.split("; ").partition(is_about_names);
+
+    let mut all = Vec::new();
+    if !about_names.is_empty() {
+        let is_every_listener = about_names.len() == listeners.len();
+        let health = if is_every_listener {
+            Health::Critical
+        } else {
+            Health::Warning
+        };
+        all.push(Diagnosis::new(health, NAMES_MISSING, about_names.join("; ")));
+
+        invalid.message = others.join("; ");
     }
-    Some(diagnosis)
+
+    let is_named_already = all.iter().any(|names| names.reason == invalid.reason)
+        || expired_certificate(status).is_some_and(|expired| expired.message == invalid.message);
+    if !is_named_already {
+        all.push(invalid);
+    }
+
+    let with_runbook = |diagnosis: Diagnosis| diagnosis.see(Runbook::CertificateExpiry);
+    all.into_iter().map(with_runbook).collect()
 }
 
 fn evicted_pod(status: &ProductionKafkaStatus) -> Option<Diagnosis> {

@@ -405,3 +405,24 @@ fn a_ca_that_has_signed_nothing_can_be_taken_back_or_exchanged() {
         simulation.assert_no_violations();
     });
 }
+
+#[test]
+fn a_coming_expiry_does_not_hide_a_listener_that_nobody_can_use() {
+    on_one_thread(async {
+        let mut simulation = Simulation::new(None);
+        simulation.put_certificate("edge", vec!["other.example.com".to_owned()], 3);
+        simulation.create();
+        simulation.edit(CLUSTER.0, CLUSTER.1, |resource| {
+            use_own_certificate(resource);
+            resource["spec"]["listeners"].as_array_mut().unwrap().truncate(1);
+        });
+        ticks(&mut simulation, 45).await;
+        after(&mut simulation, 2 * DAY + 3_600).await;
+
+        assert_says(&simulation, "Expiring", &[]);
+        let entry = simulation.overview();
+        assert_eq!(entry.diagnosis.reason, "NamesMissing", "{entry:?}");
+        assert_eq!(entry.diagnosis.health, Health::Critical);
+        assert!(entry.also.iter().any(|other| other.reason == "Expiring"), "{entry:?}");
+    });
+}

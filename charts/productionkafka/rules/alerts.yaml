@@ -245,7 +245,10 @@ groups:
     expr: >-
       productionkafka_cluster_certificates_valid == 0
       unless on (namespace, name)
-      label_replace(productionkafka_resource_problem{kind="ProductionKafka", reason="NamesMissing"}, "name", "$1", "resource", "(.*)")
+      label_replace(
+        productionkafka_resource_problem{kind="ProductionKafka", reason="NamesMissing"}
+        unless on (namespace, kind, resource) productionkafka_resource_problem{reason=~"Expiring|Expired"},
+        "name", "$1", "resource", "(.*)")
     for: 15m
     labels: {severity: critical}
     annotations:

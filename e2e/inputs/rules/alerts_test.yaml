@@ -745,6 +745,22 @@ tests:
         description: Cluster bad depends on it. The condition CertificatesValid says what to do.
         runbook_url: RUNBOOKS/certificate-expiry.md
 
+- name: a missing host doesn't silence the page for a certificate that expires
+  interval: 1m
+  input_series:
+  - {series: 'productionkafka_cluster_certificates_valid{namespace="n", name="bad"}', values: '0x20'}
+  - {series: 'productionkafka_resource_problem{namespace="n", kind="ProductionKafka", resource="bad", health="Warning", reason="NamesMissing"}', values: '1x20'}
+  - {series: 'productionkafka_resource_problem{namespace="n", kind="ProductionKafka", resource="bad", health="Warning", reason="Expiring"}', values: '1x20'}
+  alert_rule_test:
+  - eval_time: 16m
+    alertname: KafkaCertificateExpiring
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: n, name: bad}
+      exp_annotations:
+        summary: a certificate of n/bad expires within a day, or a CA is lost
+        description: The condition CertificatesValid names the Secret, and says what to do.
+        runbook_url: RUNBOOKS/certificate-expiry.md
+
 - name: a certificate that is missing a host warns, and doesn't page
   interval: 1m
   input_series:

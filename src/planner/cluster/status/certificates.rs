@@ -41,9 +41,9 @@ pub fn valid(input: &ClusterInput) -> Verdict {
     due.sort_by_key(|certificate| certificate.urgency(input.now));
     let urgency = due.first().map_or(Urgency::Valid, |worst| worst.urgency(input.now));
 
-    let mut sentences: Vec<String> = due.iter().map(|certificate| certificate.message(input.now)).collect();
-    let names_at = if urgency <= Urgency::Urgent { sentences.len() } else { 0 };
-    sentences.splice(names_at..names_at, checks.missing_names.iter().cloned());
+    // Missing names come first, because they lock clients out already.
+    let mut sentences = checks.missing_names.clone();
+    sentences.extend(due.iter().map(|certificate| certificate.message(input.now)));
     sentences.extend(
         checks
             .problem
