@@ -426,3 +426,19 @@ fn a_coming_expiry_does_not_hide_a_listener_that_nobody_can_use() {
         assert!(entry.also.iter().any(|other| other.reason == "Expiring"), "{entry:?}");
     });
 }
+
+#[test]
+fn the_secret_of_an_expired_ca_is_read_again_within_seconds() {
+    on_one_thread(async {
+        let mut simulation = with_ca(40).await;
+        Simulation::pass_time(41 * DAY);
+        ticks(&mut simulation, 5).await;
+
+        let given = clock::now();
+        give_ca(&simulation, "second", 1_000);
+        assert!(simulation.until(|simulation| trusted(simulation) == ["second"]).await);
+
+        let waited = clock::now().duration_since(given);
+        assert!(waited.as_secs() <= 60, "{waited}");
+    });
+}

@@ -17,6 +17,7 @@ use crate::planner::cluster::certificates::bundle::{CertificateInputs, ClusterCe
 use crate::planner::cluster::certificates::ca::CaRole;
 use crate::planner::cluster::certificates::ca_rotation::{ServedEverywhere, report_rotations};
 use crate::planner::cluster::certificates::desired::{DesiredCertificate, desired_certificates};
+use crate::planner::cluster::certificates::expiry;
 use crate::planner::cluster::certificates::forecast::{CertificateForecast, forecast_certificates};
 use crate::planner::cluster::certificates::keys::StoredLeaf;
 use crate::planner::cluster::certificates::leaf::{LeafAction, issued_leaf, parse_leaf, plan_leaf};
@@ -77,6 +78,7 @@ pub async fn ensure(
         ca::rotate(context, view, role, &mut certs, served).await?;
     }
     report_rotations(view, &mut certs);
+    certs.check_at(expiry::urgent_read(&certs, cluster, view.now));
     Box::pin(ca_alias::keep(context, cluster, &mut certs)).await;
 
     let mut budget = KeyBudget::of(context);

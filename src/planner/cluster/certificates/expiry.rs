@@ -13,6 +13,7 @@
 use super::bundle::ClusterCertificates;
 use super::ca::CaRole;
 use super::ca_rotation::is_renewed;
+use super::external_ca::URGENT_READ_INTERVAL;
 use crate::model::{ClientAuth, Cluster};
 use crate::pki::expiry::end_of_chain;
 use crate::planner::cluster::certificate_reload;
@@ -94,6 +95,18 @@ pub(crate) fn of_cas(certs: &ClusterCertificates, cluster: &Cluster) -> Vec<Watc
         })
     };
     CaRole::BOTH.into_iter().filter_map(watched).collect()
+}
+
+/// When to read the Secrets of external CAs again, if that must happen sooner than usual.
+pub(crate) fn urgent_read(certs: &ClusterCertificates, cluster: &Cluster, now: Timestamp) -> Option<Timestamp> {
+    let has_external_ca = CaRole::BOTH.iter().any(|role| role.external(cluster).is_some());
+    let is_urgent = |ca: &WatchedCertificate| ca.urgency(now) <= Urgency::Urgent;
+
+    if has_external_ca && of_cas(certs, cluster).iter().any(is_urgent) {
+        now.checked_add(URGENT_READ_INTERVAL).ok()
+    } else {
+        None
+    }
 }
 
 /// A message for each CA that expires soon.

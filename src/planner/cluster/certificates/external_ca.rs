@@ -12,6 +12,9 @@ pub(crate) const CA_EXPIRING: &str = "CaExpiring";
 /// How often an external Secret is read. The operator may not watch Secrets.
 pub(crate) const READ_INTERVAL: Duration = Duration::from_mins(5);
 
+/// The same on a CA's last day and after it, when somebody waits for a renewed CA to take effect.
+pub(crate) const URGENT_READ_INTERVAL: Duration = Duration::from_secs(15);
+
 /// What is wrong with a CA that isn't independent of the cluster's other CA.
 pub(crate) const STACKED: &str = "has a CA that isn't independent of the cluster's other CA: they share a key, or one \
     has signed the other, so a user's certificate could pass for a node's; use two CAs of which neither has signed the \
