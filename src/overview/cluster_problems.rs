@@ -91,7 +91,7 @@ pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus, now:
     all
 }
 
-pub(super) fn condition(status: &ProductionKafkaStatus, kind: ConditionType) -> Option<&Condition> {
+fn condition(status: &ProductionKafkaStatus, kind: ConditionType) -> Option<&Condition> {
     status.conditions.iter().find(|condition| condition.is(kind))
 }
 

@@ -1,10 +1,9 @@
-//! Tells the first start of a cluster from an outage, by the times of its conditions.
+//! What the overview says while no broker runs: progress during the first start, and an outage afterwards.
 
-use super::cluster_problems::condition;
 use super::entry::{Diagnosis, Health};
 use super::runbook::Runbook;
-use crate::api::{Condition, ConditionStatus, ConditionType, NodePhase, ProductionKafkaStatus};
-use crate::planner::rolling_update::POD_START_TIMEOUT;
+use crate::api::{NodePhase, ProductionKafkaStatus};
+use crate::planner::cluster::status::first_start::{is_first_start, unready_since};
 use jiff::{SignedDuration, Timestamp};
 
 /// The only broker of a cluster usually restarts within this time.
@@ -23,30 +22,6 @@ const REASONS_OF_A_START: [&str; 10] = [
     "VotersBehind",
     "VotersMissing",
 ];
-
-fn time_of(condition: &Condition) -> Option<Timestamp> {
-    condition.last_transition_time.parse().ok()
-}
-
-fn unready_since(status: &ProductionKafkaStatus) -> Option<Timestamp> {
-    let ready = condition(status, ConditionType::Ready)?;
-    if ready.status != ConditionStatus::False {
-        return None;
-    }
-    time_of(ready)
-}
-
-/// Whether the cluster was never ready, isn't late, and has no node that fails. If `Ready` had changed even once, some
-/// other condition would be older.
-fn is_first_start(status: &ProductionKafkaStatus, now: Timestamp) -> bool {
-    let Some(since) = unready_since(status) else {
-        return false;
-    };
-
-    status.conditions.iter().filter_map(time_of).all(|time| time >= since)
-        && now.duration_since(since) < POD_START_TIMEOUT
-        && status.nodes.iter().all(|node| node.phase != NodePhase::Failing)
-}
 
 /// During the first start, its usual problems are only progress.
 pub fn excuse_first_start(all: &mut [Diagnosis], status: &ProductionKafkaStatus, now: Timestamp) {

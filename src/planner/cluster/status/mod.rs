@@ -8,6 +8,7 @@ mod certificates;
 mod conditions;
 pub(crate) mod data_loss;
 mod exceptions;
+pub(crate) mod first_start;
 mod hibernation;
 mod lag;
 mod nodes;
