@@ -442,3 +442,14 @@ fn the_secret_of_an_expired_ca_is_read_again_within_seconds() {
         assert!(waited.as_secs() <= 60, "{waited}");
     });
 }
+
+#[test]
+fn a_new_cluster_gets_a_warning_event_for_a_certificate_that_expires_soon() {
+    on_one_thread(async {
+        let simulation = with_own_certificate(6).await;
+
+        let events = simulation.api.state().events.clone();
+        let is_warning = |event: &Value| event["type"] == "Warning" && event["reason"] == "ExpiresSoon";
+        assert!(events.iter().any(is_warning), "{events:?}");
+    });
+}

@@ -31,6 +31,21 @@ fn a_new_cluster_is_progressing_and_then_healthy() {
 }
 
 #[test]
+fn a_controller_that_starts_last_causes_no_warning_event() {
+    on_one_thread(async {
+        let mut simulation = Simulation::new(None);
+        simulation.kafka.state().dead.insert(2);
+        simulation.create();
+        ticks(&mut simulation, 20).await;
+        simulation.kafka.state().dead.clear();
+        simulation.settle().await.unwrap();
+
+        let events = simulation.api.state().events.clone();
+        assert!(events.iter().all(|event| event["type"] == "Normal"), "{events:?}");
+    });
+}
+
+#[test]
 fn a_first_start_that_is_late_needs_attention() {
     on_one_thread(async {
         let mut simulation = Simulation::new(None);

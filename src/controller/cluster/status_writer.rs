@@ -10,6 +10,9 @@ use crate::error::{ErrorCategory, ReconcileError};
 use crate::k8s::access::STATUS_MANAGER;
 use crate::k8s::request::bounded;
 use crate::planner::cluster::cause::Cause;
+use crate::planner::cluster::certificates::expiry::EXPIRES_SOON;
+use crate::planner::cluster::certificates::external_ca::CA_EXPIRING;
+use crate::planner::cluster::status::first_start;
 use crate::planner::pod_eviction;
 use crate::runtime::metrics::Verb;
 use kube::api::{Api, Patch, PatchParams};
@@ -133,6 +136,15 @@ const WARNINGS: [ConditionType; 3] = [
     ConditionType::PodEvicted,
 ];
 
+/// The nodes of a new cluster start one after the other.
+const UNMET_DURING_FIRST_START: [ConditionType; 2] = [ConditionType::QuorumHealthy, ConditionType::FullyReplicated];
+
+/// Whether somebody has to renew or correct a certificate. The condition is still true at the first warning.
+fn asks_for_a_certificate(condition: &Condition) -> bool {
+    let is_due = [EXPIRES_SOON, CA_EXPIRING].contains(&condition.reason.as_str());
+    condition.is(ConditionType::CertificatesValid) && (is_due || condition.status == ConditionStatus::False)
+}
+
 /// Publishes an event for each condition whose status or reason has changed. Nothing is said twice: `Reconciling` only
 /// repeats `Ready`, a halt has an event of its own, and two conditions can have the same message.
 async fn publish_events(
@@ -158,6 +170,7 @@ async fn publish_events(
         .rollout
         .as_ref()
         .is_some_and(|rollout| rollout.phase == RolloutPhase::Rolling);
+    let is_first_start = old.is_some_and(|old| first_start::is_first_start(old, context.now()));
     let is_news = |condition: &&Condition| {
         !condition.is(ConditionType::Reconciling) && condition.reason != Cause::RolloutHalted.reason()
     };
@@ -179,9 +192,11 @@ async fn publish_events(
         let is_good = is_bad_if_true == (condition.status == ConditionStatus::False);
         // A planned restart takes replicas out of sync for a while.
         let is_hibernating = condition.reason == Cause::Hibernating.reason();
-        let is_expected = is_hibernating || (is_rolling && condition.is(ConditionType::FullyReplicated));
+        let is_expected = is_hibernating
+            || (is_rolling && condition.is(ConditionType::FullyReplicated))
+            || (is_first_start && condition.is_any(&UNMET_DURING_FIRST_START));
         let has_worsened = before.is_some() && !is_good && !is_expected && condition.status != ConditionStatus::Unknown;
-        let is_warning = is_bad_if_true && !is_good;
+        let is_warning = (is_bad_if_true && !is_good) || asks_for_a_certificate(condition);
         if before.is_none() && !is_warning && !condition.is(ConditionType::Ready) {
             continue;
         }
