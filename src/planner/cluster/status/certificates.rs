@@ -80,6 +80,6 @@ pub fn valid(input: &ClusterInput) -> Verdict {
 fn reloading(input: &ClusterInput) -> Option<String> {
     let brokers = node_list(&input.report.reloading);
     (!brokers.is_empty()).then(|| {
-        format!("brokers {brokers} still use their previous certificate for clients: they reload it within about two minutes")
+        format!("the previous certificate for clients is still in use on node {brokers}: Kafka loads the new one within about two minutes")
     })
 }
