@@ -5,7 +5,7 @@ use super::entry::{Diagnosis, Entry, Health, Kind, RecentEvent};
 use super::runbook::Runbook;
 use super::{cluster, workloads};
 use crate::api::json;
-use crate::api::{KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore, ProductionKafka};
+use crate::api::{KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore, NodePhase, ProductionKafka};
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Event;
 use kube::core::{DynamicObject, ObjectMeta};
@@ -15,6 +15,9 @@ use std::sync::Arc;
 
 /// Number of events that are shown for a resource.
 const MAX_EVENTS: usize = 10;
+
+/// Stands before each figure while the operator is down.
+const LAST_KNOWN: &str = "last known: ";
 
 /// Something that was read from Kubernetes.
 #[derive(Clone)]
@@ -175,8 +178,15 @@ fn mark_outdated(entry: &mut Entry) {
         entry.also.insert(0, last);
     }
 
+    if !entry.summary.is_empty() {
+        entry.summary.insert_str(0, LAST_KNOWN);
+    }
+    for fact in entry.facts.iter_mut().filter(|fact| !fact.is_unknown()) {
+        fact.value.insert_str(0, LAST_KNOWN);
+    }
     for node in &mut entry.nodes {
         node.health = Health::Unknown;
+        node.status.phase = NodePhase::Unknown;
     }
 }
 

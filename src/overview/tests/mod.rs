@@ -70,6 +70,15 @@ fn the_first_line_tells_the_situations_of_the_runbooks_apart() {
 }
 
 #[test]
+fn without_an_operator_no_figure_looks_current() {
+    let shown = text(&overview(&[observed(resource("orders")), Observed::OperatorDown]));
+
+    assert!(shown.contains("last known: Kafka 4"), "{shown}");
+    assert!(shown.contains("last known: all "), "{shown}");
+    assert!(!shown.contains("Running"), "{shown}");
+}
+
+#[test]
 fn no_metric_has_a_worse_health_than_the_first_line() {
     let now = "2026-12-01T09:30:00Z".parse().unwrap();
 
