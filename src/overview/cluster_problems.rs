@@ -171,7 +171,9 @@ fn expired_exception(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
 
 /// The subcommand that shows more about the subject of a runbook.
 pub fn first_step(runbook: Runbook, status: &ProductionKafkaStatus) -> Option<String> {
-    let down = status.nodes.iter().find(|node| node.phase != NodePhase::Running);
+    // A node whose pod is missing or pending has no log.
+    let is_down_with_log = |phase| !matches!(phase, NodePhase::Running | NodePhase::Missing | NodePhase::Pending);
+    let down = status.nodes.iter().find(|node| is_down_with_log(node.phase));
     Some(match runbook {
         Runbook::BrokerFailure => format!("logs --node {}", down?.id),
         Runbook::UnderReplicatedPartitions => "topics --under-replicated".into(),

@@ -100,6 +100,14 @@ pub async fn run(args: Args) -> CommandResult {
 
 impl Log<'_> {
     async fn open(&mut self, follow: bool) {
+        // Kubernetes returns an empty log for such a pod. With --follow, it may be scheduled later.
+        if self.pod.worker_node.is_none() && !self.args.follow {
+            let KafkaPod { namespace, name, .. } = &self.pod;
+            return self.report(format!(
+                "pod {name} has no log, because it isn't scheduled yet: run `kubectl -n {namespace} describe pod {name}`"
+            ));
+        }
+
         let mut params = LogParams {
             container: Some(self.pod.failed_init_container.as_deref().unwrap_or("kafka").into()),
             timestamps: true,

@@ -1,6 +1,6 @@
 //! Checks that the runbook of each problem names that problem, as `status` prints it.
 
-use super::{diagnose, of_cause};
+use super::{diagnose, first_step, of_cause};
 use crate::api::ProductionKafkaStatus;
 use crate::model::validate::tests::valid_resource;
 use crate::overview::entry::{Diagnosis, Health};
@@ -118,4 +118,18 @@ fn an_expiring_certificate_is_not_critical_in_a_cluster_without_listeners() {
     let all = diagnose(&resource, &status, jiff::Timestamp::MAX);
     let expiring = all.iter().find(|found| found.reason == "Expiring").unwrap();
     assert_eq!(expiring.health, Health::Warning);
+}
+
+#[test]
+fn the_log_is_advised_only_for_a_node_that_has_one() {
+    for (phase, advised) in [
+        ("Failing", Some("logs --node 100")),
+        ("Pending", None),
+        ("Missing", None),
+    ] {
+        let broker = json!({"id": 100, "pod": "pod", "pool": "brokers", "roles": "Broker", "phase": phase});
+        let status = serde_json::from_value(json!({"nodes": [broker]})).unwrap();
+
+        assert_eq!(first_step(Runbook::BrokerFailure, &status).as_deref(), advised);
+    }
 }
