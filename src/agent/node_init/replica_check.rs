@@ -5,7 +5,7 @@
 use super::NodeInitError;
 use super::log_exchange::{LogExchange, Tls};
 use super::properties::NodeConfig;
-use super::stored_logs::{self, StoredReplicas};
+use super::stored_logs::{self, StoredReplicas, UnflushedWrites};
 use crate::agent::probe::node::{BROKER_PORT, identity, transport};
 use crate::kafka::{
     ClientOptions, Endpoint, Endpoints, KafkaAdmin as _, KafkaClient, KafkaError, PartitionState, Target,
@@ -28,6 +28,7 @@ const CONNECT_TIMEOUT: Duration = Duration::from_millis(300);
 pub struct ReplicaCheck<'a> {
     broker: i32,
     config: &'a NodeConfig,
+    writes: UnflushedWrites,
     stored: StoredReplicas,
     /// An earlier check has found that another replica has more records.
     was_behind: bool,
@@ -37,10 +38,11 @@ pub struct ReplicaCheck<'a> {
 }
 
 impl<'a> ReplicaCheck<'a> {
-    pub fn new(config: &'a NodeConfig, was_behind: bool) -> Self {
+    pub fn new(config: &'a NodeConfig, writes: UnflushedWrites, was_behind: bool) -> Self {
         Self {
             broker: config.node_id.cast_signed(),
             config,
+            writes,
             stored: StoredReplicas::default(),
             was_behind,
             attempts: 0,
@@ -49,7 +51,7 @@ impl<'a> ReplicaCheck<'a> {
     }
 
     pub async fn run(&mut self, cluster: &StartCheck, waited: Duration) -> Result<StartDecision, NodeInitError> {
-        self.stored = StoredReplicas::list(&self.config.directories);
+        self.stored = StoredReplicas::list(&self.config.directories, self.writes);
         let volumes = self.volume_facts(cluster);
         let client = self.client(cluster).await?;
         self.attempts += 1;

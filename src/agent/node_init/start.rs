@@ -7,6 +7,7 @@ use super::args::ConfigureArgs;
 use super::log_directories::METADATA_PARTITION;
 use super::properties::NodeConfig;
 use super::replica_check::ReplicaCheck;
+use super::stored_logs::UnflushedWrites;
 use super::{NodeInitError, format, own_vote, start_messages, trim};
 use crate::model::start_check::{self, StartCheck, VOLUME_FULL};
 use crate::planner::broker_start::{REASONS_PREFIX, REPORT_PREFIX, StartObstacle, WAIT_ENDED, WaitReasons};
@@ -24,6 +25,8 @@ const REPORT_AFTER: Duration = Duration::from_secs(15);
 /// A report interrupts the exchange with the other brokers, which mostly ends by itself.
 const REPORT_CRASH_AFTER: Duration = Duration::from_secs(45);
 const TERMINATION_LOG: &str = "/dev/termination-log";
+/// The kernel draws a new one each time it starts (random(4)).
+const BOOT_ID: &str = "/proc/sys/kernel/random/boot_id";
 
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 enum BlockReason {
@@ -44,6 +47,18 @@ struct Marker {
     waited: Duration,
     /// The log directories that were full when Kafka last started in this pod.
     full_at_start: Vec<PathBuf>,
+    /// The kernel on which Kafka last started in this pod. The marker ends with the pod, so the volumes are the same, too.
+    boot_id_at_start: Option<String>,
+}
+
+impl Marker {
+    fn unflushed_writes(&self, boot_id: Option<&str>) -> UnflushedWrites {
+        if boot_id.is_some() && boot_id == self.boot_id_at_start.as_deref() {
+            UnflushedWrites::Kept
+        } else {
+            UnflushedWrites::MayBeLost
+        }
+    }
 }
 
 struct Block {
@@ -75,7 +90,8 @@ async fn wait(args: &ConfigureArgs, config: &NodeConfig, starting: &Path) -> Res
     let reported = marker.reported;
 
     let was_behind = matches!(reported, Some(BlockReason::FewerRecords | BlockReason::OtherBrokers));
-    let mut check = ReplicaCheck::new(config, was_behind);
+    let boot_id = read_boot_id();
+    let mut check = ReplicaCheck::new(config, marker.unflushed_writes(boot_id.as_deref()), was_behind);
     let began = Instant::now();
     let mut has_waited = reported.is_some();
 
@@ -124,6 +140,7 @@ async fn wait(args: &ConfigureArgs, config: &NodeConfig, starting: &Path) -> Res
         .filter(|directory| **directory != config.metadata_directory && trim::is_full(directory));
     let next_marker = Marker {
         full_at_start: full_directories.cloned().collect(),
+        boot_id_at_start: boot_id,
         ..Marker::default()
     };
     write(&marker_path, &json!(next_marker).to_string())
@@ -173,6 +190,12 @@ fn replica_block(decision: &StartDecision, cluster: &StartCheck) -> Option<Block
         message: start_messages::explain(obstacle, cluster),
         details: format!("{REPORT_PREFIX}{replicas}\n{REASONS_PREFIX}{reasons}"),
     })
+}
+
+fn read_boot_id() -> Option<String> {
+    fs::read_to_string(BOOT_ID)
+        .inspect_err(|error| eprintln!("can't read {BOOT_ID}, so a killed process counts as a power cut: {error}"))
+        .ok()
 }
 
 /// A new cluster has no such file.
@@ -236,5 +259,21 @@ mod tests {
             in_sync(),
             StartObstacle::BrokerAbsent { broker: 100 }
         ]));
+    }
+
+    #[test]
+    fn only_the_same_pod_on_the_same_kernel_has_kept_its_writes() {
+        for (at_start, now, expected) in [
+            (Some("first"), Some("first"), UnflushedWrites::Kept),
+            (Some("first"), Some("second"), UnflushedWrites::MayBeLost),
+            (None, Some("first"), UnflushedWrites::MayBeLost),
+            (None, None, UnflushedWrites::MayBeLost),
+        ] {
+            let marker = Marker {
+                boot_id_at_start: at_start.map(str::to_owned),
+                ..Marker::default()
+            };
+            assert_eq!(marker.unflushed_writes(now), expected, "{at_start:?}, then {now:?}");
+        }
     }
 }

@@ -12,12 +12,20 @@ use std::path::{Path, PathBuf};
 /// Kafka writes this file once it has flushed all logs of a directory, and deletes it when it starts.
 const CLEAN_SHUTDOWN: &str = ".kafka_cleanshutdown";
 
+/// What has become of the writes that the last Kafka process hadn't flushed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum UnflushedWrites {
+    /// Only the process has ended, so the kernel still has its writes.
+    Kept,
+    MayBeLost,
+}
+
 #[derive(Clone, Debug)]
 pub struct Replica {
     pub path: PathBuf,
     /// `None` if Kafka hasn't written it yet.
     pub topic_id: Option<String>,
-    /// The offset up to which the log is flushed; `None` after a clean shutdown.
+    /// The offset up to which the log is flushed; `None` if no write can be lost.
     pub recovery_point: Option<i64>,
 }
 
@@ -25,6 +33,7 @@ pub struct Replica {
 pub struct StoredReplicas {
     /// By name of the partition.
     pub replicas: BTreeMap<String, Replica>,
+    /// The ends of the logs may be lost.
     pub has_crashed: bool,
     /// Then nobody knows which replicas are on it.
     pub has_unreadable_volume: bool,
@@ -38,10 +47,10 @@ impl Replica {
 
 impl StoredReplicas {
     /// Reads none of the segments.
-    pub fn list(directories: &[PathBuf]) -> Self {
+    pub fn list(directories: &[PathBuf], writes: UnflushedWrites) -> Self {
         let mut stored = Self::default();
         for directory in directories {
-            if let Err(error) = stored.add(directory) {
+            if let Err(error) = stored.add(directory, writes) {
                 eprintln!("can't read the log directory {}: {error}", directory.display());
                 stored.has_unreadable_volume = true;
             }
@@ -56,8 +65,9 @@ impl StoredReplicas {
         replica.filter(|replica| replica.topic_id.as_ref().is_none_or(|id| *id == topic_id))
     }
 
-    fn add(&mut self, directory: &Path) -> io::Result<()> {
-        let has_crashed = !is_unused(directory) && !directory.join(CLEAN_SHUTDOWN).try_exists()?;
+    fn add(&mut self, directory: &Path, writes: UnflushedWrites) -> io::Result<()> {
+        let is_flushed = is_unused(directory) || directory.join(CLEAN_SHUTDOWN).try_exists()?;
+        let has_crashed = !is_flushed && writes == UnflushedWrites::MayBeLost;
         self.has_crashed |= has_crashed;
 
         // Without its recovery points, Kafka recovers all segments, too.
@@ -97,4 +107,27 @@ fn topic_id(replica: &Path) -> Option<String> {
     let text = fs::read_to_string(replica.join("partition.metadata")).ok()?;
     let id = text.lines().find_map(|line| line.strip_prefix("topic_id:"))?;
     Some(id.trim().to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use tempfile::TempDir;
+
+    fn volume_with(files: &[&str]) -> TempDir {
+        let volume = tempfile::tempdir().unwrap();
+        for file in files {
+            fs::write(volume.path().join(file), file).unwrap();
+        }
+        volume
+    }
+
+    #[test]
+    fn a_killed_process_is_no_crash() {
+        let volume = volume_with(&[RECOVERY_POINTS]);
+        let has_crashed = |writes| StoredReplicas::list(&[volume.path().to_owned()], writes).has_crashed;
+
+        assert!(!has_crashed(UnflushedWrites::Kept));
+        assert!(has_crashed(UnflushedWrites::MayBeLost));
+    }
 }

@@ -20,7 +20,7 @@ pub(crate) const TIME_LIMIT: Duration = Duration::from_mins(5);
 /// What the broker knows about its own volumes.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct VolumeFacts {
-    /// Kafka has run on a volume, and hasn't shut down cleanly.
+    /// Kafka hasn't shut down cleanly, and the kernel may have lost its writes.
     pub has_crashed: bool,
     pub may_be_snapshot: bool,
     pub has_lost_one: bool,

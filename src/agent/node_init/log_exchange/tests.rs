@@ -3,6 +3,7 @@
 use super::*;
 use crate::agent::node_init::checkpoint::RECOVERY_POINTS;
 use crate::agent::node_init::segments::tests::{batches, write_segment};
+use crate::agent::node_init::stored_logs::UnflushedWrites;
 use crate::kafka::scripted::pki::TestCa;
 use crate::kafka::{ClientIdentity, Secret};
 use std::fs;
@@ -56,7 +57,7 @@ async fn start(certificates: [&str; 2]) -> Vec<Broker> {
         let mut peers = endpoints.clone();
         peers.remove(&id);
 
-        let stored = StoredReplicas::list(&[volume.path().to_owned()]);
+        let stored = StoredReplicas::list(&[volume.path().to_owned()], UnflushedWrites::MayBeLost);
         let exchange = Arc::new(LogExchange::new(Tls::new(&identity).unwrap(), peers, &stored, true));
         tokio::spawn(Arc::clone(&exchange).serve(listener));
         Broker {

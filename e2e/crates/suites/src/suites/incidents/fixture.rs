@@ -261,6 +261,25 @@ impl<'a> TestCluster<'a> {
         Processes::of(self.context, NAMESPACE, &[&pod(broker)])
     }
 
+    /// Kills the process, and waits until the next one in the same pod is ready.
+    pub fn kill_and_wait(&self, broker: i32) -> Result<()> {
+        let container = |field: &str| {
+            self.field(
+                &format!("pod/{}", pod(broker)),
+                &format!(".status.containerStatuses[0].{field}"),
+            )
+        };
+        let restarts = container("restartCount")?;
+        self.process(broker)?.kill()?;
+
+        self.context
+            .wait_until(&format!("broker {broker} runs again"), TIMEOUT, || {
+                let runs_again = container("restartCount")? != restarts && container("ready")? == "true";
+                ensure!(runs_again, "{}", self.status("nextAction")?);
+                Ok(Some(()))
+            })
+    }
+
     /// Stops the process, and waits until its session of 9 s has ended.
     pub fn freeze(&self, broker: i32) -> Result<Processes<'a>> {
         let mut process = self.process(broker)?;

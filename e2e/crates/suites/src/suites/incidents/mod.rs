@@ -91,6 +91,10 @@ const OF_POWER_CUTS: &[(&str, Test)] = &[
         power_cuts::dead_machine,
     ),
     (
+        "a killed process doesn't wait for a machine that stays dead",
+        power_cuts::killed_beside_dead_machine,
+    ),
+    (
         "elect compares epochs, whatever the timestamps are",
         power_cuts::timestamps_out_of_order,
     ),

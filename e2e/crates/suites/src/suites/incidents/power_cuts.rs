@@ -36,7 +36,7 @@ pub fn stop<'a>(cluster: &TestCluster<'a>, pods: &[String]) -> Result<Processes<
     Ok(processes)
 }
 
-/// New pods start at once. The kubelet would delay the start of a container more after each crash.
+/// All pods share the kernel of this computer, so only a new pod looks like a restart of its Kubernetes node.
 pub fn reboot(cluster: &TestCluster<'_>, pods: &[String]) -> Result<()> {
     let names = pods.iter().map(String::as_str);
     let words: Vec<&str> = ["delete", "pod", "--grace-period=1"].into_iter().chain(names).collect();
@@ -163,6 +163,29 @@ pub fn dead_machine(cluster: &mut TestCluster<'_>) -> Result<()> {
     wait_registered(cluster, &[101, 102])?;
     dead.go_on()?;
     expect_whole(cluster, "dead", 2, 2000)
+}
+
+/// Only the dead broker and the killed one have replicas of `pair-0`.
+pub fn killed_beside_dead_machine(cluster: &mut TestCluster<'_>) -> Result<()> {
+    cluster.create_topic("pair", "101:100", 1)?;
+    cluster.write("pair", 500)?;
+
+    let mut dead = cluster.freeze(100)?;
+    let killed = Instant::now();
+    cluster.kill_and_wait(101)?;
+    println!(
+        "          broker 101 was ready {} s after the kill",
+        killed.elapsed().as_secs()
+    );
+
+    let log = cluster.kubectl(&["logs", &pod(101), "-c", "kafka"])?;
+    let wait = log.lines().find(|line| line.starts_with("the broker doesn't start"));
+    ensure!(wait.is_none(), "{wait:?}");
+
+    dead.go_on()?;
+    cluster.settle()?;
+    cluster.expect_records("pair", 500)?;
+    cluster.delete_topic("pair")
 }
 
 /// All later records of the partition have smaller timestamps than this one.
