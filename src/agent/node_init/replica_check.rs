@@ -33,12 +33,14 @@ pub struct ReplicaCheck<'a> {
     /// An earlier check has found that another replica has more records.
     was_behind: bool,
     attempts: usize,
+    /// What the previous container knew, until the exchange begins.
+    inherited: KnownLogs,
     /// Present once another broker may need this one's logs, or the other way round.
     exchange: Option<Arc<LogExchange>>,
 }
 
 impl<'a> ReplicaCheck<'a> {
-    pub fn new(config: &'a NodeConfig, writes: UnflushedWrites, was_behind: bool) -> Self {
+    pub fn new(config: &'a NodeConfig, writes: UnflushedWrites, was_behind: bool, inherited: KnownLogs) -> Self {
         Self {
             broker: config.node_id.cast_signed(),
             config,
@@ -46,6 +48,7 @@ impl<'a> ReplicaCheck<'a> {
             stored: StoredReplicas::default(),
             was_behind,
             attempts: 0,
+            inherited,
             exchange: None,
         }
     }
@@ -72,8 +75,7 @@ impl<'a> ReplicaCheck<'a> {
         if copies || may_be_awaited && (self.exchange.is_some() || self.is_any_port_open(cluster).await) {
             self.exchange(cluster, volumes).await?.catch_up().await;
         }
-        let known = self.exchange.as_ref().map(|exchange| exchange.known().clone());
-        let known = known.unwrap_or_default();
+        let known = self.known_logs();
         let decision = input.decide(&known, |partition| self.local_log(partition, volumes, &known));
 
         if !decision.obstacles.is_empty() {
@@ -87,6 +89,18 @@ impl<'a> ReplicaCheck<'a> {
         let is_behind = |obstacle: &StartObstacle| matches!(obstacle, StartObstacle::FewerRecords { .. });
         self.was_behind |= decision.obstacles.iter().any(is_behind);
         Ok(decision)
+    }
+
+    pub fn known_logs(&self) -> KnownLogs {
+        match &self.exchange {
+            Some(exchange) => exchange.known().clone(),
+            None => self.inherited.clone(),
+        }
+    }
+
+    /// Whether any broker has read more of its logs since the last call.
+    pub fn take_progress(&self) -> bool {
+        self.exchange.as_ref().is_some_and(|exchange| exchange.take_progress())
     }
 
     fn volume_facts(&self, cluster: &StartCheck) -> VolumeFacts {
@@ -174,7 +188,7 @@ impl<'a> ReplicaCheck<'a> {
         ))
     }
 
-    /// The first call reads the ends of all logs, and begins to answer the other brokers.
+    /// The first call begins to answer the other brokers, and then reads the ends of all logs.
     async fn exchange(
         &mut self,
         cluster: &StartCheck,
@@ -188,7 +202,8 @@ impl<'a> ReplicaCheck<'a> {
             .await
             .map_err(|error| NodeInitError::Certificate(error.into()))?;
         let tls = Tls::new(&identity).map_err(|error| NodeInitError::Certificate(error.into()))?;
-        let exchange = LogExchange::new(tls, self.peers(cluster), &self.stored, volumes.lacks_only_ends());
+        let inherited = std::mem::take(&mut self.inherited);
+        let exchange = LogExchange::new(tls, self.peers(cluster), &self.stored, inherited);
         let exchange = Arc::new(exchange);
 
         match AdminServer::bind((Ipv6Addr::UNSPECIFIED, BROKER_PORT).into()).await {
@@ -197,6 +212,9 @@ impl<'a> ReplicaCheck<'a> {
             }
             Err(error) => eprintln!("other brokers can't copy records from this one: {error}"),
         }
+
+        let count = exchange.read_own_logs(volumes.lacks_only_ends()).await;
+        println!("logs read for the comparison: {count}");
         Ok(Arc::clone(self.exchange.insert(exchange)))
     }
 

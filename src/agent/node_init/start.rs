@@ -11,7 +11,7 @@ use super::stored_logs::UnflushedWrites;
 use super::{NodeInitError, format, own_vote, start_messages, trim};
 use crate::model::start_check::{self, StartCheck, VOLUME_FULL};
 use crate::planner::broker_start::{REASONS_PREFIX, REPORT_PREFIX, StartObstacle, WAIT_ENDED, WaitReasons};
-use crate::planner::start_decision::StartDecision;
+use crate::planner::start_decision::{KnownLogs, StartDecision};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::fs;
@@ -49,9 +49,25 @@ struct Marker {
     full_at_start: Vec<PathBuf>,
     /// The kernel on which Kafka last started in this pod. The marker ends with the pod, so the volumes are the same, too.
     boot_id_at_start: Option<String>,
+    handover: Option<Handover>,
+}
+
+/// The log ends that a container knew when it ended to report its wait. Reading them again can take minutes.
+#[derive(Serialize, Deserialize)]
+struct Handover {
+    boot_id: String,
+    logs: KnownLogs,
 }
 
 impl Marker {
+    /// After another power cut, the logs may end elsewhere.
+    fn take_known_logs(&mut self, boot_id: Option<&str>) -> KnownLogs {
+        match self.handover.take() {
+            Some(handover) if Some(handover.boot_id.as_str()) == boot_id => handover.logs,
+            _ => KnownLogs::default(),
+        }
+    }
+
     fn unflushed_writes(&self, boot_id: Option<&str>) -> UnflushedWrites {
         if boot_id.is_some() && boot_id == self.boot_id_at_start.as_deref() {
             UnflushedWrites::Kept
@@ -89,9 +105,14 @@ async fn wait(args: &ConfigureArgs, config: &NodeConfig, starting: &Path) -> Res
         .unwrap_or_default();
     let reported = marker.reported;
 
-    let was_behind = matches!(reported, Some(BlockReason::FewerRecords | BlockReason::OtherBrokers));
     let boot_id = read_boot_id();
-    let mut check = ReplicaCheck::new(config, marker.unflushed_writes(boot_id.as_deref()), was_behind);
+    let writes = marker.unflushed_writes(boot_id.as_deref());
+    let known = marker.take_known_logs(boot_id.as_deref());
+    // This container may copy records, which outdates the handover.
+    write(&marker_path, &json!(marker).to_string())?;
+
+    let was_behind = matches!(reported, Some(BlockReason::FewerRecords | BlockReason::OtherBrokers));
+    let mut check = ReplicaCheck::new(config, writes, was_behind, known);
     let began = Instant::now();
     let mut has_waited = reported.is_some();
 
@@ -116,6 +137,10 @@ async fn wait(args: &ConfigureArgs, config: &NodeConfig, starting: &Path) -> Res
         };
         if reported != Some(block.reason) && began.elapsed() > patience {
             marker.reported = Some(block.reason);
+            marker.handover = boot_id.map(|boot_id| Handover {
+                boot_id,
+                logs: check.known_logs(),
+            });
             write(&marker_path, &json!(marker).to_string())?;
             write(Path::new(TERMINATION_LOG), &message)?;
             return Err(NodeInitError::StartBlocked(message));
@@ -123,10 +148,12 @@ async fn wait(args: &ConfigureArgs, config: &NodeConfig, starting: &Path) -> Res
 
         // Each check reads all partitions, so a long wait checks less often.
         tokio::time::sleep((began.elapsed() / 20).clamp(CHECK_INTERVAL, REPORT_AFTER)).await;
-        if block.has_time_limit {
+        if check.take_progress() {
+            marker.waited = Duration::ZERO;
+        } else if block.has_time_limit {
             marker.waited += checked.elapsed();
-            write(&marker_path, &json!(marker).to_string())?;
         }
+        write(&marker_path, &json!(marker).to_string())?;
     }
 
     if has_waited {
@@ -274,6 +301,17 @@ mod tests {
                 ..Marker::default()
             };
             assert_eq!(marker.unflushed_writes(now), expected, "{at_start:?}, then {now:?}");
+        }
+    }
+
+    #[test]
+    fn log_ends_are_handed_over_once_and_not_across_a_power_cut() {
+        let stored = json!({"handover": {"boot_id": "first", "logs": {"own": {}, "peers": {"101": {"logs": {}}}}}});
+
+        for (boot_id, peers) in [(Some("first"), 1), (Some("second"), 0), (None, 0)] {
+            let mut marker: Marker = serde_json::from_slice(stored.to_string().as_bytes()).unwrap();
+            assert_eq!(marker.take_known_logs(boot_id).peers.len(), peers);
+            assert!(marker.handover.is_none());
         }
     }
 }

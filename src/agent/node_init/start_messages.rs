@@ -44,7 +44,8 @@ pub fn explain(obstacle: &StartObstacle, cluster: &StartCheck) -> String {
         }
         StartObstacle::BrokerAbsent { broker } => format!(
             "it has crashed, and broker {broker} may have records that it has lost; it waits for up to {minutes} \
-             minutes; start that broker, or run {elect} to go on without it (docs/runbooks/power-cut.md)"
+             minutes, and longer while a broker reads its logs; start broker {broker}, or run {elect} to go on without \
+             it (docs/runbooks/power-cut.md)"
         ),
         StartObstacle::BrokerCopying { broker } => {
             format!(

@@ -14,7 +14,8 @@ pub(crate) use peers::{KnownLogs, MissingRecords, Peer, StoredLog, StoredLogs};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// How long a broker that has crashed waits for others that don't answer. Machines take minutes to boot.
+/// How long a broker that has crashed waits for others that don't answer. Machines take minutes to boot. The time
+/// begins again whenever a broker has read more of its logs.
 pub(crate) const TIME_LIMIT: Duration = Duration::from_mins(5);
 
 /// What the broker knows about its own volumes.

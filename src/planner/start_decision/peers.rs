@@ -21,14 +21,15 @@ pub(crate) struct StoredLog {
 pub(crate) type StoredLogs = BTreeMap<String, StoredLog>;
 
 /// Another broker that has reported its logs.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Peer {
     pub logs: StoredLogs,
     /// It has answered the last request. Otherwise Kafka may be starting there, with at least these logs.
+    #[serde(skip)]
     pub is_waiting: bool,
 }
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct KnownLogs {
     pub own: StoredLogs,
     pub peers: BTreeMap<i32, Peer>,

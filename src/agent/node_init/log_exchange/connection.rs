@@ -28,10 +28,19 @@ const MAX_MESSAGE_BYTES: u32 = 2 * MAX_BATCH_BYTES;
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Request {
-    /// The answer has the logs of the other broker. So both learn them, also if one starts right afterwards.
+    /// The answer is a [`Comparison`]. So both brokers learn the other's logs, also if one starts right afterwards.
     Compare { logs: StoredLogs },
     /// The answer is the source of a chunk followed by its batches, or `null`.
     Read { partition: String, after: LogEnd },
+}
+
+/// Pods of version 0.4.0 know only the first form, and treat the second like no answer.
+#[derive(Serialize, Deserialize)]
+#[serde(untagged)]
+pub enum Comparison {
+    Logs(StoredLogs),
+    /// The broker is still reading its logs, and has finished this many.
+    Reading(usize),
 }
 
 #[derive(Clone)]

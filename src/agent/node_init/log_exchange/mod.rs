@@ -9,7 +9,7 @@ use super::stored_logs::{Replica, StoredReplicas};
 use crate::kafka::{Endpoint, LogEnd};
 use crate::planner::start_decision::{KnownLogs, MissingRecords, Peer, StoredLog, StoredLogs};
 pub use connection::Tls;
-use connection::{Connection, Request};
+use connection::{Comparison, Connection, Request};
 use futures::future::join_all;
 use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
@@ -28,33 +28,71 @@ pub struct LogExchange {
     peers: BTreeMap<i32, Endpoint>,
     replicas: BTreeMap<String, Replica>,
     known: Mutex<KnownLogs>,
+    progress: Mutex<Progress>,
+}
+
+/// How far the brokers are with reading their logs.
+#[derive(Default)]
+struct Progress {
+    /// Until then, other brokers must not take a missing log for one that doesn't exist.
+    has_read_own_logs: bool,
+    /// The most logs that each other broker has reported as read.
+    read_by_peers: BTreeMap<i32, usize>,
+    has_advanced: bool,
 }
 
 impl LogExchange {
-    /// Reads the ends of all logs.
-    pub fn new(tls: Tls, peers: BTreeMap<i32, Endpoint>, stored: &StoredReplicas, accepts_copies: bool) -> Self {
-        let own = stored.replicas.iter().filter_map(|(partition, replica)| {
-            let valid = replica.valid_end();
-            let valid = valid.inspect_err(|error| eprintln!("can't read the log of {partition}: {error}"));
-            let log = StoredLog {
-                topic_id: replica.topic_id.clone()?,
-                end: valid.ok()?.end,
-                // After a clean shutdown, Kafka wouldn't index the copied records.
-                accepts_copies: accepts_copies && replica.recovery_point.is_some(),
-            };
-            Some((partition.clone(), log))
-        });
-        let known = KnownLogs {
-            own: own.collect(),
-            peers: BTreeMap::new(),
-        };
-
+    /// `known` is what an earlier container has found out.
+    pub fn new(tls: Tls, peers: BTreeMap<i32, Endpoint>, stored: &StoredReplicas, known: KnownLogs) -> Self {
         Self {
             tls,
             peers,
             replicas: stored.replicas.clone(),
             known: Mutex::new(known),
+            progress: Mutex::default(),
         }
+    }
+
+    /// Reads the ends of the logs that aren't known yet, and returns their number. With thousands of logs that takes
+    /// minutes, so other brokers get answers meanwhile.
+    pub async fn read_own_logs(&self, accepts_copies: bool) -> usize {
+        let mut count = 0;
+        for (partition, replica) in &self.replicas {
+            let Some(topic_id) = replica.topic_id.clone() else {
+                continue;
+            };
+            if self.known().own.contains_key(partition) {
+                continue;
+            }
+
+            match read_end(replica.clone()).await {
+                Ok(end) => {
+                    let log = StoredLog {
+                        topic_id,
+                        end,
+                        // After a clean shutdown, Kafka wouldn't index the copied records.
+                        accepts_copies: accepts_copies && replica.recovery_point.is_some(),
+                    };
+                    self.known().own.insert(partition.clone(), log);
+                    count += 1;
+                }
+                Err(error) => eprintln!("can't read the log of {partition}: {error}"),
+            }
+        }
+
+        let mut progress = self.progress();
+        progress.has_read_own_logs = true;
+        progress.has_advanced |= count > 0;
+        count
+    }
+
+    /// Whether any broker has read more of its logs since the last call.
+    pub fn take_progress(&self) -> bool {
+        std::mem::take(&mut self.progress().has_advanced)
+    }
+
+    fn progress(&self) -> MutexGuard<'_, Progress> {
+        self.progress.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub fn known(&self) -> MutexGuard<'_, KnownLogs> {
@@ -86,7 +124,8 @@ impl LogExchange {
 
         for (broker, answer) in self.peers.keys().zip(answers) {
             match answer {
-                Ok(logs) => self.remember(*broker, logs),
+                Ok(Comparison::Logs(logs)) => self.remember(*broker, logs),
+                Ok(Comparison::Reading(count)) => self.note_reading(*broker, count),
                 Err(error) => match self.known().peers.get_mut(broker) {
                     Some(peer) => peer.is_waiting = false,
                     None => eprintln!("broker {broker} doesn't answer the comparison of logs: {error}"),
@@ -95,11 +134,31 @@ impl LogExchange {
         }
     }
 
-    async fn compare(&self, broker: i32) -> io::Result<StoredLogs> {
+    async fn compare(&self, broker: i32) -> io::Result<Comparison> {
         let mut connection = self.connect(broker).await?;
         let logs = self.known().own.clone();
         connection.send(&Request::Compare { logs }).await?;
         connection.receive().await
+    }
+
+    /// Only a higher count is progress, so that neither a disk that hangs nor a crash loop causes an endless wait.
+    fn note_reading(&self, broker: i32, count: usize) {
+        println!("broker {broker} is still reading its logs, and has finished {count}");
+
+        let mut progress = self.progress();
+        if progress.read_by_peers.get(&broker).is_none_or(|before| count > *before) {
+            progress.read_by_peers.insert(broker, count);
+            progress.has_advanced = true;
+        }
+    }
+
+    fn own_comparison(&self) -> Comparison {
+        let has_read_all = self.progress().has_read_own_logs;
+        if has_read_all {
+            Comparison::Logs(self.known().own.clone())
+        } else {
+            Comparison::Reading(self.known().own.len())
+        }
     }
 
     fn remember(&self, broker: i32, logs: StoredLogs) {
@@ -193,8 +252,7 @@ impl LogExchange {
         loop {
             match connection.receive().await? {
                 Request::Compare { logs } => {
-                    let own = self.known().own.clone();
-                    connection.send(&own).await?;
+                    connection.send(&self.own_comparison()).await?;
                     self.remember(broker, logs);
                 }
                 Request::Read { partition, after } => {
@@ -216,6 +274,11 @@ impl LogExchange {
             .inspect_err(|error| eprintln!("can't read the log of {partition}: {error}"))
             .ok()?
     }
+}
+
+async fn read_end(replica: Replica) -> io::Result<LogEnd> {
+    let valid = tokio::task::spawn_blocking(move || replica.valid_end()).await??;
+    Ok(valid.end)
 }
 
 async fn read(connection: &mut Connection, partition: &str, after: LogEnd) -> io::Result<Option<Chunk>> {

@@ -24,7 +24,7 @@ impl Broker {
 }
 
 /// Broker 0 lacks the end of `a-0`, and broker 1 that of `b-0`. `certificates` has the host name in that of each.
-async fn start(certificates: [&str; 2]) -> Vec<Broker> {
+async fn start_without_reading(certificates: [&str; 2]) -> Vec<Broker> {
     let ca = TestCa::new();
     let mut listeners = Vec::new();
     let mut endpoints = BTreeMap::new();
@@ -58,7 +58,12 @@ async fn start(certificates: [&str; 2]) -> Vec<Broker> {
         peers.remove(&id);
 
         let stored = StoredReplicas::list(&[volume.path().to_owned()], UnflushedWrites::MayBeLost);
-        let exchange = Arc::new(LogExchange::new(Tls::new(&identity).unwrap(), peers, &stored, true));
+        let exchange = Arc::new(LogExchange::new(
+            Tls::new(&identity).unwrap(),
+            peers,
+            &stored,
+            KnownLogs::default(),
+        ));
         tokio::spawn(Arc::clone(&exchange).serve(listener));
         Broker {
             exchange,
@@ -66,6 +71,40 @@ async fn start(certificates: [&str; 2]) -> Vec<Broker> {
         }
     });
     brokers.collect()
+}
+
+async fn start(certificates: [&str; 2]) -> Vec<Broker> {
+    let brokers = start_without_reading(certificates).await;
+    for broker in &brokers {
+        broker.exchange.read_own_logs(true).await;
+    }
+    brokers
+}
+
+#[tokio::test]
+async fn a_broker_that_still_reads_counts_as_progress_until_it_hangs() {
+    let brokers = start_without_reading(["broker-0", "broker-1"]).await;
+    let quick = &brokers[0].exchange;
+    quick.read_own_logs(true).await;
+    assert!(quick.take_progress());
+
+    for is_progress in [true, false] {
+        quick.catch_up().await;
+        assert_eq!(quick.take_progress(), is_progress);
+        assert!(quick.known().peers.is_empty());
+    }
+
+    brokers[1].exchange.read_own_logs(true).await;
+    quick.catch_up().await;
+    assert_eq!(brokers[0].ends(), [10, 10]);
+}
+
+#[tokio::test]
+async fn no_log_is_read_twice() {
+    let brokers = start_without_reading(["broker-0", "broker-1"]).await;
+
+    assert_eq!(brokers[0].exchange.read_own_logs(true).await, 2);
+    assert_eq!(brokers[0].exchange.read_own_logs(true).await, 0);
 }
 
 #[tokio::test]

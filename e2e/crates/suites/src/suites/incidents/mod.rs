@@ -79,6 +79,10 @@ const OF_POWER_CUTS: &[(&str, Test)] = &[
         power_cuts::all_return,
     ),
     (
+        "brokers wait for a slow disk, and read no log twice",
+        power_cuts::slow_disk,
+    ),
+    (
         "a loss is reported although no operator ran",
         power_cuts::without_operator,
     ),

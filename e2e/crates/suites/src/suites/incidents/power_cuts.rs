@@ -8,7 +8,7 @@ use crate::witness::Expected;
 use anyhow::{Result, ensure};
 use local_cluster::build::ledger;
 use std::collections::BTreeSet;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 pub const CONTROLLER: &str = "orders-controllers-0-0";
 const THREE_PARTITIONS: &str = "100:101:102,101:102:100,102:100:101";
@@ -95,6 +95,46 @@ fn cut_one_partition_each(cluster: &TestCluster<'_>, pods: &[String], topic: &st
 
 pub fn all_return(cluster: &mut TestCluster<'_>) -> Result<()> {
     cut_one_partition_each(cluster, &all_pods(), "payments")
+}
+
+/// Only broker 100 has all records. A named pipe in the place of an index holds up its reading until the test opens it.
+pub fn slow_disk(cluster: &mut TestCluster<'_>) -> Result<()> {
+    // Both delays together exceed the time after which a wait is reported, and with `--full` also its limit.
+    let delay = Duration::from_secs(if cluster.context.full { 180 } else { 45 });
+    let index = "00000000000000000000.index";
+
+    cluster.create_topic("slow", "101:102:100,102:101:100", 2)?;
+    cluster.write("slow", 1000)?;
+
+    let _stopped = stop(cluster, &all_pods())?;
+    in_replicas(
+        cluster,
+        100,
+        "slow-?",
+        &format!("rm {index} && mkfifo -m 666 {index} && echo held"),
+    )?;
+    for broker in [101, 102] {
+        cut_in_half(cluster, broker, "slow-?")?;
+    }
+    reboot(cluster, &all_pods())?;
+
+    for partition in ["slow-0", "slow-1"] {
+        std::thread::sleep(delay);
+        cluster.wait_status("nextAction", "broker 100 may have records that it has lost")?;
+        let release = format!("mv {index} pipe && timeout 60 tee pipe </dev/null && rm pipe && echo released");
+        in_replicas(cluster, 100, partition, &release)?;
+    }
+    expect_whole(cluster, "slow", 2, 1000)?;
+
+    // The container that has reported the wait had read all logs.
+    let log = cluster.kubectl(&["logs", &pod(101), "-c", "kafka"])?;
+    for expected in [
+        "logs read for the comparison: 0",
+        "broker 100 is still reading its logs",
+    ] {
+        ensure!(log.contains(expected), "broker 101 hasn't logged {expected:?}");
+    }
+    Ok(())
 }
 
 /// No disk has the newest records, and no operator has seen them.
