@@ -7,7 +7,7 @@ use super::args::ConfigureArgs;
 use super::log_directories::METADATA_PARTITION;
 use super::properties::NodeConfig;
 use super::replica_check::ReplicaCheck;
-use super::stored_logs::UnflushedWrites;
+use super::stored_logs::{self, UnflushedWrites};
 use super::{NodeInitError, format, own_vote, start_messages, trim};
 use crate::model::start_check::{self, StartCheck, VOLUME_FULL};
 use crate::planner::broker_start::{REASONS_PREFIX, REPORT_PREFIX, StartObstacle, WAIT_ENDED, WaitReasons};
@@ -89,14 +89,25 @@ pub async fn prepare(args: &ConfigureArgs) -> Result<(), NodeInitError> {
     let config = format::read_config(&args.to)?;
     // Only brokers have this file.
     if let Some(starting) = &args.starting {
-        wait(args, &config, starting).await?;
+        let check_path = starting.with_file_name(start_check::FILE);
+        wait(args, &config, &check_path).await?;
+        mark_added_volumes_clean(&config, &read_start_check(&check_path)?);
     }
 
     let path = config.metadata_directory.join(METADATA_PARTITION);
     own_vote::clear(&path, config.node_id).map_err(|source| NodeInitError::WriteConfig { path, source })
 }
 
-async fn wait(args: &ConfigureArgs, config: &NodeConfig, starting: &Path) -> Result<(), NodeInitError> {
+fn mark_added_volumes_clean(config: &NodeConfig, cluster: &StartCheck) {
+    if let Some(first_added) = cluster.added_volumes.get(&config.node_id.cast_signed())
+        && let Some((used, added)) = config.directories.split_at_checked(*first_added)
+        && let Err(error) = stored_logs::extend_clean_shutdown(used, added)
+    {
+        eprintln!("can't mark an added volume as clean, so Kafka treats this restart as a crash: {error}");
+    }
+}
+
+async fn wait(args: &ConfigureArgs, config: &NodeConfig, check_path: &Path) -> Result<(), NodeInitError> {
     // The pod's temporary volume outlives the container.
     let marker_path = args.to.with_file_name("start-blocked");
     let mut marker: Marker = fs::read(&marker_path)
@@ -118,7 +129,7 @@ async fn wait(args: &ConfigureArgs, config: &NodeConfig, starting: &Path) -> Res
 
     loop {
         let checked = Instant::now();
-        let cluster = read_start_check(&starting.with_file_name(start_check::FILE))?;
+        let cluster = read_start_check(check_path)?;
         let block = match full_volume(config, &marker.full_at_start, trim::is_full) {
             None if cluster.applies_to(config.node_id.cast_signed()) => {
                 replica_block(&check.run(&cluster, marker.waited).await?, &cluster)

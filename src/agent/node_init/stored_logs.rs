@@ -103,6 +103,23 @@ pub fn is_unused(directory: &Path) -> bool {
     matches!(directory.join(RECOVERY_POINTS).try_exists(), Ok(false))
 }
 
+/// Kafka registers a shutdown as clean only if every log directory says so
+/// (`LogManager.readBrokerEpochFromCleanShutdownFiles`). An added volume would turn an orderly restart into a crash.
+///
+/// A volume that replaces a lost one is empty too, and must not be among the `added` ones.
+pub fn extend_clean_shutdown(used: &[PathBuf], added: &[PathBuf]) -> io::Result<()> {
+    let is_clean = |directory: &PathBuf| directory.join(CLEAN_SHUTDOWN).exists();
+    let Some(first) = used.first() else { return Ok(()) };
+    if !used.iter().all(is_clean) {
+        return Ok(());
+    }
+
+    for directory in added.iter().filter(|directory| is_unused(directory)) {
+        fs::copy(first.join(CLEAN_SHUTDOWN), directory.join(CLEAN_SHUTDOWN))?;
+    }
+    Ok(())
+}
+
 fn topic_id(replica: &Path) -> Option<String> {
     let text = fs::read_to_string(replica.join("partition.metadata")).ok()?;
     let id = text.lines().find_map(|line| line.strip_prefix("topic_id:"))?;
@@ -129,5 +146,25 @@ mod tests {
 
         assert!(!has_crashed(UnflushedWrites::Kept));
         assert!(has_crashed(UnflushedWrites::MayBeLost));
+    }
+
+    #[test]
+    fn an_added_volume_is_clean_only_if_it_is_unused_and_all_others_are_clean() {
+        let clean = &[RECOVERY_POINTS, CLEAN_SHUTDOWN][..];
+        let crashed = &[RECOVERY_POINTS][..];
+        let empty = &[][..];
+
+        for (files, is_clean) in [
+            ([clean, clean, empty], true),
+            ([clean, crashed, empty], false),
+            ([clean, empty, empty], false),
+            ([clean, clean, crashed], false),
+        ] {
+            let volumes = files.map(volume_with);
+            let paths = volumes.each_ref().map(|volume| volume.path().to_owned());
+
+            extend_clean_shutdown(&paths[..2], &paths[2..]).unwrap();
+            assert_eq!(paths[2].join(CLEAN_SHUTDOWN).exists(), is_clean, "{files:?}");
+        }
     }
 }

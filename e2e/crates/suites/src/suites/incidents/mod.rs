@@ -6,6 +6,7 @@ mod bench;
 mod diagnosis;
 pub(super) mod fixture;
 mod kafka_rules;
+mod loss_reports;
 mod lost_volumes;
 mod moves;
 pub(super) mod pipelines;
@@ -182,6 +183,10 @@ const OF_ONE_BROKER: &[(&str, Test)] = &[
     (
         "volume status: a refused size is quoted, and can be reverted",
         volume_status::refused_size,
+    ),
+    (
+        "loss reports: an added volume loses nothing",
+        loss_reports::added_volume,
     ),
     (
         "a move doesn't fill the smaller of two volumes",
