@@ -153,8 +153,9 @@ async fn publish_events(
     old: Option<&ProductionKafkaStatus>,
     new: &ProductionKafkaStatus,
 ) {
+    let former_loss = old.and_then(|old| old.data_loss.as_ref());
     if let Some(loss) = &new.data_loss
-        && old.is_none_or(|old| old.data_loss != new.data_loss)
+        && former_loss.is_none_or(|former| former.message != loss.message)
     {
         publish_event(
             context,

@@ -8,7 +8,7 @@ use crate::api::DataLossStatus;
 use crate::kafka::{KafkaAdmin, KafkaError, LogEnd, LogEnds, PartitionState, PartitionsView, TopicId, TopicPartition};
 use crate::model::age::is_recent;
 use crate::planner::cluster::input::ClusterInput;
-use crate::planner::cluster::status::data_loss;
+use crate::planner::cluster::status::{data_loss, loss_message};
 use crate::planner::rolling_update::ShortList;
 use futures::future::join_all;
 use jiff::{SignedDuration, Timestamp};
@@ -102,6 +102,7 @@ impl HighWatermarks {
         }
 
         for message in describe(&lost, &possibly_lost) {
+            tracing::warn!("{message}");
             self.loss = Some(data_loss::with_new_loss(input, self.loss.as_ref(), &message));
         }
         Some(ends)
@@ -255,7 +256,6 @@ fn has_read_all(view: &PartitionsView, ends: &LogEnds, broker: i32) -> bool {
     partitions.all(|partition| ends.contains_key(&partition.id()))
 }
 
-/// The more important message comes last.
 fn describe(lost: &ShortList, possibly_lost: &ShortList) -> impl Iterator<Item = String> + use<> {
     let possible = (!possibly_lost.is_empty()).then(|| {
         format!(
@@ -263,6 +263,6 @@ fn describe(lost: &ShortList, possibly_lost: &ShortList) -> impl Iterator<Item =
             possibly_lost.to_string()
         )
     });
-    let certain = (!lost.is_empty()).then(|| format!("{} {:.800}", data_loss::CERTAIN_LOSS, lost.to_string()));
+    let certain = (!lost.is_empty()).then(|| format!("{} {:.800}", loss_message::CERTAIN_LOSS, lost.to_string()));
     possible.into_iter().chain(certain)
 }

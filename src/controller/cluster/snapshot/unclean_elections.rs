@@ -4,9 +4,9 @@
 use crate::kafka::log::Leader;
 use crate::kafka::{KafkaAdmin, KafkaError, PartitionState, PartitionsView, TopicId};
 use crate::model::age::is_recent;
-use crate::model::text::short_list;
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::snapshot::ElectionCheck;
+use crate::planner::cluster::status::loss_message;
 use jiff::{SignedDuration, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -15,7 +15,6 @@ use std::time::Duration;
 const TIMEOUT: Duration = Duration::from_secs(3);
 /// A change of the active controller causes errors for a shorter time.
 const REPORT_ERRORS_AFTER: SignedDuration = SignedDuration::from_mins(2);
-const MAX_LISTED_TOPICS: usize = 50;
 
 type PartitionsByTopic = BTreeMap<TopicId, BTreeSet<i32>>;
 
@@ -110,7 +109,6 @@ fn describe(view: &PartitionsView, mut elected: PartitionsByTopic) -> Option<Str
             several => format!("{topic} ({} partitions)", several.len()),
         });
     }
-    names.sort_by_cached_key(|name| (name.starts_with("__"), name.clone()));
 
     // The other topics were deleted, unless Kafka has failed to describe some.
     if !view.errors.is_empty() {
@@ -120,8 +118,5 @@ fn describe(view: &PartitionsView, mut elected: PartitionsByTopic) -> Option<Str
         return None;
     }
 
-    let names = short_list(names.into_iter(), MAX_LISTED_TOPICS).join(", ");
-    Some(format!(
-        "after an unclean leader election, Kafka may have lost the newest records of {names}"
-    ))
+    Some(loss_message::of_elections(names.iter().map(String::as_str)))
 }

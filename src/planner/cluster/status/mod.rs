@@ -11,6 +11,7 @@ mod exceptions;
 pub(crate) mod first_start;
 mod hibernation;
 mod lag;
+pub(crate) mod loss_message;
 mod nodes;
 mod quorum;
 mod replication;
