@@ -10,7 +10,7 @@ use crate::planner::cluster::certificates::expiry::{CERTIFICATE_EXPIRED, EXPIRES
 use crate::planner::cluster::certificates::external_ca::CA_EXPIRING;
 use crate::planner::cluster::listeners::certificate_names::{self, NAMES_MISSING};
 use crate::planner::cluster::shared_nodes;
-use crate::planner::cluster::status::{has_shared_disk, summary};
+use crate::planner::cluster::status::{has_shared_disk, loss_message, summary};
 use jiff::Timestamp;
 
 pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus, now: Timestamp) -> Vec<Diagnosis> {
@@ -51,14 +51,6 @@ pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus, now:
         if cause != Some(Cause::TieredStorageFailing) {
             all.extend(unmet(ConditionType::TieredStorageHealthy, Runbook::TieredStorage));
         }
-        if cause != Some(Cause::DataLost) {
-            all.extend(
-                status
-                    .data_loss
-                    .iter()
-                    .map(|loss| of_cause(Cause::DataLost, &loss.message)),
-            );
-        }
         all.extend(evicted_pod(status));
         all.extend(warning(status, shared_nodes::REASON));
         for reason in [CA_EXPIRING, EXPIRES_SOON] {
@@ -74,6 +66,10 @@ pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus, now:
             all.extend(unmet(ConditionType::Ready, Runbook::BrokerFailure));
         }
         readiness::excuse_first_start(&mut all, status, now);
+    }
+
+    if cause != Some(Cause::DataLost) {
+        all.extend(data_loss(status));
     }
 
     let held = condition(status, ConditionType::DeletionHeld);
@@ -139,6 +135,17 @@ fn invalid_certificates(resource: &ProductionKafka, status: &ProductionKafkaStat
     all.into_iter().map(with_runbook).collect()
 }
 
+/// Nobody can act on a loss that is only possible, except by asking the producers.
+fn data_loss(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
+    let message = &status.data_loss.as_ref()?.message;
+
+    let mut diagnosis = of_cause(Cause::DataLost, message);
+    if !loss_message::is_certain(message) {
+        diagnosis.health = Health::Warning;
+    }
+    Some(diagnosis)
+}
+
 fn evicted_pod(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
     let evicted = condition(status, ConditionType::PodEvicted).filter(|found| found.status == ConditionStatus::True)?;
     Some(Diagnosis::new(Health::Warning, &evicted.reason, &evicted.message))
@@ -193,6 +200,11 @@ fn next_action(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
 
     if let Some(cause) = Cause::of(status).filter(|cause| *cause != Cause::Settled) {
         let mut diagnosis = of_cause(cause, message);
+        if cause == Cause::DataLost
+            && let Some(loss) = data_loss(status)
+        {
+            diagnosis.health = loss.health;
+        }
         if summary::is_outdated(status) {
             diagnosis.health = diagnosis.health.min(Health::Unknown);
         }

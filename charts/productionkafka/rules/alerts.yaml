@@ -304,12 +304,25 @@ groups:
       description: "Deletion protection holds it and Kafka runs on. The condition DeletionHeld says what lets it go."
       runbook_url: RUNBOOKS/deletion.md
   - alert: KafkaDataLost
-    expr: productionkafka_cluster_data_lost == 1
+    expr: >-
+      productionkafka_cluster_data_lost == 1
+      unless on (namespace, name)
+      label_replace(
+        productionkafka_resource_problem{kind="ProductionKafka", reason="DataLost", health="Warning"},
+        "name", "$1", "resource", "(.*)")
     for: 1m
     labels: {severity: critical}
     annotations:
       summary: "{{ $labels.namespace }}/{{ $labels.name }} has lost records"
       description: "status.dataLoss names the partitions and offsets."
+      runbook_url: RUNBOOKS/lost-replicas.md
+  - alert: KafkaDataPossiblyLost
+    expr: productionkafka_resource_problem{kind="ProductionKafka", reason="DataLost", health="Warning"}
+    for: 1m
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $labels.namespace }}/{{ $labels.resource }} may have lost its newest records"
+      description: "status.dataLoss names the topics. Only their producers can tell whether records are missing."
       runbook_url: RUNBOOKS/lost-replicas.md
   - alert: KafkaControllerDiskFull
     expr: >-

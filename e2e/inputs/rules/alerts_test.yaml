@@ -632,6 +632,22 @@ tests:
         runbook_url: RUNBOOKS/lost-replicas.md
 - interval: 1m
   input_series:
+  - series: 'productionkafka_cluster_data_lost{namespace="kafka",name="orders"}'
+    values: 1x10
+  - series: 'productionkafka_resource_problem{namespace="kafka",kind="ProductionKafka",resource="orders",health="Warning",reason="DataLost"}'
+    values: 1x10
+  alert_rule_test:
+  - {eval_time: 6m, alertname: KafkaDataLost, exp_alerts: []}
+  - eval_time: 6m
+    alertname: KafkaDataPossiblyLost
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: kafka, kind: ProductionKafka, resource: orders, health: Warning, reason: DataLost}
+      exp_annotations:
+        summary: kafka/orders may have lost its newest records
+        description: status.dataLoss names the topics. Only their producers can tell whether records are missing.
+        runbook_url: RUNBOOKS/lost-replicas.md
+- interval: 1m
+  input_series:
   - series: 'productionkafka_cluster_ready{namespace="kafka",name="orders"}'
     values: 1x10
   - series: 'kubelet_volume_stats_used_bytes{namespace="kafka",persistentvolumeclaim="data-0-orders-controllers-1-0"}'

@@ -133,3 +133,20 @@ fn the_log_is_advised_only_for_a_node_that_has_one() {
         assert_eq!(first_step(Runbook::BrokerFailure, &status).as_deref(), advised);
     }
 }
+
+#[test]
+fn only_a_certain_loss_is_critical() {
+    let ready = json!({"type": "Ready", "status": "True", "reason": "AllNodesRunning", "message": "",
+        "lastTransitionTime": "2027-01-01T00:00:00Z"});
+
+    for (message, health) in [
+        ("Kafka may have lost records of clicks-0", Health::Warning),
+        ("Kafka has lost at least payments-0 (offsets 5 to 9)", Health::Critical),
+    ] {
+        for cause in ["DataLost", "InvalidSpec", "Hibernated"] {
+            let loss = json!({"noticedAt": "2027-01-01T00:00:00Z", "message": message});
+            let status = json!({"cause": cause, "conditions": [ready], "dataLoss": loss});
+            assert_eq!(problem("DataLost", status).health, health, "{cause}: {message}");
+        }
+    }
+}

@@ -42,7 +42,7 @@ pub enum Expected {
     OperatorDown,
     /// Partitions of other topics have no leader, or too few replicas for writes.
     OtherPartitionsUnavailable,
-    /// Records of other topics are lost, or may be.
+    /// Records of other topics are lost.
     OtherRecordsLost,
 }
 

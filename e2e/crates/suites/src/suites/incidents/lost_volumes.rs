@@ -33,11 +33,6 @@ pub(super) fn follow_status(cluster: &TestCluster<'_>) -> Result<()> {
 }
 
 pub fn empty_last_leader(cluster: &mut TestCluster<'_>) -> Result<()> {
-    let _lost = cluster.witness.expect(
-        Expected::OtherRecordsLost,
-        "only an unclean election replaces the empty leader",
-    );
-
     cluster.create_topic("payments", "100:101:102", 2)?;
     cluster.write("payments", 500)?;
 

@@ -142,9 +142,6 @@ pub fn without_operator(cluster: &mut TestCluster<'_>) -> Result<()> {
     let _down = cluster
         .witness
         .expect(Expected::OperatorDown, "the operator is stopped during the power cut");
-    let _lost = cluster
-        .witness
-        .expect(Expected::OtherRecordsLost, "no disk has the end of unseen-0");
 
     cluster.create_topic("unseen", "100:101:102", 2)?;
     install::scale(cluster.context, 0)?;
