@@ -2,6 +2,7 @@
 //! recovery. It must not change anything.
 
 pub mod broker_load;
+mod broker_processes;
 pub(crate) mod certificate_expiry;
 pub(crate) mod consumer_lag;
 pub(crate) mod controller_log_ends;

@@ -1,6 +1,7 @@
 //! Follows the metadata log, because an unclean leader election may lose records that are newer than the last reading of
 //! the high watermarks. The log also has the elections that happened while no operator ran.
 
+use super::broker_processes::BrokerProcesses;
 use crate::kafka::log::Leader;
 use crate::kafka::{KafkaAdmin, KafkaError, PartitionState, PartitionsView, TopicId};
 use crate::model::age::is_recent;
@@ -22,6 +23,8 @@ type PartitionsByTopic = BTreeMap<TopicId, BTreeSet<i32>>;
 pub struct UncleanElections {
     pub check: ElectionCheck,
     failing_since: Option<Timestamp>,
+    /// As they were when the log was last read to its end.
+    processes: BrokerProcesses,
 }
 
 impl UncleanElections {
@@ -45,6 +48,12 @@ impl UncleanElections {
             Ok(Ok(())) => self.failing_since = None,
             Ok(Err(error)) => self.note_failure(&error.explain(), input.now),
             Err(timeout) => self.note_failure(&timeout.to_string(), input.now),
+        }
+
+        let pods = &input.snapshot.pods;
+        drop_harmless(&mut elected, view, &self.processes.restarted_in_place(pods));
+        if self.check.next_offset == Some(end) {
+            self.processes.remember_ready(pods);
         }
         describe(view, elected)
     }
@@ -84,6 +93,20 @@ impl UncleanElections {
             ));
         }
     }
+}
+
+/// The only replica of a partition has lost nothing if its kernel has survived. With more replicas, the election may
+/// have chosen one that was behind.
+fn drop_harmless(elected: &mut PartitionsByTopic, view: &PartitionsView, restarted_in_place: &BTreeSet<i32>) {
+    for state in &view.partitions {
+        if let [only] = state.replicas.as_slice()
+            && restarted_in_place.contains(only)
+            && let Some(partitions) = elected.get_mut(&state.topic_id)
+        {
+            partitions.remove(&state.partition);
+        }
+    }
+    elected.retain(|_, partitions| !partitions.is_empty());
 }
 
 fn describe(view: &PartitionsView, mut elected: PartitionsByTopic) -> Option<String> {

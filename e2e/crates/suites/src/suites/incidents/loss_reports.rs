@@ -25,3 +25,11 @@ pub fn added_volume(cluster: &mut TestCluster<'_>) -> Result<()> {
     cluster.wait_replaced(100, &uid)?;
     expect_no_loss(cluster, "roomy")
 }
+
+pub fn killed_process(cluster: &mut TestCluster<'_>) -> Result<()> {
+    cluster.create_topic("kept", "100", 1)?;
+    cluster.write("kept", 500)?;
+
+    cluster.kill_and_wait(100)?;
+    expect_no_loss(cluster, "kept")
+}

@@ -185,6 +185,10 @@ const OF_ONE_BROKER: &[(&str, Test)] = &[
         volume_status::refused_size,
     ),
     (
+        "loss reports: a killed process loses nothing",
+        loss_reports::killed_process,
+    ),
+    (
         "loss reports: an added volume loses nothing",
         loss_reports::added_volume,
     ),
