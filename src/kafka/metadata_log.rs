@@ -13,6 +13,7 @@ use super::sizes::LARGEST;
 use super::topic_id::TopicId;
 use super::wire::logs::Fetch;
 use bytes::Buf as _;
+use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use uuid::Uuid;
 
@@ -21,10 +22,15 @@ const TOPIC: &str = "__cluster_metadata";
 const TOPIC_ID: TopicId = TopicId(Uuid::from_u128(1));
 const FETCH_BYTES: i32 = 1 << 20;
 
-// From `PartitionChangeRecord.json`. Only an unclean election sets this state (KIP-704).
+// From `PartitionChangeRecord.json`.
 const PARTITION_CHANGE_RECORD: u64 = 5;
+const LEADER_TAG: u64 = 1;
 const LEADER_RECOVERY_STATE_TAG: u64 = 5;
-const RECOVERING: [u8; 1] = [1];
+const ELR_TAG: u64 = 6;
+const LAST_KNOWN_ELR_TAG: u64 = 7;
+const RECOVERING: &[u8] = &[1];
+const NO_LEADER: &[u8] = &[0xff; 4];
+const EMPTY_LIST: &[u8] = &[1];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct UncleanElection {
@@ -118,19 +124,31 @@ fn unclean_election(offset: i64, mut value: &[u8]) -> Option<UncleanElection> {
     let partition = value.try_get_i32().ok()?;
     let topic = TopicId(Uuid::from_u128(value.try_get_u128().ok()?));
 
+    let mut changed_fields = BTreeMap::new();
     for _ in 0..read_unsigned(&mut value)? {
         let tag = read_unsigned(&mut value)?;
         let size = usize::try_from(read_unsigned(&mut value)?).ok()?;
-        let field = value.split_off(..size)?;
-        if tag == LEADER_RECOVERY_STATE_TAG && field == RECOVERING {
-            return Some(UncleanElection {
-                offset,
-                topic,
-                partition,
-            });
-        }
+        changed_fields.insert(tag, value.split_off(..size)?);
     }
-    None
+
+    is_unclean(&changed_fields).then_some(UncleanElection {
+        offset,
+        topic,
+        partition,
+    })
+}
+
+/// Only an unclean election sets the state `RECOVERING` (KIP-704). But the state lasts until the ISR changes, which never
+/// happens with one replica, and the record of the next election then leaves it out.
+///
+/// That election still clears the last known leader, which only a partition without a leader has. A clean one would also
+/// take the new leader out of the ELR (`PartitionChangeBuilder`).
+fn is_unclean(changed_fields: &BTreeMap<u64, &[u8]>) -> bool {
+    let field = |tag: u64| changed_fields.get(&tag).copied();
+    let gets_leader = field(LEADER_TAG).is_some_and(|leader| leader != NO_LEADER);
+    let was_offline = field(LAST_KNOWN_ELR_TAG) == Some(EMPTY_LIST);
+
+    field(LEADER_RECOVERY_STATE_TAG) == Some(RECOVERING) || gets_leader && was_offline && field(ELR_TAG).is_none()
 }
 
 #[cfg(test)]
@@ -178,5 +196,24 @@ mod tests {
             ..log(&[], 900)
         };
         assert_eq!(page(&part, 20).unwrap().next_offset, 501);
+    }
+
+    #[test]
+    fn a_second_unclean_election_is_found_without_the_recovery_state() {
+        let leader = (LEADER_TAG, &[0, 0, 0, 100][..]);
+        let was_offline = (LAST_KNOWN_ELR_TAG, EMPTY_LIST);
+
+        for (change, fields, expected) in [
+            ("the last leader is elected", vec![leader, was_offline], true),
+            (
+                "an eligible replica is elected",
+                vec![leader, was_offline, (ELR_TAG, EMPTY_LIST)],
+                false,
+            ),
+            ("a replica in sync is elected", vec![leader], false),
+            ("the leader stops", vec![(LEADER_TAG, NO_LEADER), was_offline], false),
+        ] {
+            assert_eq!(is_unclean(&fields.into_iter().collect()), expected, "{change}");
+        }
     }
 }

@@ -1,6 +1,7 @@
 //! Which restarts of the only replica are reported as a loss.
 
-use super::fixture::{TIMEOUT, TestCluster};
+use super::fixture::{TIMEOUT, TestCluster, pod};
+use super::power_cuts;
 use anyhow::{Result, ensure};
 use serde_json::json;
 
@@ -32,4 +33,20 @@ pub fn killed_process(cluster: &mut TestCluster<'_>) -> Result<()> {
 
     cluster.kill_and_wait(100)?;
     expect_no_loss(cluster, "kept")
+}
+
+/// Kafka marks only the first of these elections as unclean in its metadata log.
+pub fn two_power_cuts(cluster: &mut TestCluster<'_>) -> Result<()> {
+    cluster.create_topic("twice", "100", 1)?;
+    cluster.write("twice", 500)?;
+
+    for _ in 0..2 {
+        let _stopped = power_cuts::stop(cluster, &[pod(100)])?;
+        power_cuts::reboot(cluster, &[pod(100)])?;
+
+        cluster.wait_status("dataLoss.message", "twice-0")?;
+        cluster.plugin.eventually("status orders", 3, &["Warning (DataLost)"])?;
+        cluster.settle()?;
+    }
+    cluster.delete_topic("twice")
 }

@@ -189,6 +189,10 @@ const OF_ONE_BROKER: &[(&str, Test)] = &[
         loss_reports::killed_process,
     ),
     (
+        "loss reports: each of two power cuts is a warning",
+        loss_reports::two_power_cuts,
+    ),
+    (
         "loss reports: an added volume loses nothing",
         loss_reports::added_volume,
     ),
