@@ -16,7 +16,7 @@ use crate::planner::reassignment::{
 };
 use crate::planner::rolling_update::{BlockedReason, POD_START_TIMEOUT};
 use jiff::SignedDuration;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 const BROKER_LIMITS: Limits = Limits {
     partitions: 20,
@@ -121,6 +121,12 @@ fn begin_within_brokers(planned: &[LogDirMove], placement: &PlannerInput, moves:
     }
 }
 
+fn growing_brokers(input: &ClusterInput) -> BTreeSet<i32> {
+    let volumes = input.snapshot.volumes.usage.iter().flat_map(|usage| &usage.volumes);
+    let growing = volumes.filter(|volume| super::volume_growth::can_grow(input, volume));
+    growing.map(|volume| volume.node).collect()
+}
+
 /// `None` if no volume can grow. Each move still waits for its room, and the earlier ones make the volumes grow.
 fn with_grown_volumes(input: &ClusterInput, placement: &PlannerInput) -> Option<PlannerInput> {
     let mut reserves: BTreeMap<i32, u64> = BTreeMap::new();
@@ -212,7 +218,7 @@ fn begin(input: &ClusterInput, planned: &Plan, placement: &PlannerInput, moves: 
         .moves
         .iter()
         .filter(|next| rejection(next).is_none() && bucket_problem(next).is_none());
-    let admitted = admission::admit(possible, placement, BROKER_LIMITS);
+    let admitted = admission::admit(possible, placement, BROKER_LIMITS, &growing_brokers(input));
     moves.batch = next_batch(&admitted.plan, placement, CLUSTER_LIMITS)
         .into_iter()
         .cloned()

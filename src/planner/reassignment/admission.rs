@@ -27,8 +27,14 @@ struct BrokerBudgets<'a> {
     free: BTreeMap<i32, BTreeMap<&'a str, u64>>,
 }
 
-/// Selects the moves that can begin now. `limits` apply to each broker.
-pub fn admit<'a>(moves: impl Iterator<Item = &'a Move>, input: &PlannerInput, limits: Limits) -> Admission {
+/// Selects the moves that can begin now. `limits` apply to each broker. The `growing` brokers have a volume that the
+/// operator can still enlarge.
+pub fn admit<'a>(
+    moves: impl Iterator<Item = &'a Move>,
+    input: &PlannerInput,
+    limits: Limits,
+    growing: &BTreeSet<i32>,
+) -> Admission {
     let catching_up: BTreeSet<i32> = input
         .partitions
         .iter()
@@ -57,8 +63,15 @@ pub fn admit<'a>(moves: impl Iterator<Item = &'a Move>, input: &PlannerInput, li
         }
 
         if let Some(broker) = next.adding().find(|broker| !budgets.has_room(*broker, next.bytes)) {
+            // Volumes grow only as they fill, so without another move to this broker, a person has to act.
+            let receives_replicas = budgets.work.contains_key(&broker);
+            let remedy = if growing.contains(&broker) && receives_replicas {
+                "the operator enlarges the volume as other replicas fill it"
+            } else {
+                "enlarge one"
+            };
             admission.blocked.insert(format!(
-                "no volume of broker {broker} has room for {} ({}); enlarge one",
+                "no volume of broker {broker} has room for {} ({}); {remedy}",
                 next.id,
                 Bytes(next.bytes)
             ));

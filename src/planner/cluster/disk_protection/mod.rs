@@ -108,9 +108,8 @@ fn is_full_soon(input: &ClusterInput, volume: &Volume) -> bool {
         return false;
     }
 
-    // The storage provider gets time to enlarge it. A file system is a little smaller than its PVC, so a reserve remains
-    // at `maxSize`.
-    let can_grow = volume_growth::reserve(input, volume) > volume.total.0 / 10;
+    // The storage provider gets time to enlarge it.
+    let can_grow = volume_growth::can_grow(input, volume);
     volume.is_full_within(if can_grow { DENY_BEFORE } else { THROTTLE_BEFORE })
 }
 

@@ -8,5 +8,5 @@ mod sizes;
 
 pub(crate) use obstacles::failed_resize;
 pub use obstacles::{obstacle, remedy};
-pub(crate) use sizes::{are_filled_by_others, awaits_restart};
+pub(crate) use sizes::{are_filled_by_others, awaits_restart, can_grow};
 pub use sizes::{plan, reserve};

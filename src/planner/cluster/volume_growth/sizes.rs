@@ -83,6 +83,11 @@ pub fn reserve(input: &ClusterInput, volume: &Volume) -> u64 {
     reserve().unwrap_or(0)
 }
 
+/// A file system is a little smaller than its PVC, so a small reserve remains at `maxSize`.
+pub(crate) fn can_grow(input: &ClusterInput, volume: &Volume) -> bool {
+    reserve(input, volume) > volume.total.0 / 10
+}
+
 /// Whether an offline volume has grown since it was full. Kafka uses it again only after a restart.
 pub(crate) fn awaits_restart(input: &ClusterInput, node: &Node<'_>) -> bool {
     let has_grown = |index| {

@@ -31,7 +31,10 @@ fn each_broker_copies_one_large_partition_at_a_time() {
     let input = input(brokers(0..6, 0), partitions.collect());
     let planned = plan(&input, &drain(&[0, 1, 2]), Rules::default()).unwrap();
 
-    assert_eq!(admit(planned.moves.iter(), &input, LIMITS).plan.moves.len(), 3);
+    assert_eq!(
+        admit(planned.moves.iter(), &input, LIMITS, &[].into()).plan.moves.len(),
+        3
+    );
 }
 
 #[test]
@@ -45,9 +48,27 @@ fn no_log_directory_gets_more_than_fits() {
         .insert(2, vec![log_dir("large", 690), log_dir("small", 190)]);
     let planned = plan(&input, &drain(&[1]), Rules::default()).unwrap();
 
-    let admission = admit(planned.moves.iter(), &input, LIMITS);
+    let admission = admit(planned.moves.iter(), &input, LIMITS, &[].into());
     let count = |path| admission.log_dirs[&2].values().filter(|chosen| *chosen == path).count();
     assert_eq!([count("large"), count("small"), admission.blocked.len()], [6, 1, 1]);
+}
+
+#[test]
+fn nobody_is_asked_to_enlarge_a_volume_that_grows_by_itself() {
+    for (free, growing, remedy) in [
+        (150, 2, "the operator enlarges"),
+        (150, 1, "enlarge one"),
+        (50, 2, "enlarge one"),
+    ] {
+        let partitions = (0..2).map(|index| partition("a", index, &[1], 100));
+        let mut input = input(brokers(1..=2, 0), partitions.collect());
+        // The plan counts on room that the volume doesn't have yet.
+        let planned = plan(&input, &drain(&[1]), Rules::default()).unwrap();
+        input.log_dirs.insert(2, vec![log_dir("only", free)]);
+
+        let blocked = admit(planned.moves.iter(), &input, LIMITS, &[growing].into()).blocked;
+        assert!(blocked.first().unwrap().contains(remedy), "{blocked:?}");
+    }
 }
 
 #[test]
