@@ -15,7 +15,8 @@ use crate::planner::broker_start::{LocalLog, StartObstacle};
 use crate::planner::start_decision::{FullerReplica, KafkaFacts, KnownLogs, StartDecision, StartInput, VolumeFacts};
 use crate::runtime::server::AdminServer;
 use futures::future::join_all;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::ErrorKind;
 use std::net::Ipv6Addr;
 use std::path::Path;
 use std::sync::Arc;
@@ -23,7 +24,27 @@ use std::time::Duration;
 use tokio::net::TcpStream;
 
 const TLS_DIRECTORY: &str = "/etc/kafka/tls";
-const CONNECT_TIMEOUT: Duration = Duration::from_millis(300);
+/// It includes the DNS lookup.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// The port for replication in the pod of another broker.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Port {
+    Open,
+    /// Only a pod that runs can refuse a connection. Kafka opens the port after it has recovered its logs.
+    Closed,
+    Unreachable,
+}
+
+impl Port {
+    async fn probe(address: &str) -> Self {
+        match tokio::time::timeout(CONNECT_TIMEOUT, TcpStream::connect(address)).await {
+            Ok(Ok(_)) => Self::Open,
+            Ok(Err(error)) if error.kind() == ErrorKind::ConnectionRefused => Self::Closed,
+            Ok(Err(_)) | Err(_) => Self::Unreachable,
+        }
+    }
+}
 
 pub struct ReplicaCheck<'a> {
     broker: i32,
@@ -59,7 +80,8 @@ impl<'a> ReplicaCheck<'a> {
         let client = self.client(cluster).await?;
         self.attempts += 1;
 
-        let kafka = self.ask_kafka(&client, volumes).await.map_err(|error| error.explain());
+        let kafka = self.ask_kafka(&client, cluster, volumes).await;
+        let kafka = kafka.map_err(|error| error.explain());
         let input = StartInput {
             broker: self.broker,
             brokers: cluster.brokers_with_records(),
@@ -116,7 +138,19 @@ impl<'a> ReplicaCheck<'a> {
         }
     }
 
-    async fn ask_kafka(&self, client: &KafkaClient, volumes: VolumeFacts) -> Result<KafkaFacts, KafkaError> {
+    async fn ask_kafka(
+        &self,
+        client: &KafkaClient,
+        cluster: &StartCheck,
+        volumes: VolumeFacts,
+    ) -> Result<KafkaFacts, KafkaError> {
+        // This comes first. Otherwise a broker that finishes its start meanwhile would neither answer nor count as starting.
+        let starting = if volumes.has_crashed {
+            self.peers_with_port(cluster, Port::Closed).await
+        } else {
+            BTreeSet::new()
+        };
+
         let mut partitions = client.partitions_with_elr().await?.partitions;
         partitions.retain(|partition| partition.replicas.contains(&self.broker));
 
@@ -130,6 +164,12 @@ impl<'a> ReplicaCheck<'a> {
             eprintln!("broker {broker} doesn't report its logs: {}", error.explain());
         }
 
+        let mut serving = BTreeSet::new();
+        if volumes.has_crashed && !compared.is_empty() {
+            let brokers = client.describe_cluster(false).await?.brokers;
+            serving = brokers.iter().map(|broker| broker.id).collect();
+        }
+
         // Brokers forward this request to the active controller.
         let may_block_quorum = self.config.is_controller && (volumes.has_lost_one || volumes.may_be_snapshot);
         let lacks_quorum = may_block_quorum && client.describe_quorum(Target::Brokers).await.is_err();
@@ -138,6 +178,8 @@ impl<'a> ReplicaCheck<'a> {
             partitions,
             logs,
             lacks_quorum,
+            serving,
+            starting,
         })
     }
 
@@ -156,12 +198,15 @@ impl<'a> ReplicaCheck<'a> {
 
     /// While no Kafka answers, an open port belongs to a broker that waits. This costs less than reading all logs.
     async fn is_any_port_open(&self, cluster: &StartCheck) -> bool {
-        let peers = self.peers(cluster).into_values();
-        let attempts = peers.map(|peer| tokio::time::timeout(CONNECT_TIMEOUT, TcpStream::connect(peer.address)));
-        join_all(attempts)
-            .await
-            .iter()
-            .any(|attempt| matches!(attempt, Ok(Ok(_))))
+        !self.peers_with_port(cluster, Port::Open).await.is_empty()
+    }
+
+    async fn peers_with_port(&self, cluster: &StartCheck, wanted: Port) -> BTreeSet<i32> {
+        let peers = self.peers(cluster);
+        let ports = join_all(peers.values().map(|peer| Port::probe(&peer.address))).await;
+
+        let matching = peers.keys().zip(ports).filter(|(_, port)| *port == wanted);
+        matching.map(|(broker, _)| *broker).collect()
     }
 
     async fn client(&self, cluster: &StartCheck) -> Result<KafkaClient, NodeInitError> {

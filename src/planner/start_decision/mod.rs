@@ -36,6 +36,30 @@ pub(crate) struct KafkaFacts {
     pub logs: ReplicaLogs,
     /// This node is a controller too, and the other controllers have no leader.
     pub lacks_quorum: bool,
+    /// Brokers that aren't fenced.
+    pub serving: BTreeSet<i32>,
+    /// Brokers whose pod runs, although Kafka doesn't listen there yet.
+    pub starting: BTreeSet<i32>,
+}
+
+impl KafkaFacts {
+    /// Whether a replica that doesn't answer is worth a wait. The wait keeps all partitions of this broker offline.
+    fn is_awaited(&self, partition: &PartitionState, broker: i32) -> bool {
+        // A broker leaves the ELR as soon as it registers after a crash, which is before it has recovered its logs.
+        if self.starting.contains(&broker) {
+            return true;
+        }
+
+        // Its volume has failed, and stays offline until the broker restarts.
+        if partition.offline.contains(&broker) && self.serving.contains(&broker) {
+            return false;
+        }
+
+        // Without the feature ELR, Kafka remembers only the last leader, and keeps that one in the ISR.
+        let has_no_elr = partition.elr.is_none() || partition.leader.is_none() && !partition.isr.is_empty();
+        let mut eligible = partition.isr.iter().chain(partition.elr.iter().flatten());
+        has_no_elr || eligible.any(|id| *id == broker)
+    }
 }
 
 pub(crate) struct StartInput<'a> {
@@ -187,7 +211,9 @@ impl StartInput<'_> {
                 .copied()
                 .filter(|id| !running.contains_key(id))
         };
-        let absent = self.absent(stopped(), known);
+        let awaited =
+            stopped().filter(|broker| known.read_by_peers.contains_key(broker) || kafka.is_awaited(partition, *broker));
+        let absent = self.absent(awaited, known);
         let waits = self.waits_for(&absent);
         let has_waited = waits.is_empty();
         decision.obstacles.extend(waits);
@@ -207,7 +233,8 @@ impl StartInput<'_> {
         });
 
         // Kafka waits for an eligible replica, because it has all acknowledged records. Only a person may abandon it.
-        let awaits_eligible = partition.elr.iter().flatten().any(|id| absent.contains(id));
+        let silent = self.absent(stopped(), known);
+        let awaits_eligible = partition.elr.iter().flatten().any(|id| silent.contains(id));
         if has_waited && !awaits_eligible && partition.leader.is_none() && running.contains_key(&broker) {
             decision.elections.push(FullerReplica {
                 partition: partition.clone(),

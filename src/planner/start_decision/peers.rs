@@ -33,6 +33,9 @@ pub(crate) struct Peer {
 pub(crate) struct KnownLogs {
     pub own: StoredLogs,
     pub peers: BTreeMap<i32, Peer>,
+    /// The most logs that each other broker has reported as read while it was still reading.
+    #[serde(default)]
+    pub read_by_peers: BTreeMap<i32, usize>,
 }
 
 /// Records that another broker has after the end of an own log.

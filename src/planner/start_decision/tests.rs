@@ -31,6 +31,7 @@ fn known(peers: &[(i32, i32, i64)]) -> KnownLogs {
     KnownLogs {
         own: stored(1, 500),
         peers: peers.collect(),
+        ..KnownLogs::default()
     }
 }
 
@@ -68,7 +69,7 @@ fn led(isr: &[i32], running: &[(i32, i32, i64)]) -> KafkaFacts {
     KafkaFacts {
         partitions: vec![partition],
         logs: logs(running),
-        lacks_quorum: false,
+        ..KafkaFacts::default()
     }
 }
 
@@ -156,7 +157,8 @@ fn a_fuller_replica_that_runs_is_elected_once_no_other_may_have_more() {
         let kafka = KafkaFacts {
             partitions: vec![partition],
             logs: logs(running),
-            lacks_quorum: false,
+            starting: [3].into(),
+            ..KafkaFacts::default()
         };
 
         let decision = decide(&input(Some(&kafka), waited), &known(peers));
@@ -191,4 +193,54 @@ fn after_a_clean_shutdown_a_broker_waits_only_for_those_that_copy_from_it() {
 
     assert_eq!(kinds(&decide(&clean, &known(&[(2, 1, 400)]))), ["BrokerCopying"]);
     assert_eq!(decide(&clean, &known(&[(2, 1, 600)])).obstacles, []);
+}
+
+#[test]
+fn the_last_leader_waits_only_for_a_replica_that_may_have_more_and_can_answer() {
+    let with_elr = |elr: &[i32]| PartitionState {
+        elr: Some(elr.to_vec()),
+        offline: vec![1, 3],
+        ..offline()
+    };
+    let without_elr = PartitionState {
+        isr: vec![1],
+        ..with_elr(&[])
+    };
+
+    for (broker_3, partition, starting, serving, waits) in [
+        ("is dead and eligible", with_elr(&[1, 3]), None, None, true),
+        ("is dead and out of sync", with_elr(&[1]), None, None, false),
+        ("recovers its logs", with_elr(&[1]), Some(3), None, true),
+        ("has just been unfenced", with_elr(&[1]), Some(3), Some(3), true),
+        ("has a failed volume", with_elr(&[1, 3]), None, Some(3), false),
+        ("is dead, and Kafka has no ELR", without_elr, None, None, true),
+    ] {
+        let kafka = KafkaFacts {
+            partitions: vec![partition],
+            logs: logs(&[(2, 1, 500)]),
+            lacks_quorum: false,
+            serving: serving.into_iter().collect(),
+            starting: starting.into_iter().collect(),
+        };
+
+        let decision = decide(&input(Some(&kafka), Duration::ZERO), &known(&[]));
+        let expected = Vec::from_iter(waits.then_some(StartObstacle::BrokerAbsent { broker: 3 }));
+        assert_eq!(decision.obstacles, expected, "broker 3 {broker_3}");
+    }
+}
+
+#[test]
+fn the_last_leader_waits_for_a_broker_that_reads_its_logs_although_it_is_not_eligible() {
+    let kafka = KafkaFacts {
+        partitions: vec![offline()],
+        logs: logs(&[(2, 1, 500)]),
+        ..KafkaFacts::default()
+    };
+    let mut known = known(&[]);
+    known.read_by_peers.insert(3, 40);
+
+    assert_eq!(
+        kinds(&decide(&input(Some(&kafka), Duration::ZERO), &known)),
+        ["BrokerAbsent"]
+    );
 }

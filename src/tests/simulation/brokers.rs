@@ -156,6 +156,11 @@ fn compare(kafka: &Kafka, pod: &Value, volumes: &[String], check: &StartCheck) -
         let absent = input.brokers.iter().filter(|id| !waiting.known.peers.contains_key(id));
         abandoned.extend(absent.filter(|id| **id != broker && !active.contains(id)));
     }
+    if volume_facts.has_crashed
+        && let Some(facts) = &facts
+    {
+        abandon_dead_ineligible_replicas(&mut state, broker, &facts.partitions);
+    }
     for election in &decision.elections {
         force_leader(&mut state, &election.partition, election.broker);
     }
@@ -163,6 +168,19 @@ fn compare(kafka: &Kafka, pod: &Value, volumes: &[String], check: &StartCheck) -
     waiting.replicas = decision.without_leader;
     state.waiting.insert(broker, waiting);
     decision.obstacles.into_iter().min().map_or(Ok(()), Err)
+}
+
+/// A limit that the runbook names: the last leader doesn't wait for a dead broker that Kafka wouldn't elect.
+fn abandon_dead_ineligible_replicas(state: &mut KafkaState, broker: i32, partitions: &[PartitionState]) {
+    for partition in partitions {
+        if partition.waits_for().or(partition.leader) != Some(broker) {
+            continue;
+        }
+
+        let is_eligible = |id: &i32| partition.isr.contains(id) || partition.elr.iter().flatten().any(|elr| elr == id);
+        let dead = partition.replicas.iter().filter(|id| state.dead.contains(id));
+        state.replication.abandoned.extend(dead.filter(|id| !is_eligible(id)));
+    }
 }
 
 fn forget_ended_pods(kafka: &Kafka) {
@@ -192,10 +210,16 @@ fn kafka_facts(kafka: &Kafka, broker: i32) -> Option<KafkaFacts> {
         .flat_map(|partition| state.replication.logs_of(partition, &answering))
         .collect();
 
+    let replicas = partitions.iter().flat_map(|partition| &partition.replicas);
+    let starting = replicas.filter(|id| !answering.contains(id) && !state.dead.contains(id));
+    let starting = starting.copied().collect();
+
     (!running.is_empty()).then_some(KafkaFacts {
         partitions,
         logs,
         lacks_quorum,
+        serving: state.replication.active.clone(),
+        starting,
     })
 }
 

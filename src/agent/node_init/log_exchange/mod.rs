@@ -36,8 +36,6 @@ pub struct LogExchange {
 struct Progress {
     /// Until then, other brokers must not take a missing log for one that doesn't exist.
     has_read_own_logs: bool,
-    /// The most logs that each other broker has reported as read.
-    read_by_peers: BTreeMap<i32, usize>,
     has_advanced: bool,
 }
 
@@ -145,10 +143,10 @@ impl LogExchange {
     fn note_reading(&self, broker: i32, count: usize) {
         println!("broker {broker} is still reading its logs, and has finished {count}");
 
-        let mut progress = self.progress();
-        if progress.read_by_peers.get(&broker).is_none_or(|before| count > *before) {
-            progress.read_by_peers.insert(broker, count);
-            progress.has_advanced = true;
+        let before = self.known().read_by_peers.get(&broker).copied();
+        if before.is_none_or(|before| count > before) {
+            self.known().read_by_peers.insert(broker, count);
+            self.progress().has_advanced = true;
         }
     }
 

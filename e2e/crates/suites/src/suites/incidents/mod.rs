@@ -96,8 +96,8 @@ const OF_POWER_CUTS: &[(&str, Test)] = &[
         power_cuts::dead_machine,
     ),
     (
-        "a killed process doesn't wait for a machine that stays dead",
-        power_cuts::killed_beside_dead_machine,
+        "neither a killed nor a rebooted broker waits for one that is long dead",
+        power_cuts::crash_beside_dead_machine,
     ),
     (
         "elect compares epochs, whatever the timestamps are",

@@ -202,8 +202,8 @@ pub fn dead_machine(cluster: &mut TestCluster<'_>) -> Result<()> {
     expect_whole(cluster, "dead", 2, 2000)
 }
 
-/// Only the dead broker and the killed one have replicas of `pair-0`.
-pub fn killed_beside_dead_machine(cluster: &mut TestCluster<'_>) -> Result<()> {
+/// Only the dead broker and the crashed one have replicas of `pair-0`.
+pub fn crash_beside_dead_machine(cluster: &mut TestCluster<'_>) -> Result<()> {
     cluster.create_topic("pair", "101:100", 1)?;
     cluster.write("pair", 500)?;
 
@@ -215,14 +215,25 @@ pub fn killed_beside_dead_machine(cluster: &mut TestCluster<'_>) -> Result<()> {
         killed.elapsed().as_secs()
     );
 
-    let log = cluster.kubectl(&["logs", &pod(101), "-c", "kafka"])?;
-    let wait = log.lines().find(|line| line.starts_with("the broker doesn't start"));
-    ensure!(wait.is_none(), "{wait:?}");
+    ensure_never_logged(cluster, 101, "the broker doesn't start")?;
+
+    // The dead broker has left the ISR of `pair-0` while the minimum was in sync, so it isn't eligible.
+    let _stopped = stop(cluster, &[pod(101)])?;
+    reboot(cluster, &[pod(101)])?;
+    wait_registered(cluster, &[101])?;
+    ensure_never_logged(cluster, 101, "broker 100 may have records")?;
 
     dead.go_on()?;
     cluster.settle()?;
     cluster.expect_records("pair", 500)?;
     cluster.delete_topic("pair")
+}
+
+fn ensure_never_logged(cluster: &TestCluster<'_>, broker: i32, text: &str) -> Result<()> {
+    let log = cluster.kubectl(&["logs", &pod(broker), "-c", "kafka"])?;
+    let line = log.lines().find(|line| line.contains(text));
+    ensure!(line.is_none(), "{line:?}");
+    Ok(())
 }
 
 /// All later records of the partition have smaller timestamps than this one.
