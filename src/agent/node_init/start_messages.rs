@@ -26,7 +26,7 @@ pub fn explain(obstacle: &StartObstacle, cluster: &StartCheck) -> String {
         ),
         StartObstacle::NotCopied { partition, broker } => format!(
             "it has crashed, and can't copy the newer records of {partition} from broker {broker}; it goes on when \
-             another broker runs; if all of them wait, {skip}"
+             another broker runs, or after {minutes} minutes if broker {broker} waits, too; to start sooner, {skip}"
         ),
         StartObstacle::ReplicaUnknown { partition, broker } => format!(
             "it would lead {partition}, but may have lost records that broker {broker} has; start that broker, or run \

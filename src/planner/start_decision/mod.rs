@@ -92,7 +92,9 @@ impl StartDecision {
         self.obstacles.iter().any(|obstacle| {
             matches!(
                 obstacle,
-                StartObstacle::BrokerAbsent { .. } | StartObstacle::BrokerCopying { .. }
+                StartObstacle::BrokerAbsent { .. }
+                    | StartObstacle::BrokerCopying { .. }
+                    | StartObstacle::NotCopied { .. }
             )
         })
     }
@@ -176,7 +178,8 @@ impl StartInput<'_> {
         }
 
         let absent = self.absent(self.brokers.iter().copied(), known);
-        known.not_copied().chain(self.waits_for(&absent)).collect()
+        let not_copied = known.not_copied(self.waited >= TIME_LIMIT);
+        not_copied.chain(self.waits_for(&absent)).collect()
     }
 
     /// For a replica that may be stale, or after a clean shutdown.

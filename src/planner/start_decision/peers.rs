@@ -67,9 +67,14 @@ impl KnownLogs {
     }
 
     /// The logs that are still shorter than those of another broker.
-    pub(super) fn not_copied(&self) -> impl Iterator<Item = StartObstacle> {
-        self.own.iter().filter_map(|(partition, log)| {
-            let MissingRecords { partition, broker, .. } = self.missing(partition, log, |_| true)?;
+    ///
+    /// Brokers may each have a log that the other can't copy. So after the time limit, only those count that have gone on
+    /// to start Kafka, which then says who leads.
+    pub(super) fn not_copied(&self, is_overdue: bool) -> impl Iterator<Item = StartObstacle> {
+        let counts = move |peer: &Peer| !(is_overdue && peer.is_waiting);
+
+        self.own.iter().filter_map(move |(partition, log)| {
+            let MissingRecords { partition, broker, .. } = self.missing(partition, log, counts)?;
             Some(StartObstacle::NotCopied { partition, broker })
         })
     }
@@ -89,7 +94,7 @@ impl KnownLogs {
             .map(|(broker, _)| *broker)
     }
 
-    fn missing(&self, partition: &str, own: &StoredLog, counts: fn(&Peer) -> bool) -> Option<MissingRecords> {
+    fn missing(&self, partition: &str, own: &StoredLog, counts: impl Fn(&Peer) -> bool) -> Option<MissingRecords> {
         let peers = self.peers.iter().filter(|(_, peer)| counts(peer));
         let ends = peers.filter_map(|(broker, peer)| Some((*broker, peer.same_log(partition, &own.topic_id)?.end)));
         let (broker, end) = LogEnd::fullest(ends)?;

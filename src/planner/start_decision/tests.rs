@@ -102,7 +102,8 @@ fn without_a_running_broker_a_crashed_one_starts_when_all_logs_are_equal() {
         (&[(2, 1, 500)], TIME_LIMIT, &[]),
         (&[(2, 1, 500), (3, 1, 400)], at_once, &["BrokerCopying"]),
         (&[(2, 1, 500), (3, 1, 400)], TIME_LIMIT, &[]),
-        (&[(2, 1, 500), (3, 1, 600)], TIME_LIMIT, &["NotCopied"]),
+        (&[(2, 1, 500), (3, 1, 600)], at_once, &["NotCopied"]),
+        (&[(2, 1, 500), (3, 1, 600)], TIME_LIMIT, &[]),
     ] {
         assert_eq!(
             kinds(&decide(&input(None, waited), &known(peers))),
@@ -110,6 +111,15 @@ fn without_a_running_broker_a_crashed_one_starts_when_all_logs_are_equal() {
             "{peers:?}"
         );
     }
+}
+
+#[test]
+fn a_log_that_cannot_be_copied_waits_for_a_fuller_broker_that_has_started() {
+    let mut known = known(&[(2, 1, 500), (3, 1, 600)]);
+    assert!(decide(&input(None, Duration::ZERO), &known).waits_with_time_limit());
+
+    known.peers.get_mut(&3).unwrap().is_waiting = false;
+    assert_eq!(kinds(&decide(&input(None, TIME_LIMIT), &known)), ["NotCopied"]);
 }
 
 #[test]
