@@ -191,7 +191,10 @@ mod tests {
     }
 
     fn copy(from: &Path, to: &Path) {
-        let mut appender = Appender::new(to.to_owned(), segments::valid_end(to, Some(0)).unwrap());
+        let mut appender = Appender::new(
+            to.to_owned(),
+            segments::valid_end(to, Some(segments::Unflushed::after(0))).unwrap(),
+        );
         while let Some(chunk) = read_after(from, appender.end()).unwrap() {
             appender.append(&chunk).unwrap();
         }
@@ -252,7 +255,10 @@ mod tests {
         let cut = directory.path().join("cut/a-0");
         write_segment(&cut, 0, &batches(1, 0..3));
 
-        let mut appender = Appender::new(cut.clone(), segments::valid_end(&cut, Some(0)).unwrap());
+        let mut appender = Appender::new(
+            cut.clone(),
+            segments::valid_end(&cut, Some(segments::Unflushed::after(0))).unwrap(),
+        );
         let mut chunk = read_after(&full, appender.end()).unwrap().unwrap();
         *chunk.batches.last_mut().unwrap() ^= 1;
         assert!(appender.append(&chunk).is_err());

@@ -10,9 +10,37 @@ use std::path::{Path, PathBuf};
 const PREFIX_BYTES: usize = 12;
 /// More than Kafka's default for a whole request, `socket.request.max.bytes`.
 pub const MAX_BATCH_BYTES: u32 = 128 << 20;
-/// After a crash, the checksums of this much at the end of each unflushed segment are verified. Kafka verifies whole
-/// segments, and doing that twice would double the time of its recovery.
-const VERIFIED_BYTES: u64 = 8 << 20;
+/// The logs of a broker share this, which takes half a minute at 125 MiB/s. Kafka verifies whole segments, and doing that
+/// twice would double the time of its recovery.
+const VERIFIED_BYTES_OF_BROKER: u64 = 4 << 30;
+const MIN_VERIFIED_BYTES: u64 = 8 << 20;
+
+/// The part of a log that a crash may have damaged.
+#[derive(Clone, Copy, Debug)]
+pub struct Unflushed {
+    /// The offset up to which the log is flushed.
+    pub recovery_point: i64,
+    /// The checksums of this much at the end of each later segment are verified.
+    pub verified_bytes: u64,
+}
+
+impl Unflushed {
+    pub const fn after(recovery_point: i64) -> Self {
+        Self {
+            recovery_point,
+            verified_bytes: MIN_VERIFIED_BYTES,
+        }
+    }
+
+    /// A disk may write out of order, so that valid batches follow a hole. A broker with few logs can look further back.
+    pub fn among(self, logs: usize) -> Self {
+        let share = VERIFIED_BYTES_OF_BROKER / (logs as u64).max(1);
+        Self {
+            verified_bytes: share.max(MIN_VERIFIED_BYTES),
+            ..self
+        }
+    }
+}
 
 pub struct Segment {
     pub base_offset: i64,
@@ -48,17 +76,17 @@ pub struct ValidEnd {
     pub bytes: u64,
 }
 
-/// Finds the end that the log has after Kafka's recovery (`LogLoader.recoverLog`). `recovery_point` is the offset up to
-/// which the log was flushed, or `None` after a clean shutdown.
-pub fn valid_end(replica: &Path, recovery_point: Option<i64>) -> io::Result<ValidEnd> {
+/// Finds the end that the log has after Kafka's recovery (`LogLoader.recoverLog`). `unflushed` is `None` if no
+/// write can be lost.
+pub fn valid_end(replica: &Path, unflushed: Option<Unflushed>) -> io::Result<ValidEnd> {
     let mut segments = list(replica)?;
-    let verified = if recovery_point.is_some() { VERIFIED_BYTES } else { 0 };
+    let verified = unflushed.map_or(0, |unflushed| unflushed.verified_bytes);
 
     // Kafka deletes the segments after one with an invalid batch.
-    if let Some(point) = recovery_point {
+    if let Some(unflushed) = unflushed {
         let rolled = segments.iter().enumerate().take(segments.len().saturating_sub(1));
         let mut kept = segments.len();
-        for (index, segment) in rolled.skip(index_of(&segments, point)) {
+        for (index, segment) in rolled.skip(index_of(&segments, unflushed.recovery_point)) {
             if last_batch(segment, verified)?.map_or(0, |last| last.bytes) < segment.bytes {
                 kept = index + 1;
                 break;
@@ -248,7 +276,7 @@ pub(super) mod tests {
         ] {
             write_segment(replica.path(), 5, bytes);
             assert_eq!(
-                valid_end(replica.path(), Some(0)).unwrap().end,
+                valid_end(replica.path(), Some(Unflushed::after(0))).unwrap().end,
                 LogEnd { epoch, offset }
             );
         }
@@ -262,7 +290,31 @@ pub(super) mod tests {
         write_segment(replica.path(), 5, &batches(1, 5..9));
 
         for (recovery_point, expected) in [(Some(4), 4), (Some(5), 9), (None, 9)] {
-            assert_eq!(valid_end(replica.path(), recovery_point).unwrap().end.offset, expected);
+            let unflushed = recovery_point.map(Unflushed::after);
+            assert_eq!(valid_end(replica.path(), unflushed).unwrap().end.offset, expected);
+        }
+    }
+
+    #[test]
+    fn a_broker_with_few_logs_finds_a_hole_far_before_the_end() {
+        let batch = |offset: i64| {
+            let mut bytes = Batch::of_value(&vec![7; 1 << 20], 0).encode(None).to_vec();
+            bytes[..8].copy_from_slice(&offset.to_be_bytes());
+            bytes
+        };
+        let size = batch(0).len();
+        let mut log: Vec<u8> = (0..12).flat_map(batch).collect();
+        log[size + 500..size + 600].fill(0);
+
+        let replica = tempfile::tempdir().unwrap();
+        write_segment(replica.path(), 0, &log);
+        let entries = (1..12).flat_map(|offset| [offset, offset * u32::try_from(size).unwrap()]);
+        let index: Vec<u8> = entries.flat_map(u32::to_be_bytes).collect();
+        fs::write(replica.path().join("00000000000000000000.index"), index).unwrap();
+
+        for (logs, expected) in [(100, 1), (4000, 12)] {
+            let unflushed = Unflushed::after(0).among(logs);
+            assert_eq!(valid_end(replica.path(), Some(unflushed)).unwrap().end.offset, expected);
         }
     }
 }

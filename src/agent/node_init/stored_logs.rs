@@ -2,7 +2,7 @@
 
 use super::checkpoint::{self, RECOVERY_POINTS};
 use super::log_directories::METADATA_PARTITION;
-use super::segments::{self, ValidEnd};
+use super::segments::{self, Unflushed, ValidEnd};
 use crate::kafka::PartitionState;
 use std::collections::BTreeMap;
 use std::fs;
@@ -25,8 +25,8 @@ pub struct Replica {
     pub path: PathBuf,
     /// `None` if Kafka hasn't written it yet.
     pub topic_id: Option<String>,
-    /// The offset up to which the log is flushed; `None` if no write can be lost.
-    pub recovery_point: Option<i64>,
+    /// `None` if no write can be lost.
+    pub unflushed: Option<Unflushed>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -41,7 +41,7 @@ pub struct StoredReplicas {
 
 impl Replica {
     pub fn valid_end(&self) -> io::Result<ValidEnd> {
-        segments::valid_end(&self.path, self.recovery_point)
+        segments::valid_end(&self.path, self.unflushed)
     }
 }
 
@@ -54,6 +54,11 @@ impl StoredReplicas {
                 eprintln!("can't read the log directory {}: {error}", directory.display());
                 stored.has_unreadable_volume = true;
             }
+        }
+
+        let logs = stored.replicas.len();
+        for replica in stored.replicas.values_mut() {
+            replica.unflushed = replica.unflushed.map(|unflushed| unflushed.among(logs));
         }
         stored
     }
@@ -89,7 +94,7 @@ impl StoredReplicas {
 
             let replica = Replica {
                 topic_id: topic_id(&path),
-                recovery_point: has_crashed.then(|| points.get(&key).copied().unwrap_or(0)),
+                unflushed: has_crashed.then(|| Unflushed::after(points.get(&key).copied().unwrap_or(0))),
                 path,
             };
             self.replicas.insert(name, replica);

@@ -69,7 +69,7 @@ impl LogExchange {
                         topic_id,
                         end,
                         // After a clean shutdown, Kafka wouldn't index the copied records.
-                        accepts_copies: accepts_copies && replica.recovery_point.is_some(),
+                        accepts_copies: accepts_copies && replica.unflushed.is_some(),
                     };
                     self.known().own.insert(partition.clone(), log);
                     count += 1;

@@ -80,6 +80,10 @@ const OF_POWER_CUTS: &[(&str, Test)] = &[
         power_cuts::all_return,
     ),
     (
+        "a hole far before the end of a log is repaired",
+        power_cuts::early_holes,
+    ),
+    (
         "brokers wait for a slow disk, and read no log twice",
         power_cuts::slow_disk,
     ),

@@ -97,6 +97,26 @@ pub fn all_return(cluster: &mut TestCluster<'_>) -> Result<()> {
     cut_one_partition_each(cluster, &all_pods(), "payments")
 }
 
+/// Whichever broker leads last, one of its logs has a hole with 11 MB of valid batches after it.
+pub fn early_holes(cluster: &mut TestCluster<'_>) -> Result<()> {
+    let topics = BROKERS.map(|broker| format!("hole{broker}"));
+    for topic in &topics {
+        cluster.create_topic(topic, "100:101:102", 2)?;
+        cluster.write(topic, 1200)?;
+    }
+
+    let _stopped = stop(cluster, &all_pods())?;
+    for (topic, broker) in topics.iter().zip(BROKERS) {
+        let line = "dd if=/dev/zero of=$(ls *.log) bs=4096 seek=250 count=1 conv=notrunc 2>&1";
+        in_replicas(cluster, broker, &format!("{topic}-0"), line)?;
+    }
+    reboot(cluster, &all_pods())?;
+
+    topics
+        .iter()
+        .try_for_each(|topic| expect_whole(cluster, topic, 1, 1200))
+}
+
 /// Only broker 100 has all records. A named pipe in the place of an index holds up its reading until the test opens it.
 pub fn slow_disk(cluster: &mut TestCluster<'_>) -> Result<()> {
     // Both delays together exceed the time after which a wait is reported, and with `--full` also its limit.
