@@ -4,10 +4,9 @@
 use super::blocked::{BlockedReason, BlockedReasons};
 use super::guards::{self, Proposal};
 use super::index::Index;
-use super::input::Node;
-use super::input::{Phase, PodRequest, Recovery};
+use super::input::{Node, Partition, Phase, PodRequest, Recovery};
 use super::restart_reasons::{OutdatedPod, POD_START_TIMEOUT, is_stuck};
-use super::state::State;
+use super::state::{Batch, Member, State};
 
 /// Nodes that have to restart together because their certificates have expired. Such nodes only communicate over
 /// connections from before the expiry, so one that restarted alone could connect to none of the others.
@@ -99,13 +98,26 @@ pub(crate) fn out_of_turn<'p, 'a>(
         let is_due = match (other_batch, node.pod_request) {
             (Some(_), Some(PodRequest::Force)) => true,
             (Some(batch), request) => {
-                request.is_some() && index.input.now.duration_since(batch.since) > POD_START_TIMEOUT
+                let is_overdue = index.input.now.duration_since(batch.since) > POD_START_TIMEOUT;
+                request.is_some() && (is_overdue || waits_for_leader_on(index, batch, node))
             }
             (None, request) => is_halted && (request.is_some() || node.urgent),
         };
 
         is_due && is_restartable(index, candidate) && guards::judge(index, due, &alone(candidate)).is_ok()
     })
+}
+
+/// Whether the restarted brokers are back, but share a partition without a leader with this node. They can't catch up
+/// with that partition, and the restart of this node may be what gives it a leader.
+fn waits_for_leader_on(index: &Index<'_>, batch: &Batch, node: &Node) -> bool {
+    let is_back = |member: &Member| {
+        let restarted = index.input.node(member.node);
+        restarted.is_some_and(|node| node.is_ready() && node.pod.as_ref().is_some_and(|pod| pod.uid != member.uid))
+    };
+    let needs_node = |partition: &Partition| partition.leader.is_none() && partition.replicas.contains(&node.id);
+
+    batch.members.iter().all(is_back) && index.hosted_by(&batch.ids()).any(needs_node)
 }
 
 /// Says why the guards block a restart that a user has requested for one pod.

@@ -158,3 +158,35 @@ fn the_restart_of_another_node_answers_no_request_for_the_halted_one() {
         assert!(state.answered.is_empty(), "{state:?}");
     }
 }
+
+#[test]
+fn a_repair_does_not_wait_for_a_broker_that_has_no_leader_to_catch_up_with() {
+    let offline = Partition {
+        isr: Vec::new(),
+        elr: vec![102],
+        leader: None,
+        ..partition(0, &[100, 101, 102], 2)
+    };
+    let lagging = Partition {
+        isr: vec![102],
+        leader: Some(102),
+        ..partition(0, &[100, 101, 102], 1)
+    };
+
+    for (shared, goes_on) in [(offline, true), (lagging, false)] {
+        let mut case = Case::new();
+        case.kafka().partitions = vec![shared.clone()];
+        annotate_pod(&mut case, 100);
+        annotate_pod(&mut case, 101);
+        assert_eq!(case.restarted(), [100]);
+        assert!(!matches!(case.plan().0, Decision::Restart(restart) if restart.nodes() == "101"));
+
+        case.come_back(100);
+        case.node(100).pod_request = None;
+        case.kafka().partitions = vec![shared];
+        assert_eq!(
+            matches!(case.step(), Decision::Restart(restart) if restart.nodes() == "101"),
+            goes_on
+        );
+    }
+}

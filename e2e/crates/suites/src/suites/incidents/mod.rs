@@ -149,6 +149,10 @@ const OF_BROKERS: &[(&str, Test)] = &[
         moves::falling_behind,
     ),
     (
+        "full volumes on all brokers are repaired one right after the other",
+        repairs::second_volumes_full,
+    ),
+    (
         "fewer brokers with a lower replication factor",
         moves::lower_replication_factor,
     ),

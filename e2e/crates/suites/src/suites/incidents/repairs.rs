@@ -1,9 +1,10 @@
 //! Brokers that fail, and the restarts that repair them.
 
-use super::fixture::{NAMESPACE, TestCluster, pod};
+use super::fixture::{BROKERS, NAMESPACE, TestCluster, pod};
 use crate::witness::Expected;
 use anyhow::{Result, ensure};
 use serde_json::json;
+use std::time::{Duration, Instant};
 
 pub fn two_failed_volumes(cluster: &mut TestCluster<'_>) -> Result<()> {
     // A new cluster, because the two brokers must share no partition. The witness's would be one, so it joins later.
@@ -25,6 +26,38 @@ pub fn two_failed_volumes(cluster: &mut TestCluster<'_>) -> Result<()> {
     cluster.settle()?;
     cluster.expect_records("spread", 1000)?;
     cluster.delete_topic("spread")
+}
+
+pub fn second_volumes_full(cluster: &mut TestCluster<'_>) -> Result<()> {
+    let _unavailable = cluster.witness.expect(
+        Expected::OtherPartitionsUnavailable,
+        "the full volumes may have replicas of other topics only",
+    );
+
+    // After moves, each broker has other replicas on that volume, and the guards may then allow no restart at all.
+    cluster.replace(|context| TestCluster::start(context, 3, &["1Gi", "1Gi"]))?;
+    cluster.create_topic("burst", &["100:101:102"; 12].join(","), 1)?;
+    cluster.write("burst", 500)?;
+    for broker in BROKERS {
+        cluster.leave_free(broker, 1, 1)?;
+    }
+    let gives_up_soon = "request.timeout.ms=5000 delivery.timeout.ms=30000 --throughput -1";
+    cluster.produce("burst", 3000, gives_up_soon)?;
+    cluster.wait_status("brokers", "0/3")?;
+
+    // A single idle wait of the operator or of a starting broker would take as long.
+    let timeout = Duration::from_mins(5);
+    let begun = Instant::now();
+    cluster.edit(&json!({"nodePools/1/storage/volumes/1/maxSize": "2Gi"}))?;
+    cluster.settle_within(timeout)?;
+    println!("          settled {} s after the edit", begun.elapsed().as_secs());
+
+    let records = cluster.count("burst")?;
+    ensure!(records >= 500, "only {records} records are readable");
+    for broker in BROKERS {
+        cluster.in_volume(broker, 1, "rm most")?;
+    }
+    cluster.delete_topic("burst")
 }
 
 pub fn hanging_broker(cluster: &mut TestCluster<'_>) -> Result<()> {
