@@ -173,6 +173,10 @@ impl OfflinePartition {
         }
     }
 
+    fn is_empty(&self) -> bool {
+        self.end_offsets.values().all(|end| *end == Some(0))
+    }
+
     /// Also in a dry run.
     fn gets_leader(&self) -> bool {
         self.error.is_none() && matches!(self.election, Election::Elect { .. })
@@ -225,13 +229,33 @@ fn text(partitions: Option<&[OfflinePartition]>, waits: &[BrokerWait]) -> String
     let partitions = match partitions {
         None => "no broker runs\n".to_owned(),
         Some([]) => "no partition is offline\n".to_owned(),
-        Some(partitions) => partition_table(partitions, waits),
+        Some(partitions) => describe_partitions(partitions, waits),
     };
     let waits: String = waits.iter().map(|wait| format!("{wait}\n")).collect();
     partitions + &waits
 }
 
-fn partition_table(partitions: &[OfflinePartition], waits: &[BrokerWait]) -> String {
+/// Empty partitions get one line together, because there are often dozens, such as those of `__consumer_offsets`.
+fn describe_partitions(partitions: &[OfflinePartition], waits: &[BrokerWait]) -> String {
+    let (empty, others): (Vec<_>, Vec<_>) = partitions.iter().partition(|row| row.is_empty() && row.gets_leader());
+    let [first, _, ..] = empty.as_slice() else {
+        return partition_table(&Vec::from_iter(partitions), waits);
+    };
+
+    let table = if others.is_empty() {
+        String::new()
+    } else {
+        partition_table(&others, waits)
+    };
+    let verb = if first.elected { "elected" } else { "--yes elects" };
+    format!(
+        "{table}{verb} leaders for {} partitions that are empty on all replicas, such as {}\n",
+        empty.len(),
+        plain(&first.partition)
+    )
+}
+
+fn partition_table(partitions: &[&OfflinePartition], waits: &[BrokerWait]) -> String {
     let or_unknown = |number: Option<i64>| number.map_or("unknown".to_owned(), |number| number.to_string());
     let rows = partitions.iter().map(|row| {
         let ends = row.end_offsets.iter().map(|(broker, end)| {
@@ -247,4 +271,42 @@ fn partition_table(partitions: &[OfflinePartition], waits: &[BrokerWait]) -> Str
         ]
     });
     table(Some(["PARTITION", "LAST LEADER", "END OFFSETS", "ACTION"]), rows)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn row(partition: &str, ends: [Option<i64>; 2]) -> OfflinePartition {
+        OfflinePartition {
+            partition: partition.to_owned(),
+            last_leader: Some(101),
+            end_offsets: (100..).zip(ends).collect(),
+            epochs: BTreeMap::new(),
+            election: Election::Elect { broker: 100 },
+            elected: false,
+            error: None,
+        }
+    }
+
+    #[test]
+    fn partitions_that_are_empty_on_all_replicas_share_one_line() {
+        let rows = [
+            row("idle-0", [Some(0), Some(0)]),
+            row("idle-1", [Some(0), Some(0)]),
+            row("payments-0", [Some(500), Some(0)]),
+            row("unknown-0", [Some(0), None]),
+        ];
+
+        let text = text(Some(&rows), &[]);
+        let lines: Vec<&str> = text.lines().collect();
+        assert!(
+            lines[1].contains("payments-0") && lines[2].contains("unknown-0"),
+            "{text}"
+        );
+        assert_eq!(
+            lines[3..],
+            ["--yes elects leaders for 2 partitions that are empty on all replicas, such as idle-0"]
+        );
+    }
 }
