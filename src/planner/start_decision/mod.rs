@@ -3,6 +3,21 @@
 //! After a power cut, each disk has lost another end of its logs, and Kafka makes all replicas follow the last leader.
 //! Nobody can find out who that was while no broker runs. So brokers that have crashed tell each other what they have,
 //! and each copies what it lacks. Then it doesn't matter who leads. If a fuller replica already runs, it is elected.
+//!
+//! There is one clock. It runs during the waits that end at [`TIME_LIMIT`], and begins again whenever a broker has read
+//! more of its logs. The annotation `accept-data-loss` ends every wait.
+//!
+//! | the broker | waits | until |
+//! |---|---|---|
+//! | has stopped cleanly, or only its process was killed | only for a copy, or for a fuller replica | |
+//! | has crashed, and each partition has another replica in sync | not | |
+//! | has crashed, and a replica that may have more is silent | `BrokerAbsent` | that broker answers, `elect --without`, or the limit |
+//! | has crashed, no broker runs, and a copy has failed | `NotCopied` | a broker runs, or the limit if the fuller one waits, too |
+//! | has records that a waiting broker copies | `BrokerCopying` | the copy is done, or the limit |
+//! | would lead with fewer records than another replica | `FewerRecords` | it has copied them, or the other one is elected |
+//! | has an empty or restored volume, and no broker runs | `Unreachable` | a broker runs |
+//! | has such a volume, and is still in the ISR | `InSync`, `NoQuorum` | Kafka has fenced it, or a replica in sync answers |
+//! | has such a volume, would lead, and a replica is silent | `ReplicaUnknown` | that broker answers, or `elect --without` |
 
 mod peers;
 #[cfg(test)]
