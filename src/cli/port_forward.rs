@@ -136,7 +136,7 @@ impl Connections for PortForward {
 
     fn certificate(&self, address: String, limit: Duration) -> BoxFuture<'_, Option<String>> {
         Box::pin(async move {
-            crate::pki::serial_of(&served_certificate::certificate(self, &address, limit.max(DIAL_TIMEOUT)).await?).ok()
+            crate::pki::chain::id(&served_certificate::chain(self, &address, limit.max(DIAL_TIMEOUT)).await?)
         })
     }
 

@@ -24,7 +24,8 @@ pub trait Connections: Send + Sync {
         ConnectClient::new(worker, tls, limit)
     }
 
-    /// Serial number of the certificate that a server presents; `None` if it doesn't answer.
+    /// The serial number of the certificate that a server presents, and after a space a digest of its chain. `None` if the
+    /// server doesn't answer.
     fn certificate(&self, address: String, limit: Duration) -> BoxFuture<'_, Option<String>>;
 
     /// Metrics that a node exports; `None` if it doesn't answer.
@@ -59,11 +60,7 @@ impl Connections for Network {
     }
 
     fn certificate(&self, address: String, limit: Duration) -> BoxFuture<'_, Option<String>> {
-        async move {
-            let der = served_certificate::certificate(&Direct, &address, limit).await?;
-            pki::serial_of(&der).ok()
-        }
-        .boxed()
+        async move { pki::chain::id(&served_certificate::chain(&Direct, &address, limit).await?) }.boxed()
     }
 
     fn metrics(&self, address: String, path: String, limit: Duration) -> BoxFuture<'_, Option<String>> {

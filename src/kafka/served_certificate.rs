@@ -1,7 +1,7 @@
 //! Reads the certificate that a server presents. The client presents no certificate and sends no request. The result
 //! only decides whether a broker must be told again to reload its certificate files.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use super::connection_pool::Dialer;
@@ -14,15 +14,18 @@ use tokio_rustls::TlsConnector;
 
 /// The server's own certificate in DER; `None` if the server did not present one within `limit`.
 pub async fn certificate(dialer: &dyn Dialer, address: &str, limit: Duration) -> Option<Vec<u8>> {
+    chain(dialer, address, limit).await?.into_iter().next()
+}
+
+/// All certificates that the server presents, its own first.
+pub(crate) async fn chain(dialer: &dyn Dialer, address: &str, limit: Duration) -> Option<Vec<Vec<u8>>> {
     let recorder = Arc::new(CertificateRecorder::default());
     // A server that requires a client certificate ends the handshake after it has presented its own, so the handshake's
     // result does not matter.
     let _ = timeout(limit, handshake(dialer, address, Arc::clone(&recorder))).await;
-    recorder
-        .certificate
-        .lock()
-        .unwrap_or_else(PoisonError::into_inner)
-        .take()
+
+    let Presented { chain, is_proven } = std::mem::take(&mut *recorder.presented());
+    is_proven.then_some(chain)
 }
 
 async fn handshake(dialer: &dyn Dialer, address: &str, recorder: Arc<CertificateRecorder>) -> Option<()> {
@@ -43,41 +46,40 @@ async fn handshake(dialer: &dyn Dialer, address: &str, recorder: Arc<Certificate
 #[derive(Debug)]
 struct CertificateRecorder {
     provider: Arc<CryptoProvider>,
-    certificate: Mutex<Option<Vec<u8>>>,
+    presented: Mutex<Presented>,
+}
+
+#[derive(Debug, Default)]
+struct Presented {
+    chain: Vec<Vec<u8>>,
+    is_proven: bool,
 }
 
 impl Default for CertificateRecorder {
     fn default() -> Self {
         Self {
             provider: Arc::new(aws_lc_rs::default_provider()),
-            certificate: Mutex::new(None),
+            presented: Mutex::default(),
         }
     }
 }
 
 impl CertificateRecorder {
-    /// Stores the certificate if the server has its private key.
-    fn record_if_proven(
-        &self,
-        certificate: &CertificateDer<'_>,
-        verdict: Result<HandshakeSignatureValid, Error>,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        if verdict.is_ok() {
-            *self.certificate.lock().unwrap_or_else(PoisonError::into_inner) = Some(certificate.to_vec());
-        }
-        verdict
+    fn presented(&self) -> MutexGuard<'_, Presented> {
+        self.presented.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 impl ServerCertVerifier for CertificateRecorder {
     fn verify_server_cert(
         &self,
-        _: &CertificateDer<'_>,
-        _: &[CertificateDer<'_>],
+        leaf: &CertificateDer<'_>,
+        issuers: &[CertificateDer<'_>],
         _: &ServerName<'_>,
         _: &[u8],
         _: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
+        self.presented().chain = std::iter::once(leaf).chain(issuers).map(|der| der.to_vec()).collect();
         Ok(ServerCertVerified::assertion())
     }
 
@@ -89,7 +91,8 @@ impl ServerCertVerifier for CertificateRecorder {
     ) -> Result<HandshakeSignatureValid, Error> {
         let algorithms = &self.provider.signature_verification_algorithms;
         let verdict = verify_tls12_signature(message, certificate, signed, algorithms);
-        self.record_if_proven(certificate, verdict)
+        self.presented().is_proven = verdict.is_ok();
+        verdict
     }
 
     fn verify_tls13_signature(
@@ -100,7 +103,8 @@ impl ServerCertVerifier for CertificateRecorder {
     ) -> Result<HandshakeSignatureValid, Error> {
         let algorithms = &self.provider.signature_verification_algorithms;
         let verdict = verify_tls13_signature(message, certificate, signed, algorithms);
-        self.record_if_proven(certificate, verdict)
+        self.presented().is_proven = verdict.is_ok();
+        verdict
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {

@@ -66,7 +66,7 @@ pub struct ObservedListeners {
     pub authorities: BTreeMap<String, String>,
     /// The certificates that the user provides without a CA, by listener.
     pub without_authority: BTreeMap<String, ChainIssuers>,
-    /// Serial number of the certificate that the user provides, by listener.
+    /// Serial number of the certificate that the user provides, with a digest of its chain, by listener.
     pub own_serials: BTreeMap<String, String>,
 }
 

@@ -5,6 +5,7 @@
 
 mod authority;
 mod ca_rotation;
+pub(crate) mod chain;
 mod error;
 pub(crate) mod expiry;
 mod external_certificate;

@@ -2,7 +2,7 @@
 //! they have, and has a way out of an expired or mistaken CA.
 
 use super::incidents::ticks;
-use super::simulation::user_secrets::{DAY, hosts_of, new_ca};
+use super::simulation::user_secrets::{DAY, days, hosts_of, new_ca, server_certificate};
 use super::simulation::{CLUSTER, Fault, Simulation, clock, on_one_thread, secrets};
 use crate::overview::entry::Health;
 use crate::overview::runbook::Runbook;
@@ -71,6 +71,36 @@ async fn with_ca(days: u64) -> Simulation {
     set_cluster_ca(&simulation, Some("company-ca"));
     simulation.settle().await.unwrap();
     simulation
+}
+
+/// The parts of the Secret `edge`, which a renewal may change one by one.
+struct OwnChain {
+    ca: CertificateAuthority,
+    leaf: pki::Leaf,
+}
+
+impl OwnChain {
+    fn new() -> Self {
+        let ca = new_ca("issuer", 5_000);
+        let leaf = server_certificate(&ca, hosts_of("scram"), 90);
+        Self { ca, leaf }
+    }
+
+    /// Another certificate for the same name and key of the issuer.
+    fn issuer_for(&self, lifetime_days: u64) -> String {
+        self.ca.renewed(days(lifetime_days), clock::now()).unwrap().own_pem()
+    }
+
+    fn put(&self, simulation: &Simulation, issuers: &str, cas: &str) {
+        let leaf = self.leaf.cert_pem.replace(self.ca.cert_pem(), "");
+        let chain = format!("{leaf}{issuers}");
+        let key = self.leaf.key_pem.expose();
+        simulation.put_secret("edge", &[("tls.crt", &chain), ("tls.key", key), ("ca.crt", cas)]);
+    }
+}
+
+fn served_by_broker(simulation: &Simulation) -> String {
+    simulation.kafka.state().read[&100]["scram.pem"].clone()
 }
 
 async fn with_own_certificate(days: u64) -> Simulation {
@@ -157,10 +187,8 @@ fn the_chain_of_a_listener_and_the_certificates_of_mirrors_and_buckets_are_watch
         let ending = new_ca("ending", 5);
         let ending = ending.cert_pem();
 
-        simulation.edit("secrets", "edge", |secret| {
-            let chain = format!("{}{ending}", secrets::texts(secret)["tls.crt"]);
-            secret["data"]["tls.crt"] = secrets::encoded(&chain);
-        });
+        let own = OwnChain::new();
+        own.put(&simulation, &own.issuer_for(5), "");
         simulation.put_secret("east", &[("ca.crt", ending), ("user.crt", ending)]);
         simulation.put_secret("s3", &[("ca.crt", ending)]);
         let source =
@@ -218,13 +246,13 @@ fn a_certificate_that_is_missing_a_host_does_not_reach_a_listener_that_works() {
 
         simulation.put_certificate("edge", hosts_of("scram"), 90);
         simulation.settle().await.unwrap();
-        let served = simulation.kafka.state().read[&100]["scram.pem"].clone();
+        let served = served_by_broker(&simulation);
 
         // The same mistake in a renewal.
         simulation.put_certificate("edge", only_bootstrap(), 90);
         after(&mut simulation, 61).await;
         assert!(is_rejected(&simulation));
-        assert_eq!(simulation.kafka.state().read[&100]["scram.pem"], served);
+        assert_eq!(served_by_broker(&simulation), served);
     });
 }
 
@@ -451,5 +479,26 @@ fn a_new_cluster_gets_a_warning_event_for_a_certificate_that_expires_soon() {
         let events = simulation.api.state().events.clone();
         let is_warning = |event: &Value| event["type"] == "Warning" && event["reason"] == "ExpiresSoon";
         assert!(events.iter().any(is_warning), "{events:?}");
+    });
+}
+
+#[test]
+fn a_renewed_issuer_is_loaded_although_the_leaf_is_the_same() {
+    on_one_thread(async {
+        let mut simulation = with_own_certificate(90).await;
+        let own = OwnChain::new();
+        own.put(&simulation, &own.issuer_for(5), "");
+        after(&mut simulation, 61).await;
+        let before = served_by_broker(&simulation);
+
+        simulation.kafka.state().deaf.insert(100);
+        own.put(&simulation, &own.issuer_for(400), "");
+        after(&mut simulation, 61).await;
+        assert_says(&simulation, "ExpiresSoon", &["brokers load the new certificate"]);
+
+        simulation.kafka.state().deaf.clear();
+        after(&mut simulation, 61).await;
+        assert_ne!(served_by_broker(&simulation), before);
+        assert_says(&simulation, "Current", &[]);
     });
 }

@@ -4,7 +4,7 @@
 
 use super::simulation::user_secrets::hosts_of;
 use super::simulation::{CLUSTER, Simulation, clock, on_one_thread, secrets};
-use crate::pki::inspect;
+use crate::pki::chain::id_of_pem;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
@@ -158,8 +158,8 @@ fn a_listener_uses_its_own_certificate_and_the_status_names_the_ca() {
             "brokers read it again while they run"
         );
 
-        let serial = inspect(&renewed).unwrap().serial_hex;
-        let shows = |files: &BTreeMap<String, String>| files["edge.pem"] == serial;
+        let id = id_of_pem(&renewed).unwrap();
+        let shows = |files: &BTreeMap<String, String>| files["edge.pem"] == id;
         let brokers = simulation
             .kafka
             .state()

@@ -62,8 +62,25 @@ pub fn certificates_of(state: &State, pod: &Value) -> BTreeMap<String, String> {
     let secrets = names.filter_map(|name| state.get(&Key::new("secrets", name)));
     let data = secrets.filter_map(|secret| secret["data"].as_object()).flatten();
     let files = data.filter(|(file, _)| file.strip_suffix(".pem").is_some_and(|name| name != "node"));
-    let serials = files.filter_map(|(file, text)| Some((file.clone(), serial_of(text)?)));
-    serials.collect()
+    let identify = |(file, text): (&String, &Value)| {
+        let id = if file == "server.pem" {
+            serial_of(text)
+        } else {
+            chain_id_of(text)
+        };
+        Some((file.clone(), id?))
+    };
+    files.filter_map(identify).collect()
+}
+
+/// A user's certificate may change in its issuers only.
+fn chain_id_of(encoded: &Value) -> Option<String> {
+    let chain = decoded(encoded);
+    let id = pki::chain::id_of_pem(&chain)?;
+
+    let end = pki::expiry::end_of_chain(&chain)?;
+    ENDS.with_borrow_mut(|ends| ends.insert(id.clone(), end));
+    Some(id)
 }
 
 /// The CAs that signed the certificate of a Kafka node or the operator, and those that it trusts.

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 pub const DAY: i64 = 86_400;
 
-fn days(days: u64) -> Duration {
+pub fn days(days: u64) -> Duration {
     Duration::from_hours(24 * days)
 }
 
@@ -27,6 +27,19 @@ pub fn hosts_of(listener: &str) -> Vec<String> {
         "*.orders-nodes.kafka.svc".to_owned(),
         format!("orders-{listener}-bootstrap.kafka.svc"),
     ]
+}
+
+pub fn server_certificate(ca: &CertificateAuthority, hosts: Vec<String>, lifetime_days: u64) -> pki::Leaf {
+    let request = LeafRequest {
+        common_name: "kafka".into(),
+        organisation: None,
+        dns_names: hosts,
+        ip_addresses: Vec::new(),
+        usages: Usages::Server,
+        algorithm: KeyAlgorithm::EcdsaP256,
+        lifetime: days(lifetime_days),
+    };
+    pki::issue(ca, &request, clock::now()).unwrap()
 }
 
 impl Simulation {
@@ -55,16 +68,7 @@ impl Simulation {
 
     /// Stores a server certificate with its chain.
     pub fn put_certificate(&self, secret: &str, hosts: Vec<String>, lifetime_days: u64) {
-        let request = LeafRequest {
-            common_name: "kafka".into(),
-            organisation: None,
-            dns_names: hosts,
-            ip_addresses: Vec::new(),
-            usages: Usages::Server,
-            algorithm: KeyAlgorithm::EcdsaP256,
-            lifetime: days(lifetime_days),
-        };
-        let leaf = pki::issue(&new_ca("issuer", 5_000), &request, clock::now()).unwrap();
+        let leaf = server_certificate(&new_ca("issuer", 5_000), hosts, lifetime_days);
         self.put_secret(
             secret,
             &[("tls.crt", &leaf.cert_pem), ("tls.key", leaf.key_pem.expose())],

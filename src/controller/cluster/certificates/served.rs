@@ -1,6 +1,7 @@
 //! Checks which certificates the client listeners of the brokers serve.
 
 use crate::controller::context::Context;
+use crate::pki::chain;
 use crate::planner::cluster::certificates::bundle::ClusterCertificates;
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::snapshot::{ServedCertificate, ServedCertificates};
@@ -51,7 +52,7 @@ pub async fn observe(
                         .certificate(format!("{host}:{port}"), HANDSHAKE_TIMEOUT)
                         .await;
                     check.answers = served.is_some();
-                    check.is_served = served.as_ref() == Some(&check.serial);
+                    check.is_served = served.is_some_and(|id| chain::is_wanted(&id, &check.serial));
                 }
                 (key, check)
             });

@@ -13,7 +13,7 @@ use crate::api::TieredStorage;
 use crate::model::age::is_recent;
 use crate::model::tiered_storage::CA_KEY;
 use crate::model::{ChainIssuers, ClientAuth, ClientListener, Cluster, ObservedListeners};
-use crate::pki::{check_trusted_file, inspect, issuers, own_certificate_problem};
+use crate::pki::{self, check_trusted_file, issuers, own_certificate_problem};
 use crate::planner::cluster::snapshot::objects::{KubernetesView, ObjectReads, Undecided, invalid_secret};
 use crate::render::{
     self, CERTIFICATE_KEYS, CERTIFICATE_SUFFIX, JAAS, KERBEROS_KEYS, OAUTH_KEYS, ObjectKind, certificate_file,
@@ -307,7 +307,7 @@ pub fn describe(SecretData(data): &SecretData, addresses: &mut ObservedListeners
     });
     let serials = data.iter().filter_map(|(file, text)| {
         let listener = file.strip_suffix(CERTIFICATE_SUFFIX)?;
-        Some((listener.to_owned(), inspect(text).ok()?.serial_hex))
+        Some((listener.to_owned(), pki::chain::id_of_pem(text)?))
     });
 
     addresses.listener_files = data.get(MARK).cloned();

@@ -120,6 +120,14 @@ impl<'a> Site<'a> {
         Ok(value)
     }
 
+    /// All certificates that the listener presents, among the other output of OpenSSL.
+    pub fn served_chain(&self) -> Result<String> {
+        let address = self.pod()?.status.pod_ip.context("the pod has no address")?;
+        self.context.sh(&format!(
+            "timeout 10 openssl s_client -showcerts -connect {address}:{PORT} </dev/null 2>/dev/null || true"
+        ))
+    }
+
     /// The output of `status`, whatever its exit code is.
     pub fn status(&self) -> Result<String> {
         let namespace = self.namespace;

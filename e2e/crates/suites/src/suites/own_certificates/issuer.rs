@@ -36,6 +36,17 @@ impl Certificate {
         })
     }
 
+    /// A CA that this CA signs. With the `key` of an earlier one, it is a renewal.
+    pub fn intermediate(&self, key: Option<&str>, lifetime: SignedDuration) -> Result<Self> {
+        let end = end_after(lifetime)?;
+        let mut params = valid_until(end, "Example Issuing CA", Vec::new())?;
+        params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+        params.key_usages = vec![KeyUsagePurpose::KeyCertSign];
+
+        let key = key.map_or_else(KeyPair::generate, KeyPair::from_pem)?;
+        self.sign(&params, &key, end)
+    }
+
     /// A server certificate that this CA signs.
     pub fn issue(&self, hosts: Vec<String>, lifetime: SignedDuration) -> Result<Self> {
         let end = end_after(lifetime)?;
@@ -43,10 +54,13 @@ impl Certificate {
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
 
+        self.sign(&params, &KeyPair::generate()?, end)
+    }
+
+    fn sign(&self, params: &CertificateParams, key: &KeyPair, end: Timestamp) -> Result<Self> {
         let issuer = Issuer::from_ca_cert_pem(&self.text, KeyPair::from_pem(&self.key)?)?;
-        let key = KeyPair::generate()?;
         Ok(Self {
-            text: params.signed_by(&key, &issuer)?.pem(),
+            text: params.signed_by(key, &issuer)?.pem(),
             key: key.serialize_pem(),
             ca: self.text.clone(),
             end,

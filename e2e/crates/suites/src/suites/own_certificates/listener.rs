@@ -100,6 +100,40 @@ impl<'a> OwnListener<'a> {
         Ok(())
     }
 
+    /// The leaf stays the same, so only the chain shows whether the broker has loaded the renewal.
+    pub fn renewed_issuer(&self) -> Result<()> {
+        let site = &self.site;
+        let first = self.ca.intermediate(None, YEAR)?;
+        let second = self.ca.intermediate(Some(&first.key), YEAR + SHORT_LIFETIME)?;
+        let leaf = first.issue(all_hosts(), YEAR)?;
+
+        for issuer in [&first, &second] {
+            site.replace(SECRET, &self.chain_of(&leaf, &[issuer, &self.ca]))?;
+            site.context.wait_until("the issuer is served", APPLIED, || {
+                ensure!(issuer.is_in(&site.served_chain()?), "{}", site.resource()?.summary());
+                self.ensure_current().map(Some)
+            })?;
+        }
+        site.client()?.wait_until_working()
+    }
+
+    fn chain_of(&self, leaf: &Certificate, issuers: &[&Certificate]) -> Certificate {
+        let issuers: String = issuers.iter().map(|issuer| issuer.text.as_str()).collect();
+        Certificate {
+            text: format!("{}{issuers}", leaf.text),
+            key: leaf.key.clone(),
+            ca: self.ca.text.clone(),
+            end: leaf.end,
+        }
+    }
+
+    fn ensure_current(&self) -> Result<()> {
+        let resource = self.site.resource()?;
+        let condition = resource.condition("CertificatesValid").context("no condition")?;
+        ensure!(condition.reason == "Current", "{condition}");
+        Ok(())
+    }
+
     pub fn expiring(&mut self) -> Result<()> {
         let end = self.serve_short_lived()?.end;
         self.wait_invalid("Expiring", &[SECRET, &end.strftime("%F").to_string()])?;
