@@ -1,17 +1,20 @@
 //! Checks whether a broker can use a server certificate that the user provides, so that problems with Kafka or its
 //! clients are reported before a broker restarts.
 
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 
+use super::chain;
 use super::parse::{certificate, first_certificate, key_belongs_to, private_key, timestamp};
 
+const CLOCK_SKEW: SignedDuration = SignedDuration::from_secs(30);
+
 /// Why a broker can't use this certificate chain and key (both PEM); `None` if it can.
-pub fn problem(chain: &str, key: &str, now: Timestamp) -> Option<String> {
+pub fn problem(pem: &str, key: &str, now: Timestamp) -> Option<String> {
     if let Some(problem) = key_form(key) {
         return Some(problem.to_owned());
     }
 
-    let read = first_certificate(chain);
+    let read = first_certificate(pem);
     let leaf = match read.as_ref().map(|der| certificate(der)) {
         Ok(Ok(leaf)) => leaf,
         Ok(Err(error)) => return Some(format!("tls.crt: {error}")),
@@ -29,6 +32,20 @@ pub fn problem(chain: &str, key: &str, now: Timestamp) -> Option<String> {
     let end = timestamp(leaf.validity().not_after);
     if end <= now {
         return Some(format!("tls.crt expired at {end}"));
+    }
+
+    // A CA such as cert-manager lets a certificate begin right now, by its own clock.
+    let start = chain::start(pem).unwrap_or(now);
+    if start.duration_since(now) > CLOCK_SKEW {
+        return Some(format!("tls.crt isn't valid before {start}"));
+    }
+
+    if !chain::is_in_order(pem) {
+        return Some(
+            "tls.crt isn't a chain that Kafka can load: put the server's certificate first, and after each certificate \
+             its issuer"
+                .into(),
+        );
     }
 
     let usage = leaf.extended_key_usage().ok().flatten();

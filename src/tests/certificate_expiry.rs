@@ -74,12 +74,12 @@ async fn with_ca(days: u64) -> Simulation {
 }
 
 /// The parts of the Secret `edge`, which a renewal may change one by one.
-struct OwnChain {
+struct OwnSecret {
     ca: CertificateAuthority,
     leaf: pki::Leaf,
 }
 
-impl OwnChain {
+impl OwnSecret {
     fn new() -> Self {
         let ca = new_ca("issuer", 5_000);
         let leaf = server_certificate(&ca, hosts_of("scram"), 90);
@@ -187,7 +187,7 @@ fn the_chain_of_a_listener_and_the_certificates_of_mirrors_and_buckets_are_watch
         let ending = new_ca("ending", 5);
         let ending = ending.cert_pem();
 
-        let own = OwnChain::new();
+        let own = OwnSecret::new();
         own.put(&simulation, &own.issuer_for(5), "");
         simulation.put_secret("east", &[("ca.crt", ending), ("user.crt", ending)]);
         simulation.put_secret("s3", &[("ca.crt", ending)]);
@@ -486,7 +486,7 @@ fn a_new_cluster_gets_a_warning_event_for_a_certificate_that_expires_soon() {
 fn a_renewed_issuer_is_loaded_although_the_leaf_is_the_same() {
     on_one_thread(async {
         let mut simulation = with_own_certificate(90).await;
-        let own = OwnChain::new();
+        let own = OwnSecret::new();
         own.put(&simulation, &own.issuer_for(5), "");
         after(&mut simulation, 61).await;
         let before = served_by_broker(&simulation);
@@ -500,5 +500,39 @@ fn a_renewed_issuer_is_loaded_although_the_leaf_is_the_same() {
         after(&mut simulation, 61).await;
         assert_ne!(served_by_broker(&simulation), before);
         assert_says(&simulation, "Current", &[]);
+    });
+}
+
+#[test]
+fn a_chain_that_clients_would_reject_does_not_reach_a_listener_that_works() {
+    on_one_thread(async {
+        let mut simulation = with_own_certificate(90).await;
+        let own = OwnSecret::new();
+        let issuer = own.ca.cert_pem();
+        own.put(&simulation, issuer, issuer);
+        after(&mut simulation, 61).await;
+        let served = served_by_broker(&simulation);
+
+        let valid_for = |start_days: i64, lifetime_days| {
+            let start = clock::now() + jiff::SignedDuration::from_secs(start_days * DAY);
+            own.ca.renewed(days(lifetime_days), start).unwrap().own_pem()
+        };
+        let unrelated = new_ca("unrelated", 100).own_pem();
+        let same_name = new_ca("issuer", 100).own_pem();
+
+        for (issuers, cas, cause) in [
+            (issuer, unrelated.as_str(), "doesn't lead to a CA in ca.crt"),
+            (valid_for(1, 100).as_str(), issuer, "isn't valid before"),
+            ("", same_name.as_str(), "doesn't lead to a CA in ca.crt"),
+            (valid_for(-10, 5).as_str(), issuer, "an issuer of tls.crt expired"),
+            (unrelated.as_str(), issuer, "isn't a chain that Kafka can load"),
+        ] {
+            own.put(&simulation, issuers, cas);
+            after(&mut simulation, 61).await;
+
+            let stalled = simulation.condition(CLUSTER.0, CLUSTER.1, "Stalled").to_string();
+            assert!(stalled.contains(cause), "{cause}: {stalled}");
+            assert_eq!(served_by_broker(&simulation), served, "{cause}");
+        }
     });
 }

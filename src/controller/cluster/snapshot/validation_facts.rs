@@ -18,6 +18,7 @@ use crate::model::version::METADATA;
 use crate::model::{ClusterNames, ClusterState, ValidationFacts, Zones, encryption_at_rest};
 use crate::pki;
 use crate::planner::cluster::listeners::certificate_names::ListenerInUse;
+use crate::planner::cluster::listeners::own_chain::OwnChain;
 use crate::planner::cluster::snapshot::kafka::KafkaSnapshot;
 use crate::render::labels::{BROKER, CLUSTER as CLUSTER_LABEL, MANAGED_BY, NODE_ID, OPERATOR, POOL};
 use crate::secret::SecretData;
@@ -105,7 +106,9 @@ pub async fn gather(
     .await;
     let mut secrets = secrets?;
     if let Some(state) = state.as_ref().filter(|state| state.bootstrapped) {
-        secrets.check_hosts(context, resource, state, &existing).await?;
+        secrets
+            .check_listeners_in_use(context, resource, state, &existing)
+            .await?;
     }
     let accepted = accepted?;
 
@@ -173,12 +176,17 @@ struct Secrets {
     /// Secrets that pods would mount although they belong to the operator.
     own: BTreeSet<String>,
     /// The certificates of listeners that brokers could use, by name of the Secret.
-    chains: BTreeMap<String, String>,
+    chains: BTreeMap<String, ChainTexts>,
+}
+
+struct ChainTexts {
+    chain: String,
+    cas: String,
 }
 
 impl Secrets {
     /// Counts a certificate as unusable if it would lock out the clients of a listener that works.
-    async fn check_hosts(
+    async fn check_listeners_in_use(
         &mut self,
         context: &Context,
         resource: &ProductionKafka,
@@ -200,9 +208,10 @@ impl Secrets {
                 pod_hosts: brokers.map(|node| names.node(&node.pool, node.id).host).collect(),
                 files: files.as_ref(),
             };
+            let ChainTexts { chain, cas } = self.chains.get(secret)?;
             Some((
                 secret.clone(),
-                in_use.objection(self.chains.get(secret)?, context.now())?,
+                in_use.objection(OwnChain { chain, cas }, context.now())?,
             ))
         };
         self.unusable
@@ -228,10 +237,15 @@ async fn secrets(context: &Context, resource: &ProductionKafka, key: &ClusterKey
 
         if named.keys == listeners::CERTIFICATE {
             let text = |key: &str| data.get(key).map(String::as_str).unwrap_or_default();
-            match pki::own_certificate_problem(text("tls.crt"), text("tls.key"), context.now()) {
-                Some(problem) => unusable.insert(name.clone(), problem),
-                None => chains.insert(name.clone(), text("tls.crt").to_owned()),
-            };
+            if let Some(problem) = pki::own_certificate_problem(text("tls.crt"), text("tls.key"), context.now()) {
+                unusable.insert(name.clone(), problem);
+            } else {
+                let texts = ChainTexts {
+                    chain: text("tls.crt").to_owned(),
+                    cas: text("ca.crt").to_owned(),
+                };
+                chains.insert(name.clone(), texts);
+            }
         }
         found.insert(name, data.into_keys().collect());
     }

@@ -4,11 +4,10 @@
 use super::expiry::{DAY, WAIT_FOR_RELOAD};
 use crate::api::{KafkaBackup, KafkaMirror, MirrorAuthenticationType, MirrorRole, MirrorTls};
 use crate::model::{ClientAuth, Cluster};
-use crate::pki::expiry::{end_of_chain, end_of_issuers, end_of_trust};
-use crate::pki::{inspect, issuers};
-use crate::planner::cluster::listeners::files::CA_KEY_PREFIX;
+use crate::pki::expiry::{end_of_chain, end_of_trust};
+use crate::pki::inspect;
+use crate::planner::cluster::listeners::own_chain::OwnChain;
 use crate::planner::cluster::snapshot::watched_certificate::{NoticePeriods, WatchedCertificate};
-use crate::render::certificate_file;
 use crate::secret::SecretData;
 use jiff::Timestamp;
 use kube::ResourceExt as _;
@@ -159,10 +158,9 @@ pub(crate) fn of_sources(sources: &[CertificateSource], secrets: &UserSecrets) -
 /// The listeners' own certificates, as the brokers get them in `files`. A user's Secret may have one that was rejected.
 pub(crate) fn of_listeners(cluster: &Cluster, files: &SecretData, secrets: &UserSecrets) -> Vec<WatchedCertificate> {
     let watched = |listener: &str, secret: &String| {
-        let chain = files.0.get(&certificate_file(listener))?;
-        let cas = files.0.get(&format!("{CA_KEY_PREFIX}{listener}"));
-        let ca_end = cas.and_then(|cas| end_of_issuers(cas, &issuers::issuers(chain)));
-        let not_after = end_of_chain(chain).into_iter().chain(ca_end).min()?;
+        let own = OwnChain::in_files(files, listener)?;
+        let chain = own.chain;
+        let not_after = own.end()?;
 
         let is_of_issuer = not_after < inspect(chain).ok()?.not_after;
         let issuer = if is_of_issuer { "an issuer of " } else { "" };

@@ -4,6 +4,7 @@
 //! A certificate that is missing a host is reported. It's rejected only if it would take a host away from clients, so a
 //! cluster whose clients don't check hosts keeps running as it is.
 
+use super::own_chain::OwnChain;
 use crate::model::listener_changes::ListenerRecord;
 use crate::model::{ClientAuth, ClientListener, Cluster, ClusterState, ObservedListeners};
 use crate::pki::host_names::covers;
@@ -91,18 +92,28 @@ pub(crate) struct ListenerInUse<'a> {
 }
 
 impl ListenerInUse<'_> {
-    /// Why the listener must not get this certificate. `None` if it's valid for every host that works now.
-    pub fn objection(&self, chain: &str, now: Timestamp) -> Option<String> {
-        let candidate = inspect(chain).ok()?;
-
+    /// Why the listener must not get this certificate. `None` if every client that works now accepts it.
+    pub fn objection(&self, candidate: OwnChain<'_>, now: Timestamp) -> Option<String> {
+        let name = &self.record.listener.name;
         let mut lost = self.working_hosts(now);
+        if lost.is_empty() {
+            return None;
+        }
+
+        let present = self.files.and_then(|files| OwnChain::in_files(files, name));
+        if let Some(problem) = candidate.lost_trust(present, now) {
+            return Some(format!(
+                "{problem}, so the clients of listener {name} would be locked out"
+            ));
+        }
+
+        let candidate = inspect(candidate.chain).ok()?;
         lost.retain(|host| !covers(&candidate, host));
         (!lost.is_empty()).then(|| {
             format!(
-                "tls.crt isn't valid for {}, so the clients of listener {} would be locked out; replace it by one with \
-                 these names",
-                listed(&lost),
-                self.record.listener.name
+                "tls.crt isn't valid for {}, so the clients of listener {name} would be locked out; replace it by one \
+                 with these names",
+                listed(&lost)
             )
         })
     }

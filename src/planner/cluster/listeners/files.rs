@@ -8,6 +8,7 @@
 //! or a hash of one without salt, anywhere but in a Secret.
 
 use super::certificate_names::ListenerInUse;
+use super::own_chain::{CA_KEY_PREFIX, OwnChain};
 use super::secret_action::SecretAction;
 use crate::api::TieredStorage;
 use crate::model::age::is_recent;
@@ -29,8 +30,6 @@ const SALT: &str = "salt";
 /// Key with the hash of the files. It's stored with them, so that brokers don't restart if a user's Secret is missing
 /// and the operator restarts.
 const MARK: &str = "mark";
-/// Prefix of the keys with the CA of a listener's own certificate.
-pub(crate) const CA_KEY_PREFIX: &str = "authority-";
 /// Key with the names of the plugin's Secrets that the hash covers.
 const PLUGIN_SECRETS: &str = "plugin-secrets";
 
@@ -244,9 +243,9 @@ fn is_unusable(
         // The removal of the last user must take effect, too.
         Source::PlainUsers(_) => false,
         Source::Certificate(_) => {
-            let [chain, key, _] = CERTIFICATE_KEYS.map(text);
+            let [chain, key, cas] = CERTIFICATE_KEYS.map(text);
             own_certificate_problem(chain, key, view.now).is_some()
-                || listener.is_some_and(|listener| listener.objection(chain, view.now).is_some())
+                || listener.is_some_and(|listener| listener.objection(OwnChain { chain, cas }, view.now).is_some())
         }
         Source::Mounted(_, keys) => keys.iter().any(|key| !data.contains_key(*key)),
         Source::Plugin(name) => {

@@ -5,6 +5,7 @@ pub mod advertised;
 pub(crate) mod certificate_names;
 pub mod delegation_key;
 pub mod files;
+pub(crate) mod own_chain;
 pub(crate) mod public_trust;
 pub mod secret_action;
 pub mod tls_routes;

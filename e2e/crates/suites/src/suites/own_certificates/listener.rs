@@ -55,37 +55,42 @@ impl<'a> OwnListener<'a> {
     }
 
     pub fn missing_name(&self) -> Result<()> {
+        let host = broker_host(&self.site.pod()?.metadata.name);
+        self.rejects(&self.ca.issue(vec![bootstrap_host()], YEAR)?, &host)
+    }
+
+    /// Both `plan` and the status must name the cause.
+    fn rejects(&self, certificate: &Certificate, cause: &str) -> Result<()> {
         let site = &self.site;
-        site.store(INCOMPLETE_SECRET, &self.ca.issue(vec![bootstrap_host()], YEAR)?)?;
+        site.store(INCOMPLETE_SECRET, certificate)?;
         let edit = json!({"listeners": [{
             "name": "edge", "port": 9094, "authentication": {"type": "ScramSha512"},
             "certificate": {"secretName": INCOMPLETE_SECRET},
         }]});
 
-        let host = broker_host(&site.pod()?.metadata.name);
         std::fs::write(site.plugin.folder().join("edit.yaml"), site.manifest(INPUT, &edit)?)?;
         let plan = site.plugin.sh("productionkafka plan -f edit.yaml 2>&1 || true")?;
-        ensure!(plan.contains(&host), "the plan doesn't name {host}: {plan}");
+        ensure!(plan.contains(cause), "the plan doesn't name {cause}: {plan}");
 
         // The later tests need the first Secret, also if this one fails.
-        let blocked = self.is_blocked(&edit, &host);
+        let blocked = self.is_blocked(&edit, cause);
         site.apply(INPUT, &json!({}))?;
         blocked?;
         site.wait_recovered()
     }
 
-    fn is_blocked(&self, edit: &Value, host: &str) -> Result<()> {
+    fn is_blocked(&self, edit: &Value, cause: &str) -> Result<()> {
         let site = &self.site;
         let serial = site.served("serial")?;
         let edited = Timestamp::now();
         site.apply(INPUT, edit)?;
 
-        site.context.wait_until("the status names the host", REPORTED, || {
+        site.context.wait_until("the status names the cause", REPORTED, || {
             let conditions = site.resource()?.status_text("conditions");
-            ensure!(conditions.contains(host), "{conditions}");
+            ensure!(conditions.contains(cause), "{conditions}");
 
             let status = site.status()?;
-            ensure!(status.contains(host), "{status}");
+            ensure!(status.contains(cause), "{status}");
             Ok(Some(()))
         })?;
 
@@ -115,6 +120,11 @@ impl<'a> OwnListener<'a> {
             })?;
         }
         site.client()?.wait_until_working()
+    }
+
+    pub fn missing_issuer(&self) -> Result<()> {
+        let leaf = self.ca.intermediate(None, YEAR)?.issue(all_hosts(), YEAR)?;
+        self.rejects(&self.chain_of(&leaf, &[]), "doesn't lead to a CA in ca.crt")
     }
 
     fn chain_of(&self, leaf: &Certificate, issuers: &[&Certificate]) -> Certificate {

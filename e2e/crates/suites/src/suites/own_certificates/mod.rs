@@ -28,6 +28,7 @@ pub const SUITE: Suite = Suite {
 };
 
 const MISSING_NAME: &str = "listener: a certificate without an advertised name is reported, and isn't served";
+const MISSING_ISSUER: &str = "listener: a chain without its issuer is reported, and isn't served";
 const RENEWED_ISSUER: &str = "listener: a renewed issuer is served with the same leaf";
 const EXPIRING: &str = "listener: the end of its certificate is announced";
 const EXPIRED: &str = "listener: its expired certificate is critical";
@@ -75,7 +76,7 @@ fn create<'a>(context: &'a Context, witness: &Witness<'a>, report: &Report) -> R
     if needs(&[CA_EXPIRED, CA_REPLACED]) {
         clusters.expiring_ca = Some(ExpiringCa::create(context, witness)?);
     }
-    if needs(&[MISSING_NAME, RENEWED_ISSUER, EXPIRING, EXPIRED, RENEWED]) {
+    if needs(&[MISSING_NAME, MISSING_ISSUER, RENEWED_ISSUER, EXPIRING, EXPIRED, RENEWED]) {
         clusters.listener = Some(OwnListener::create(context, witness)?);
     }
     if needs(&[TAKEN_BACK, EXCHANGED]) {
@@ -96,6 +97,7 @@ fn start(clusters: &Clusters<'_>) -> Result<()> {
 fn test(mut clusters: Clusters<'_>, report: &mut Report) {
     if let Some(listener) = &mut clusters.listener {
         report.test(MISSING_NAME, || listener.missing_name());
+        report.test(MISSING_ISSUER, || listener.missing_issuer());
         report.test(RENEWED_ISSUER, || listener.renewed_issuer());
         report.test(EXPIRING, || listener.expiring());
     }
