@@ -536,3 +536,18 @@ fn a_chain_that_clients_would_reject_does_not_reach_a_listener_that_works() {
         }
     });
 }
+
+#[test]
+fn the_end_of_a_ca_is_announced_before_it_signs() {
+    on_one_thread(async {
+        let mut simulation = with_ca(1_000).await;
+        give_ca(&simulation, "second", 20);
+        after(&mut simulation, 301).await;
+
+        assert_says(
+            &simulation,
+            "CaExpiring",
+            &["the next cluster CA in Secret company-ca expires at"],
+        );
+    });
+}

@@ -94,7 +94,29 @@ pub(crate) fn of_cas(certs: &ClusterCertificates, cluster: &Cluster) -> Vec<Watc
             remedy: remedy.to_owned(),
         })
     };
-    CaRole::BOTH.into_iter().filter_map(watched).collect()
+
+    let signers = CaRole::BOTH.into_iter().filter_map(watched);
+    let next = CaRole::BOTH
+        .into_iter()
+        .filter_map(|role| of_next_ca(certs, cluster, role));
+    signers.chain(next).collect()
+}
+
+/// An external CA that is trusted, but doesn't sign yet. Until then, it can still be exchanged without a second overlap.
+fn of_next_ca(certs: &ClusterCertificates, cluster: &Cluster, role: CaRole) -> Option<WatchedCertificate> {
+    let next = certs.ca(role).rotation()?.next()?;
+
+    Some(WatchedCertificate {
+        subject: format!("the next {} CA", role.name()),
+        secret: role.external(cluster)?.to_owned(),
+        not_after: end_of_chain(next.cert_pem())?,
+        notice: NoticePeriods {
+            warning: CA_WARNING,
+            ..notice_of_operator(cluster)
+        },
+        locks_out_clients: false,
+        remedy: "put a CA that is valid for longer into that Secret".to_owned(),
+    })
 }
 
 /// When to read the Secrets of external CAs again, if that must happen sooner than usual.
