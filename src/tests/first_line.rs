@@ -3,7 +3,7 @@
 
 use super::incidents::ticks;
 use super::simulation::user_secrets::DAY;
-use super::simulation::{Simulation, on_one_thread};
+use super::simulation::{CLUSTER, Simulation, on_one_thread};
 use crate::overview::entry::Health;
 use serde_json::json;
 
@@ -165,5 +165,19 @@ fn the_time_of_the_last_observation_stands_still_while_kafka_does_not_answer() {
         ticks(&mut simulation, 40).await;
 
         assert_eq!(simulation.gauge("observed_timestamp_seconds"), before);
+    });
+}
+
+#[test]
+fn a_deleted_pod_is_named_as_the_cause_of_a_start() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        simulation.kafka.state().dead.insert(100);
+        simulation.evict_by_kubelet("orders-brokers-100-0");
+        ticks(&mut simulation, 10).await;
+
+        let cluster = simulation.get(CLUSTER.0, CLUSTER.1).unwrap();
+        let next = cluster["status"]["nextAction"].to_string();
+        assert!(next.contains("after the previous pod was deleted"), "{next}");
     });
 }

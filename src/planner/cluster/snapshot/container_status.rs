@@ -36,6 +36,18 @@ pub fn last_failure(status: &PodStatus) -> Option<String> {
     not_running_reason(status).or_else(|| all(status).find_map(before))
 }
 
+/// Says so if Kafka isn't ready because it has shut down in its pod without an error, for example after a SIGTERM.
+pub(super) fn orderly_exit(status: &PodStatus) -> Option<String> {
+    let mut containers = status.container_statuses.iter().flatten();
+    let kafka = containers.find(|container| container.name == "kafka" && container.started != Some(true))?;
+
+    let mut history = kafka.state.iter().chain(&kafka.last_state);
+    let code = history.find_map(|state| state.terminated.as_ref())?.exit_code;
+    [0, SIGTERM_EXIT_CODE]
+        .contains(&code)
+        .then(|| format!("Kafka has shut down with exit code {code}, and Kubernetes starts it again"))
+}
+
 /// Whether Kubernetes can't start a container that has never run, for example because its image doesn't exist.
 pub fn unstartable(status: &PodStatus) -> bool {
     let never_ran = |container: &ContainerStatus| {
@@ -336,6 +348,21 @@ mod tests {
                 *state == waiting("ErrImagePull"),
                 "{state} {last}"
             );
+        }
+    }
+
+    #[test]
+    fn a_shutdown_inside_the_pod_is_named() {
+        let none = json!({});
+        let running = json!({"running": {}});
+
+        for (state, last, is_named) in [
+            (&ended(143), &none, true),
+            (&running, &ended(0), true),
+            (&ended(1), &ended(143), false),
+            (&running, &none, false),
+        ] {
+            assert_eq!(orderly_exit(&status(state, last)).is_some(), is_named, "{state} {last}");
         }
     }
 

@@ -127,7 +127,10 @@ impl KafkaPod {
                 .flatten()
                 .filter_map(|volume| Some(volume.config_map.as_ref()?.name.clone()))
                 .collect(),
-            waiting: status.and_then(unscheduled).filter(|why| is_waiting_for_volume(why)),
+            waiting: status
+                .and_then(unscheduled)
+                .filter(|why| is_waiting_for_volume(why))
+                .or_else(|| status.and_then(container_status::orderly_exit)),
             trouble: status.and_then(trouble),
             unstartable: status.is_some_and(container_status::unstartable),
             failed_init_container: status.and_then(container_status::failed_init_container),

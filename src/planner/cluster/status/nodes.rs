@@ -2,13 +2,14 @@
 
 use super::balance;
 use crate::api::{NodePhase, NodeStatus, ProductionKafkaStatus, VolumeStatus};
+use crate::model::age::is_recent;
 use crate::model::{MountedVolume, Node, names};
 use crate::planner::capacity::Volume;
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::snapshot::container_status::is_single_kill;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::planner::cluster::{restart_input, volume_growth};
-use crate::planner::rolling_update::{Recovery, RestartReason};
+use crate::planner::rolling_update::{POD_START_TIMEOUT, Recovery, RestartReason};
 use crate::render;
 use jiff::{SignedDuration, Timestamp};
 
@@ -112,7 +113,8 @@ fn phase(input: &ClusterInput, node: &Node<'_>, pod: Option<&KafkaPod>) -> (Node
             return (phase, Some(with_zone(trouble, node, pod)));
         }
         let claim = node.disks.first().map(|disk| disk.claim.as_str());
-        return (NodePhase::Pending, Some(not_running(input.now, claim, pod)));
+        let why = not_running(input.now, claim, pod);
+        return (NodePhase::Pending, Some(with_new_pod(why, input, node, pod)));
     }
 
     if !pod.ready {
@@ -168,6 +170,24 @@ fn not_running(now: Timestamp, claim: Option<&str>, pod: &KafkaPod) -> String {
     }
 }
 
+/// Names the cause of a start if a broker that has served gets a new pod, so that it doesn't look like a crash.
+fn with_new_pod(why: String, input: &ClusterInput, node: &Node<'_>, pod: &KafkaPod) -> String {
+    let has_served = input.state.observed.served_claims.contains_key(&node.id);
+    let is_new = pod
+        .created
+        .is_some_and(|created| is_recent(created, POD_START_TIMEOUT, input.now));
+    if !has_served || !is_new || pod.waiting.is_some() || pod.unready_since.is_some() {
+        return why;
+    }
+
+    let rollout = input.status().and_then(|status| status.rollout.as_ref());
+    if rollout.is_some_and(|rollout| rollout.current.iter().any(|current| current.node == node.id)) {
+        format!("{why}, after a planned restart")
+    } else {
+        format!("{why}, after the previous pod was deleted")
+    }
+}
+
 /// Adds the node's zone to the scheduler's message, which doesn't name it.
 fn with_zone(trouble: &str, node: &Node<'_>, pod: &KafkaPod) -> String {
     match node.rack {
@@ -202,7 +222,11 @@ fn late(input: &ClusterInput, node: &Node<'_>, pod: &KafkaPod) -> (NodePhase, Op
         return (NodePhase::Failing, Some(why));
     }
 
-    let why = pod.trouble.as_deref().unwrap_or("Kafka is starting or not ready");
+    let starting = || {
+        let why = pod.waiting.as_deref().unwrap_or("Kafka is starting or not ready");
+        with_new_pod(why.to_owned(), input, node, pod)
+    };
+    let why = pod.trouble.clone().unwrap_or_else(starting);
     // Between two crashes, the process runs for a moment.
     let has_served = input.state.observed.served_claims.contains_key(&node.id);
     let has_crashed = pod.trouble.as_deref().is_some_and(|trouble| !is_single_kill(trouble));
@@ -212,7 +236,7 @@ fn late(input: &ClusterInput, node: &Node<'_>, pod: &KafkaPod) -> (NodePhase, Op
     } else {
         NodePhase::Starting
     };
-    (phase, Some(why.to_owned()))
+    (phase, Some(why))
 }
 
 fn restart_command(input: &ClusterInput, node: &Node<'_>) -> String {
