@@ -264,10 +264,7 @@ fn restarting(input: &ClusterInput, status: &ProductionKafkaStatus) -> BTreeSet<
 pub(super) fn ready(input: &ClusterInput, status: &ProductionKafkaStatus) -> Verdict {
     let nodes = node_list(&restarting(input, status));
     match status.nodes.len() {
-        _ if !nodes.is_empty() => Verdict::yes(
-            Cause::Rolling.reason(),
-            format!("node {nodes} is being restarted, every partition takes writes"),
-        ),
+        _ if !nodes.is_empty() => Verdict::yes(Cause::Rolling.reason(), format!("node {nodes} is being restarted")),
         1 => Verdict::yes("AllNodesRunning", "the node runs"),
         all => Verdict::yes("AllNodesRunning", format!("all {all} nodes run")),
     }

@@ -150,7 +150,7 @@ pub fn healthy(quorum: Option<&QuorumStatus>, nodes: &[NodeStatus], input: &Clus
         ", which can't be changed (kraft.version 0)"
     };
     let message = match quorum.voters.len() {
-        1 => format!("controller {leader} is the only one{fixed}"),
+        1 => format!("controller {leader} is the only voter of the quorum{fixed}"),
         voters => format!("controller {leader} leads {voters} voters{fixed}; {margin}"),
     };
 
