@@ -364,6 +364,31 @@ fn an_offline_volume_that_is_full_grows_once_and_its_broker_restarts() {
 }
 
 #[test]
+fn the_status_says_what_blocks_the_restart_for_a_grown_volume() {
+    on_one_thread(async {
+        let mut simulation = Simulation::new(None);
+        simulation.create();
+        allow_expansion(&simulation);
+        edit_brokers(
+            &simulation,
+            &json!({"storage": {"volumes": [{"size": "2Gi"}, {"size": "2Gi", "maxSize": "9Gi"}]}}),
+        );
+        simulation.settle().await.unwrap();
+
+        simulation.kafka.state().lagging.insert(102);
+        super::overflow_second_volume(&simulation, 101);
+        readings(&mut simulation, 4).await;
+
+        let next = status(&simulation)["nextAction"].to_string();
+        assert!(
+            next.contains("has grown") && next.contains("--node 101 --force"),
+            "{next}"
+        );
+        assert!(simulation.disruptions().is_empty());
+    });
+}
+
+#[test]
 fn an_offline_volume_on_a_shared_file_system_does_not_grow() {
     on_one_thread(async {
         let mut simulation = Simulation::new(None);

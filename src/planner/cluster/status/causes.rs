@@ -6,9 +6,9 @@ use crate::api::{
     ConditionStatus, NodePhase, NodeStatus, ProductionKafkaStatus, RebalancePhase, RebalanceStatus, RolloutPhase,
 };
 use crate::planner::cluster::cause::{Cause, Notice};
-use crate::planner::cluster::halt;
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::restart_input::deleted_claim_message;
+use crate::planner::cluster::{halt, volume_growth};
 use crate::planner::rolling_update::node_list;
 use std::collections::BTreeSet;
 
@@ -222,15 +222,27 @@ fn of_nodes(input: &ClusterInput, status: &ProductionKafkaStatus) -> Option<Noti
     let id = node.id;
     let phase = node.phase.to_string().to_lowercase();
 
+    let message = node.message.clone().unwrap_or_default();
+    let is_requested = pod_of(node).is_some_and(|pod| pod.restart_asked && !pod.restart_forced);
+    let has_grown_volume = input
+        .node(id)
+        .is_some_and(|node| volume_growth::awaits_restart(input, &node));
+    let force = || input.command("restart", &format!("--node {id} --force"));
+
     let why = match &input.report.restarts {
-        Some(restart)
-            if restart.cause == Cause::RolloutWaiting
-                && pod_of(node).is_some_and(|pod| pod.restart_asked && !pod.restart_forced) =>
-        {
-            let force = input.command("restart", &format!("--node {id} --force"));
-            format!("its restart is blocked, unless you run {force}: {}", restart.message)
+        Some(restart) if restart.cause == Cause::RolloutWaiting && is_requested => {
+            format!(
+                "its restart is blocked, unless you run {}: {}",
+                force(),
+                restart.message
+            )
         }
-        _ => node.message.clone().unwrap_or_default(),
+        Some(restart) if restart.cause == Cause::RolloutWaiting && has_grown_volume => format!(
+            "its full volume has grown, but stays offline until a restart, which is blocked unless you run {}: {}",
+            force(),
+            restart.message
+        ),
+        _ => message,
     };
 
     // If the failing node stays down, ending the other one's wait is the remedy.
