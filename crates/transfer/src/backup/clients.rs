@@ -11,7 +11,7 @@ use std::path::Path;
 use std::time::Duration;
 
 /// Partitions that are read or written at the same time. Each takes the memory of one object.
-const LANES: usize = 6;
+pub(super) const LANES: usize = 6;
 const FIRST_RETRY_INTERVAL: Duration = Duration::from_millis(100);
 const MAX_RETRY_INTERVAL: Duration = Duration::from_secs(5);
 

@@ -17,7 +17,6 @@ use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
-use tokio::time::Instant;
 
 /// The back-off after errors of Kafka. A crashed leader is replaced after 9 seconds (`broker.session.timeout.ms`).
 const RETRY_INTERVALS_MS: [u64; 6] = [100, 300, 1_000, 2_000, 4_000, 8_000];
@@ -46,11 +45,13 @@ pub struct TargetTopic {
 }
 
 /// The target partition at the start of `try_write`.
-struct TargetLog {
+struct TargetLog<'a> {
     log: Log,
     /// The log end offset, which is also the number of records that were written.
     end_offset: i64,
     sizes: Sizes,
+    /// Only a tiered topic has a guard.
+    space: Option<free_space::Guard<'a>>,
 }
 
 /// A partition that has all its records.
@@ -122,9 +123,8 @@ impl Writer<'_> {
             return Ok(lost);
         }
 
-        let target = self.describe_target(last_topic).await?;
+        let mut target = self.describe_target(last_topic).await?;
         let mut rest = pieces;
-        let mut space_checked_at: Option<Instant> = None;
         'windows: loop {
             // Only reading an object shows whether an earlier attempt has skipped it.
             if !self.accepts_loss {
@@ -134,13 +134,6 @@ impl Writer<'_> {
             let window = read_ahead::take_window(&mut rest);
             if window.is_empty() {
                 break;
-            }
-
-            if let Some(topic) = last_topic.as_ref().filter(|_| self.offloads)
-                && space_checked_at.is_none_or(|at| at.elapsed() >= free_space::CHECK_INTERVAL)
-            {
-                free_space::wait(self.clients, &topic.metadata, &self.target, self.waits).await?;
-                space_checked_at = Some(Instant::now());
             }
 
             for Chunk { piece, content } in read_ahead::read(self.bucket, &self.selection.directory, window).await {
@@ -160,7 +153,7 @@ impl Writer<'_> {
                         .skip_written(&target, &content, offsets.clone(), translation)
                         .await?;
                 }
-                self.append_records(&target, &content, offsets, translation).await?;
+                self.append_records(&mut target, &content, offsets, translation).await?;
 
                 if stop.is_some() {
                     break 'windows;
@@ -176,7 +169,7 @@ impl Writer<'_> {
     }
 
     /// Skips leading segments without downloading them, if they are already restored and contain no committed offset.
-    fn pass_written_segments(&self, target: &TargetLog, pieces: &mut &[Piece], translation: &mut Translation) {
+    fn pass_written_segments(&self, target: &TargetLog<'_>, pieces: &mut &[Piece], translation: &mut Translation) {
         while let Some((piece, rest)) = pieces.split_first() {
             // The segment with Kafka's last record is always read, because that record is compared.
             let records = piece.segment.records;
@@ -192,7 +185,10 @@ impl Writer<'_> {
         }
     }
 
-    async fn describe_target(&self, last_topic: &mut Option<TargetTopic>) -> Result<TargetLog, KafkaError> {
+    async fn describe_target<'t>(
+        &'t self,
+        last_topic: &'t mut Option<TargetTopic>,
+    ) -> Result<TargetLog<'t>, KafkaError> {
         let id = &self.target;
         let topic = match last_topic.take() {
             Some(topic) if topic.metadata.topics.contains_key(&id.topic) => topic,
@@ -204,10 +200,13 @@ impl Writer<'_> {
             return Err(KafkaError::missing("Metadata", &format!("a leader of {id}")));
         };
         let end_offset = self.client.log_offset(Edge::End, &log).await?;
+
+        let guard = free_space::Guard::new(self.clients, metadata, id, self.waits);
         Ok(TargetLog {
             log,
             end_offset,
             sizes: *sizes,
+            space: self.offloads.then_some(guard),
         })
     }
 
@@ -226,7 +225,7 @@ impl Writer<'_> {
     /// Skips the records that are already restored, and compares the last one. Returns the next source offset.
     async fn skip_written(
         &self,
-        target: &TargetLog,
+        target: &TargetLog<'_>,
         content: &Content,
         offsets: Range<i64>,
         translation: &mut Translation,
@@ -251,7 +250,7 @@ impl Writer<'_> {
 
     /// Fails if the log ends with an unexpected record or an open transaction. Otherwise, the restore would skip one
     /// saved record for each record of another producer.
-    async fn check_last_record(&self, target: &TargetLog, expected: u64) -> Result<(), BackupError> {
+    async fn check_last_record(&self, target: &TargetLog<'_>, expected: u64) -> Result<(), BackupError> {
         let log_start_offset = self.client.log_offset(Edge::Start, &target.log).await?;
         if log_start_offset >= target.end_offset {
             return Ok(());
@@ -278,7 +277,7 @@ impl Writer<'_> {
 
     async fn append_records(
         &self,
-        target: &TargetLog,
+        target: &mut TargetLog<'_>,
         content: &Content,
         mut offsets: Range<i64>,
         translation: &mut Translation,
@@ -295,7 +294,7 @@ impl Writer<'_> {
             offsets.start = last_batch.end.offset;
 
             for batch in extracted.batches {
-                self.produce(&target.log, &batch, translation.target_offset()).await?;
+                self.produce(target, &batch, translation.target_offset()).await?;
 
                 for run in &batch.runs {
                     translation.pass(run.from..run.from + run.count);
@@ -306,7 +305,7 @@ impl Writer<'_> {
         Ok(())
     }
 
-    async fn produce(&self, log: &Log, batch: &Batch, target_offset: i64) -> Result<(), BackupError> {
+    async fn produce(&self, target: &mut TargetLog<'_>, batch: &Batch, target_offset: i64) -> Result<(), BackupError> {
         // Kafka's sequence numbers begin at 0 again after the largest one.
         let sequence = i32::try_from(target_offset & i64::from(i32::MAX)).unwrap_or_default();
         let origin = Origin {
@@ -315,7 +314,12 @@ impl Writer<'_> {
             is_transactional: false,
         };
 
-        let base_offset = self.client.produce_unchanged(log, batch.encode(Some(origin))).await?;
+        let encoded = batch.encode(Some(origin));
+        if let Some(space) = &mut target.space {
+            space.admit(encoded.len()).await?;
+        }
+
+        let base_offset = self.client.produce_unchanged(&target.log, encoded).await?;
         if base_offset != target_offset {
             return Err(self.other_writer());
         }

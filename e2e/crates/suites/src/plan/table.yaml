@@ -419,7 +419,7 @@ suites:
       crates/api/src/status/tiered_storage.rs, crates/decisions/src/planner/cluster/tiered_storage/mod.rs,
       crates/decisions/src/planner/cluster/tiered_storage/guards.rs, crates/decisions/src/planner/topics/topic_tiering.rs,
       crates/decisions/src/render/tiered_storage/storage_plugin.rs, crates/decisions/src/render/tiered_storage/mod.rs,
-      examples/tiered-storage.yaml, e2e/programs/tiered-storage,
+      crates/transfer/src/backup/restore/free_space.rs, examples/tiered-storage.yaml, e2e/programs/tiered-storage,
       e2e/crates/local-cluster/src/build/test_programs/tiered_storage.rs, docs/runbooks/tiered-storage.md]
 
   tour:
