@@ -121,6 +121,14 @@ pub fn mirror_and_restore(cluster: &TieredCluster<'_>) -> Result<()> {
     let topic = json!({"cluster": CLUSTER, "partitions": 3, "replicationFactor": 1, "deletionPolicy": "Delete", "config": config});
     apply(cluster, source::NAMESPACE, "KafkaTopic", TOPIC, &topic)?;
     resources::wait_ready(cluster.context, source::NAMESPACE, "kafkatopic/large", TIMEOUT)?;
+
+    // The topic is also deleted after a failure, because later tests need to know all tiered topics.
+    let copied = write_and_copy(cluster);
+    let deleted = cluster.delete_topic(TOPIC);
+    copied.and(deleted)
+}
+
+fn write_and_copy(cluster: &TieredCluster<'_>) -> Result<()> {
     cluster.client("transactions", TOPIC, RECORDS)?;
 
     let target = start_target(cluster)?;
@@ -130,6 +138,5 @@ pub fn mirror_and_restore(cluster: &TieredCluster<'_>) -> Result<()> {
     back_up_and_restore(cluster)?;
     client(&target, "read", TOPIC, &RECORDS.to_string())?;
 
-    resources::discard(cluster.context, NAMESPACE)?;
-    cluster.delete_topic(TOPIC)
+    resources::discard(cluster.context, NAMESPACE)
 }
