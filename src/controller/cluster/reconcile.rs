@@ -337,7 +337,11 @@ async fn apply_objects(
     let before = rendered.before_without(&input.snapshot.volumes.lost);
     problems.or(apply::all(context, &key.namespace, &before).await, ())?;
 
-    let sets = rendered.mountable(|desired| apply::is_written(context, &key.namespace, desired));
+    let certificates = cache.certificates.written.as_ref();
+    let sets = rendered.mountable(
+        |desired| apply::is_written(context, &key.namespace, desired),
+        |secret| certificates.is_some_and(|written| written.leaves.contains_key(secret)),
+    );
     let sets: Vec<&HashedObject> = sets.filter(|desired| !postponed.contains_key(&desired.name)).collect();
     problems.or(super::pod_templates::apply(context, input, &sets).await, ())?;
 

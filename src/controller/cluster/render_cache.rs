@@ -2,7 +2,7 @@
 
 use crate::controller::context::Settings;
 use crate::k8s::apply::HashedObject;
-use productionkafka_decisions::model::{Cluster, ClusterState, ObservedListeners};
+use productionkafka_decisions::model::{Cluster, ClusterState, Node, ObservedListeners};
 use productionkafka_decisions::planner::cluster::input::ClusterInput;
 use productionkafka_decisions::planner::cluster::rolling_update::pod_templates::{config_maps_of, revision};
 use productionkafka_decisions::planner::cluster::status;
@@ -97,8 +97,22 @@ impl RenderedCluster {
         self.before.iter().chain(&self.stateful_sets)
     }
 
-    /// StatefulSets of which every mounted ConfigMap has been written. Without one of them, a pod would never start.
-    pub fn mountable(&self, is_written: impl Fn(&HashedObject) -> bool) -> impl Iterator<Item = &HashedObject> {
+    /// StatefulSets whose ConfigMaps and certificates have all been written. Without one of them, a pod would never
+    /// start. `has_secret` tells whether the Secret of a certificate has been written.
+    pub fn mountable(
+        &self,
+        is_written: impl Fn(&HashedObject) -> bool,
+        has_secret: impl Fn(&str) -> bool,
+    ) -> impl Iterator<Item = &HashedObject> {
+        let lacks_certificate = |Node { names, roles, .. }: &Node<'_>| {
+            !has_secret(&names.tls_secret) || (roles.broker && !has_secret(&names.server_tls_secret))
+        };
+        let nodes = self.cluster.nodes(&self.state).into_iter();
+        let without_certificate: BTreeSet<String> = nodes
+            .filter(lacks_certificate)
+            .map(|node| node.names.stateful_set)
+            .collect();
+
         let maps = self
             .before
             .iter()
@@ -109,6 +123,7 @@ impl RenderedCluster {
             .collect();
 
         let sets = self.stateful_sets.iter();
+        let sets = sets.filter(move |desired| !without_certificate.contains(&desired.name));
         sets.filter(move |desired| {
             // One that can't be parsed fails when it's applied.
             missing.is_empty()

@@ -106,3 +106,31 @@ fn a_restart_continues_and_the_status_names_the_rejected_object() {
         simulation.assert_no_violations();
     });
 }
+
+#[test]
+fn a_new_broker_waits_for_its_rejected_certificate() {
+    for secret in ["orders-brokers-103-tls", "orders-brokers-103-server-tls"] {
+        on_one_thread(async {
+            let mut simulation = Simulation::ready().await;
+            simulation.deny("secrets", secret, true);
+
+            simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
+                cluster["spec"]["nodePools"][1]["replicas"] = json!(4);
+            });
+            for _ in 0..20 {
+                simulation.tick().await;
+            }
+
+            assert_eq!(simulation.get("statefulsets", "orders-brokers-103"), None);
+            let message = simulation.condition(CLUSTER.0, CLUSTER.1, "Reconciling")["message"].to_string();
+            assert!(message.contains(secret) && message.contains("no labels"), "{message}");
+
+            simulation.deny("secrets", secret, false);
+            let has_joined = |simulation: &Simulation| simulation.kafka.state().registered.contains(&103);
+            assert!(simulation.until(has_joined).await);
+            simulation.settle().await.unwrap();
+            assert_eq!(simulation.taken(), [""; 0]);
+            simulation.assert_no_violations();
+        });
+    }
+}
