@@ -484,3 +484,23 @@ fn the_restart_of_a_leader_that_is_removed_respects_pauses_and_windows() {
         });
     }
 }
+
+/// A controller only registers as a broker after its restart, so the restarts can't wait for that.
+#[test]
+fn controllers_can_become_brokers_too() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        let before = voters(&simulation);
+
+        edit(&simulation, |pools| pools[0]["roles"] = json!(["Controller", "Broker"]));
+        let all_registered = |simulation: &Simulation| simulation.kafka.state().registered.len() == 6;
+        assert!(simulation.until(all_registered).await, "{:?}", simulation.taken());
+        simulation.settle().await.unwrap();
+        simulation.stay_quiet().await.unwrap();
+
+        let disruptions = simulation.disruptions();
+        assert!(disruptions.values().all(|times| *times == 1), "{disruptions:?}");
+        assert_eq!(voters(&simulation), before);
+        simulation.assert_no_violations();
+    });
+}

@@ -1,9 +1,9 @@
-//! Separates the roles of combined nodes under load: new controllers take over the votes, and the old nodes
-//! continue as brokers. This test replaces the suite's cluster by another one.
+//! Changes the roles of nodes under load. Combined nodes continue as brokers while new controllers take over the votes,
+//! and controllers become brokers, too. These tests replace the suite's cluster by another one.
 
 use super::fixture::voters_by;
 use anyhow::{Result, ensure};
-use e2e_harness::setups::six_nodes::{NAMESPACE, resource_to_apply, start_as, test_cluster};
+use e2e_harness::setups::six_nodes::{CLUSTER, NAMESPACE, resource_to_apply, start_as, test_cluster};
 use e2e_harness::{Context, Report, resources, say};
 use jiff::Timestamp;
 use serde_json::{Value, json};
@@ -16,6 +16,29 @@ pub fn run(context: &Context, report: &mut Report) {
             || separated(context),
         );
     }
+}
+
+/// The controllers of the usual six nodes gain the role Broker.
+pub fn controllers_become_brokers(context: &Context) -> Result<()> {
+    resources::clean(context, NAMESPACE)?;
+    start_as(context, &resource_to_apply())?;
+
+    let cluster = test_cluster(context);
+    let since = Timestamp::now();
+    cluster.under_load("combined", |_| {
+        let mut pools = cluster.node_pools()?;
+        super::fixture::set(&mut pools, "roles", &json!(["Controller", "Broker"]));
+        let generation = cluster.change(&json!({"nodePools": pools}))?;
+        cluster.wait_settled(generation).map(drop)
+    })?;
+
+    let brokers = context.kubectl(&["-n", NAMESPACE, "get", "pk", CLUSTER, "-o=jsonpath={.status.brokers}"])?;
+    ensure!(brokers == "6/6", "brokers: {brokers}");
+
+    let taken = cluster.evictions_by_pod(since)?;
+    say(&format!("restarts: {taken:?}"));
+    ensure!(taken.values().all(|times| *times == 1), "restarts: {taken:?}");
+    Ok(())
 }
 
 fn start(context: &Context) -> Result<()> {

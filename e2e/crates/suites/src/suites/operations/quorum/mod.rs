@@ -83,6 +83,11 @@ fn run(context: &Context) -> Result<Report> {
                 "takes half an hour: --full",
             );
         }
+        report.long(
+            "controllers become brokers, too: each restarts once",
+            "two minutes",
+            || combined_roles::controllers_become_brokers(context),
+        );
     }
 
     resources::end(context, NAMESPACE, report)
