@@ -16,6 +16,9 @@ const TOPIC: &str = "large";
 /// Their 810 MB are a little more than three times the target's volume.
 const RECORDS: u64 = 81_000;
 const VOLUME: &str = "256Mi";
+/// A mirror doesn't pause, and Kafka may delete no segment of a new topic for 14 seconds or more. At this rate from each
+/// of three brokers, the target's volume lasts about half a minute.
+const MIRROR_BYTES_PER_SECOND: u64 = 2_000_000;
 
 fn apply(cluster: &TieredCluster<'_>, namespace: &str, kind: &str, name: &str, spec: &Value) -> Result<()> {
     let metadata = json!({"name": name, "namespace": namespace});
@@ -66,7 +69,12 @@ fn mirror(cluster: &TieredCluster<'_>) -> Result<()> {
     let context = cluster.context;
     let acl =
         json!({"resource": {"type": "Topic", "name": TOPIC}, "operations": ["Read", "Describe", "DescribeConfigs"]});
-    let user = json!({"cluster": CLUSTER, "authentication": {"type": "ScramSha512"}, "acls": [acl]});
+    let user = json!({
+        "cluster": CLUSTER,
+        "authentication": {"type": "ScramSha512"},
+        "acls": [acl],
+        "quotas": {"consumerByteRate": MIRROR_BYTES_PER_SECOND},
+    });
     apply(cluster, source::NAMESPACE, "KafkaUser", "mirror", &user)?;
     resources::wait_ready(context, source::NAMESPACE, "kafkauser/mirror", TIMEOUT)?;
 
