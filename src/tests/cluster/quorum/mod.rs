@@ -5,7 +5,7 @@ mod changes;
 
 use crate::tests::simulation::{CLUSTER, Fault, Simulation, on_one_thread, sample};
 use serde_json::{Value, json};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 fn edit(simulation: &Simulation, change: impl FnOnce(&mut Value)) {
     simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
@@ -498,8 +498,8 @@ fn controllers_can_become_brokers_too() {
         simulation.settle().await.unwrap();
         simulation.stay_quiet().await.unwrap();
 
-        let disruptions = simulation.disruptions();
-        assert!(disruptions.values().all(|times| *times == 1), "{disruptions:?}");
+        let each_controller_once = [0, 1, 2].map(|id| (format!("orders-controllers-{id}-0"), 1));
+        assert_eq!(simulation.disruptions(), BTreeMap::from(each_controller_once));
         assert_eq!(voters(&simulation), before);
         simulation.assert_no_violations();
     });

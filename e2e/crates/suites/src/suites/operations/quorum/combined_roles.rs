@@ -3,10 +3,11 @@
 
 use super::fixture::voters_by;
 use anyhow::{Result, ensure};
-use e2e_harness::setups::six_nodes::{CLUSTER, NAMESPACE, resource_to_apply, start_as, test_cluster};
+use e2e_harness::setups::six_nodes::{self, CLUSTER, NAMESPACE, resource_to_apply, start_as, test_cluster};
 use e2e_harness::{Context, Report, resources, say};
 use jiff::Timestamp;
 use serde_json::{Value, json};
+use std::collections::BTreeMap;
 use std::time::Instant;
 
 pub fn run(context: &Context, report: &mut Report) {
@@ -21,7 +22,7 @@ pub fn run(context: &Context, report: &mut Report) {
 /// The controllers of the usual six nodes gain the role Broker.
 pub fn controllers_become_brokers(context: &Context) -> Result<()> {
     resources::clean(context, NAMESPACE)?;
-    start_as(context, &resource_to_apply())?;
+    six_nodes::start(context)?;
 
     let cluster = test_cluster(context);
     let since = Timestamp::now();
@@ -37,7 +38,8 @@ pub fn controllers_become_brokers(context: &Context) -> Result<()> {
 
     let taken = cluster.evictions_by_pod(since)?;
     say(&format!("restarts: {taken:?}"));
-    ensure!(taken.values().all(|times| *times == 1), "restarts: {taken:?}");
+    let each_controller_once = [0, 1, 2].map(|id| (format!("{CLUSTER}-controllers-{id}-0"), 1));
+    ensure!(taken == BTreeMap::from(each_controller_once), "restarts: {taken:?}");
     Ok(())
 }
 
