@@ -2,7 +2,8 @@
 
 use crate::controller::context::Settings;
 use crate::k8s::apply::HashedObject;
-use productionkafka_decisions::model::{Cluster, ClusterState, Node, ObservedListeners};
+use productionkafka_decisions::model::{Cluster, ClusterState, ObservedListeners};
+use productionkafka_decisions::planner::cluster::certificates::desired::desired_certificates;
 use productionkafka_decisions::planner::cluster::input::ClusterInput;
 use productionkafka_decisions::planner::cluster::rolling_update::pod_templates::{config_maps_of, revision};
 use productionkafka_decisions::planner::cluster::status;
@@ -21,6 +22,7 @@ pub struct RenderedCluster {
     certificates: BTreeMap<i32, String>,
     withheld: BTreeSet<i32>,
     addresses: ObservedListeners,
+    mounted_certificates: Vec<MountedCertificate>,
     /// Objects that the pods mount or that protect them. They're applied before the StatefulSets.
     pub before: Vec<HashedObject>,
     pub stateful_sets: Vec<HashedObject>,
@@ -30,6 +32,13 @@ pub struct RenderedCluster {
     pub failed_controls: Vec<security_controls::Outcome>,
     /// Memory of these objects.
     pub bytes: usize,
+}
+
+/// The Secret with a node's certificate, and the StatefulSet that mounts it.
+#[derive(Clone, Debug)]
+struct MountedCertificate {
+    secret: String,
+    stateful_set: String,
 }
 
 impl RenderedCluster {
@@ -61,6 +70,7 @@ impl RenderedCluster {
             certificates: input.certificates.clone(),
             withheld: input.withhold_voters.clone(),
             addresses: input.addresses.clone(),
+            mounted_certificates: mounted_certificates(input),
             revisions,
             before,
             stateful_sets,
@@ -104,13 +114,11 @@ impl RenderedCluster {
         is_written: impl Fn(&HashedObject) -> bool,
         has_secret: impl Fn(&str) -> bool,
     ) -> impl Iterator<Item = &HashedObject> {
-        let lacks_certificate = |Node { names, roles, .. }: &Node<'_>| {
-            !has_secret(&names.tls_secret) || (roles.broker && !has_secret(&names.server_tls_secret))
-        };
-        let nodes = self.cluster.nodes(&self.state).into_iter();
-        let without_certificate: BTreeSet<String> = nodes
-            .filter(lacks_certificate)
-            .map(|node| node.names.stateful_set)
+        let without_certificate: BTreeSet<&str> = self
+            .mounted_certificates
+            .iter()
+            .filter(|certificate| !has_secret(&certificate.secret))
+            .map(|certificate| certificate.stateful_set.as_str())
             .collect();
 
         let maps = self
@@ -123,7 +131,7 @@ impl RenderedCluster {
             .collect();
 
         let sets = self.stateful_sets.iter();
-        let sets = sets.filter(move |desired| !without_certificate.contains(&desired.name));
+        let sets = sets.filter(move |desired| !without_certificate.contains(desired.name.as_str()));
         sets.filter(move |desired| {
             // One that can't be parsed fails when it's applied.
             missing.is_empty()
@@ -132,6 +140,21 @@ impl RenderedCluster {
                     .is_ok_and(|set| config_maps_of(&set.body).any(|name| missing.contains(name)))
         })
     }
+}
+
+fn mounted_certificates(input: &Input<'_>) -> Vec<MountedCertificate> {
+    let nodes = input.cluster.nodes(input.state).into_iter();
+    let stateful_sets: BTreeMap<i32, String> = nodes.map(|node| (node.id, node.names.stateful_set)).collect();
+
+    desired_certificates(input.cluster, input.state, input.addresses)
+        .into_iter()
+        .filter_map(|certificate| {
+            Some(MountedCertificate {
+                stateful_set: stateful_sets.get(&certificate.node?)?.clone(),
+                secret: certificate.secret,
+            })
+        })
+        .collect()
 }
 
 /// `certificates`: the serial number of each node's certificate.
