@@ -163,6 +163,36 @@ fn users_are_reconciled_without_the_cas() {
     });
 }
 
+/// Without the CA, no certificate can be issued. A pod without its certificate would never start.
+#[test]
+fn a_node_without_a_certificate_waits_for_the_lost_ca_while_others_are_repaired() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        let lost = simulation.get("secrets", "orders-cluster-ca").unwrap();
+
+        simulation.kill();
+        simulation.delete("secrets", "orders-cluster-ca");
+        simulation.delete("secrets", "orders-brokers-100-tls");
+        simulation.delete("statefulsets", "orders-brokers-100");
+        simulation.delete("statefulsets", "orders-brokers-101");
+        simulation.tick_without_operator();
+        for _ in 0..10 {
+            simulation.tick().await;
+        }
+
+        assert_eq!(simulation.get("statefulsets", "orders-brokers-100"), None);
+        assert!(simulation.get("statefulsets", "orders-brokers-101").is_some());
+        let next = simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"]["nextAction"].to_string();
+        assert!(next.contains("orders-cluster-ca") && next.contains("restore"), "{next}");
+
+        simulation.put("secrets", "orders-cluster-ca", lost);
+        simulation.settle().await.unwrap();
+        simulation.stay_quiet().await.unwrap();
+        assert_eq!(simulation.kafka.brokers_up().len(), 3);
+        simulation.assert_no_violations();
+    });
+}
+
 /// Nodes trust a CA from their first start, even before the quorum bootstrap is complete.
 #[test]
 fn a_lost_ca_is_not_replaced_during_the_quorum_bootstrap() {
