@@ -108,10 +108,11 @@ fn running_pod_endpoints(input: &ClusterInput) -> Endpoints {
             address: format!("{host}:{port}"),
             server_name: node.names.host.clone(),
         };
-        if node.roles.broker {
+        let roles = input.current_roles(&node);
+        if roles.broker {
             endpoints.brokers.push(endpoint(ports::REPLICATION));
         }
-        if node.roles.controller {
+        if roles.controller {
             endpoints.controllers.push(endpoint(ports::CONTROLLER));
         }
     }

@@ -6,8 +6,9 @@ use super::snapshot::kafka::KafkaSnapshot;
 use super::snapshot::live::LiveState;
 use super::snapshot::objects::{KubernetesView, WatchedObjects};
 use super::snapshot::pod::KafkaPod;
+use crate::model::listeners::ports;
 use crate::model::state::observed_state::VolumeId;
-use crate::model::{Cluster, ClusterState, Node};
+use crate::model::{Cluster, ClusterState, Node, Roles};
 use crate::planner::capacity::Volume;
 use crate::render;
 use jiff::Timestamp;
@@ -15,7 +16,7 @@ use kube::ResourceExt;
 use productionkafka_api::{ProductionKafka, ProductionKafkaStatus};
 use productionkafka_kafka_client::Target;
 use productionkafka_kafka_client::views::{FeaturesView, PartitionsView, QuorumView};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 #[derive(Clone)]
@@ -74,6 +75,27 @@ impl ClusterInput {
     /// The node's pod according to the watch cache.
     pub fn pod(&self, node: &Node<'_>) -> Option<&KafkaPod> {
         self.snapshot.pods.iter().find(|pod| pod.name == node.names.pod)
+    }
+
+    /// The node's roles, without one that it has just gained: its pod only has that role after a restart.
+    #[doc(hidden)]
+    pub fn current_roles(&self, node: &Node<'_>) -> Roles {
+        let Some(pod) = self.pod(node).filter(|pod| !pod.ports.is_empty()) else {
+            return node.roles;
+        };
+
+        let listens_on = |wanted: i32| pod.ports.iter().any(|(_, port)| *port == wanted);
+        Roles {
+            controller: node.roles.controller && listens_on(ports::CONTROLLER),
+            broker: node.roles.broker && listens_on(ports::REPLICATION),
+        }
+    }
+
+    /// Brokers that have gained the role Controller, and can't vote until they have restarted.
+    pub(crate) fn future_controllers(&self) -> BTreeSet<i32> {
+        let mut nodes = self.nodes();
+        nodes.retain(|node| node.roles.controller && !self.current_roles(node).controller);
+        nodes.iter().map(|node| node.id).collect()
     }
 
     pub fn revision(&self, node: &Node<'_>) -> Option<&String> {

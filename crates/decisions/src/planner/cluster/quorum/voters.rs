@@ -54,7 +54,7 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     }
 
     let seen = if kafka.problem.is_none() {
-        quorum_of(kafka)
+        quorum_of(kafka).map(|seen| without_future_controllers(input, seen))
     } else {
         None
     };
@@ -183,6 +183,13 @@ fn unregister(input: &ClusterInput, plan: &mut Plan) {
     {
         plan.actions.push(Action::UnregisterControllers(departed));
     }
+}
+
+/// Kafka lists brokers as observers, too. A request to add one as a voter would fail, and would delay its restart.
+fn without_future_controllers(input: &ClusterInput, mut seen: QuorumSnapshot) -> QuorumSnapshot {
+    let brokers = input.future_controllers();
+    seen.observers.retain(|observer| !brokers.contains(&observer.voter.id));
+    seen
 }
 
 fn quorum_of(kafka: &KafkaSnapshot) -> Option<QuorumSnapshot> {

@@ -1,6 +1,5 @@
 //! Builds the nodes and the policy for `planner::rolling_update`.
 
-use crate::model::listeners::ports;
 use crate::model::time::maintenance_windows;
 use crate::model::{Node, Schedule, WindowState};
 use crate::planner::cluster::action::Plan;
@@ -99,17 +98,12 @@ fn planner_node(input: &ClusterInput, node: &Node<'_>, fills_up: bool, plan: &mu
         _ => None,
     };
 
-    // A controller that gains the role Broker only registers after its restart. Until then, it isn't a missing broker.
-    let mut roles = node.roles;
-    if roles.controller && pod.is_some_and(is_only_controller) {
-        roles.broker = false;
-    }
-
     rolling_update::Node {
         id: node.id,
         pool: node.pool.name.clone(),
         rack: node.rack.map(str::to_owned),
-        roles,
+        // A controller that gains the role Broker isn't a missing broker before its restart.
+        roles: input.current_roles(node),
         leaving: node.leaving,
         wants: Software {
             revision: input.revision(node).cloned().unwrap_or_default(),
@@ -131,11 +125,6 @@ fn planner_node(input: &ClusterInput, node: &Node<'_>, fills_up: bool, plan: &mu
         waits_for_brokers: pod.is_some_and(|pod| pod.start_blocked.is_some() && pod.volume_full_at.is_none()),
         remote_read: None,
     }
-}
-
-/// Pods keep their roles until they are replaced.
-fn is_only_controller(pod: &KafkaPod) -> bool {
-    !pod.combined && pod.ports.iter().any(|(_, port)| *port == ports::CONTROLLER)
 }
 
 /// The PVCs of the live pod that the next one uses, too.

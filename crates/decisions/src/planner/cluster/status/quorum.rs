@@ -134,8 +134,9 @@ pub fn healthy(quorum: Option<&QuorumStatus>, nodes: &[NodeStatus], input: &Clus
     }
 
     let wanted = input.state.wanted_controllers(&input.cluster.pools);
+    // This condition controls the disruption budget, so it must allow the restart after which a broker can vote.
     let missing: Vec<String> = wanted
-        .iter()
+        .difference(&input.future_controllers())
         .filter(|id| quorum.voters.iter().all(|voter| voter.id != **id))
         .map(|id| format!("controller {id} has no vote"))
         .collect();

@@ -1,5 +1,6 @@
 //! Changes the roles of nodes under load. Combined nodes continue as brokers while new controllers take over the votes,
-//! and controllers become brokers, too. These tests replace the suite's cluster by another one.
+//! controllers become brokers, too, and brokers take over the votes. These tests replace the suite's cluster by another
+//! one.
 
 use super::fixture::voters_by;
 use anyhow::{Result, ensure};
@@ -40,6 +41,37 @@ pub fn controllers_become_brokers(context: &Context) -> Result<()> {
     say(&format!("restarts: {taken:?}"));
     let each_controller_once = [0, 1, 2].map(|id| (format!("{CLUSTER}-controllers-{id}-0"), 1));
     ensure!(taken == BTreeMap::from(each_controller_once), "restarts: {taken:?}");
+    Ok(())
+}
+
+/// The brokers of the usual six nodes gain the role Controller, and the same edit removes the dedicated controllers.
+pub fn brokers_replace_controllers(context: &Context) -> Result<()> {
+    const BROKERS: [i64; 3] = [100, 101, 102];
+
+    resources::clean(context, NAMESPACE)?;
+    six_nodes::start(context)?;
+
+    let cluster = test_cluster(context);
+    let since = Timestamp::now();
+    cluster.under_load("merged", |_| {
+        let mut pools = cluster.node_pools()?;
+        let (controllers, brokers) = pools.split_at_mut(1);
+        super::fixture::set(controllers, "replicas", &json!(0));
+        super::fixture::set(brokers, "roles", &json!(["Controller", "Broker"]));
+        let generation = cluster.change(&json!({"nodePools": pools}))?;
+        cluster.wait_settled(generation).map(drop)
+    })?;
+
+    let voters = super::fixture::voters(context)?;
+    ensure!(voters.keys().eq(&BROKERS), "voters: {voters:?}");
+
+    let pods = BROKERS.map(|id| format!("{CLUSTER}-brokers-{id}-0"));
+    let running = cluster.pod_uids()?;
+    ensure!(running.keys().eq(&pods), "pods: {running:?}");
+
+    let taken = cluster.evictions_by_pod(since)?;
+    say(&format!("restarts: {taken:?}"));
+    ensure!(taken == BTreeMap::from(pods.map(|pod| (pod, 1))), "restarts: {taken:?}");
     Ok(())
 }
 

@@ -88,6 +88,11 @@ fn run(context: &Context) -> Result<Report> {
             "two minutes",
             || combined_roles::controllers_become_brokers(context),
         );
+        report.long(
+            "brokers replace the controllers: each restarts once",
+            "three minutes",
+            || combined_roles::brokers_replace_controllers(context),
+        );
     }
 
     resources::end(context, NAMESPACE, report)
