@@ -628,3 +628,32 @@ fn a_plan_names_the_restarts_for_a_changed_plain_password() {
         as_planned(&mut simulation, &file, &plan).await;
     });
 }
+
+#[test]
+fn a_plan_names_the_restarts_for_a_new_role() {
+    let both = json!(["Controller", "Broker"]);
+    let controllers_gain_a_role = |pools: &mut Value| pools[0]["roles"] = both.clone();
+    let brokers_replace_controllers = |pools: &mut Value| {
+        pools[0]["replicas"] = json!(0);
+        pools[1]["roles"] = both.clone();
+    };
+    let edits: [&dyn Fn(&mut Value); 2] = [&controllers_gain_a_role, &brokers_replace_controllers];
+
+    for (edit, expected) in edits.into_iter().zip([CONTROLLERS, BROKERS]) {
+        on_one_thread(async {
+            let mut simulation = Simulation::ready().await;
+            let mut file = simulation.file();
+            edit(&mut file["spec"]["nodePools"]);
+
+            let plan = simulation.plan(file.clone()).await;
+            assert_eq!(plan.verdict(), Verdict::Changes, "{}", text(&plan));
+            assert_eq!(restarts(&plan), expected, "{}", text(&plan));
+
+            simulation.apply(&file);
+            assert!(simulation.until(|simulation| simulation.taken().len() == 3).await);
+            simulation.settle().await.unwrap();
+            assert_eq!(simulation.taken(), expected);
+            simulation.assert_no_violations();
+        });
+    }
+}
