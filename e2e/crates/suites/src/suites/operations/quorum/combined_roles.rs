@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use std::time::Instant;
 
 pub fn run(context: &Context, report: &mut Report) {
-    if report.test("three nodes of both roles are Ready", || start(context)) {
+    if report.prerequisite("three nodes of both roles are Ready", || start(context)) {
         report.test(
             "they become brokers, with controllers of their own: each restarts once",
             || separated(context),
