@@ -2,14 +2,13 @@
 //! controllers become brokers, too, and brokers take over the votes. These tests replace the suite's cluster by another
 //! one.
 
-use super::fixture::voters_by;
+use super::fixture::{repooled, set, voters, voters_by};
 use anyhow::{Result, ensure};
 use e2e_harness::setups::six_nodes::{self, CLUSTER, NAMESPACE, resource_to_apply, start_as, test_cluster};
 use e2e_harness::{Context, Report, resources, say};
 use jiff::Timestamp;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
-use std::time::Instant;
 
 pub fn run(context: &Context, report: &mut Report) {
     if report.prerequisite("three nodes of both roles are Ready", || start(context)) {
@@ -27,12 +26,8 @@ pub fn controllers_become_brokers(context: &Context) -> Result<()> {
 
     let cluster = test_cluster(context);
     let since = Timestamp::now();
-    cluster.under_load("combined", |_| {
-        let mut pools = cluster.node_pools()?;
-        super::fixture::set(&mut pools, "roles", &json!(["Controller", "Broker"]));
-        let generation = cluster.change(&json!({"nodePools": pools}))?;
-        cluster.wait_settled(generation).map(drop)
-    })?;
+    let add_role = |pools: &mut Vec<Value>| set(pools, "roles", &json!(["Controller", "Broker"]));
+    cluster.under_load("combined", |_| repooled(context, add_role))?;
 
     let brokers = context.kubectl(&["-n", NAMESPACE, "get", "pk", CLUSTER, "-o=jsonpath={.status.brokers}"])?;
     ensure!(brokers == "6/6", "brokers: {brokers}");
@@ -53,16 +48,14 @@ pub fn brokers_replace_controllers(context: &Context) -> Result<()> {
 
     let cluster = test_cluster(context);
     let since = Timestamp::now();
-    cluster.under_load("merged", |_| {
-        let mut pools = cluster.node_pools()?;
+    let merge = |pools: &mut Vec<Value>| {
         let (controllers, brokers) = pools.split_at_mut(1);
-        super::fixture::set(controllers, "replicas", &json!(0));
-        super::fixture::set(brokers, "roles", &json!(["Controller", "Broker"]));
-        let generation = cluster.change(&json!({"nodePools": pools}))?;
-        cluster.wait_settled(generation).map(drop)
-    })?;
+        set(controllers, "replicas", &json!(0));
+        set(brokers, "roles", &json!(["Controller", "Broker"]));
+    };
+    cluster.under_load("merged", |_| repooled(context, merge))?;
 
-    let voters = super::fixture::voters(context)?;
+    let voters = voters(context)?;
     ensure!(voters.keys().eq(&BROKERS), "voters: {voters:?}");
 
     let pods = BROKERS.map(|id| format!("{CLUSTER}-brokers-{id}-0"));
@@ -80,7 +73,7 @@ fn start(context: &Context) -> Result<()> {
     let mut cluster = resource_to_apply();
     if let Some(pools) = cluster.pointer_mut("/spec/nodePools").and_then(Value::as_array_mut) {
         pools.remove(0);
-        super::fixture::set(pools, "roles", &json!(["Controller", "Broker"]));
+        set(pools, "roles", &json!(["Controller", "Broker"]));
     }
     start_as(context, &cluster)
 }
@@ -92,19 +85,15 @@ fn separated(context: &Context) -> Result<()> {
     let first = before.keys().next().cloned().unwrap_or_default();
     let voted = voters_by(context, &first)?;
 
-    cluster.under_load("separated", |_| {
-        let begun = Instant::now();
-        let mut pools = cluster.node_pools()?;
+    let separate = |pools: &mut Vec<Value>| {
         let mut controllers = pools.clone();
-        super::fixture::set(&mut controllers, "name", &json!("controllers"));
-        super::fixture::set(&mut controllers, "roles", &json!(["Controller"]));
-        super::fixture::set(&mut pools, "roles", &json!(["Broker"]));
+        set(&mut controllers, "name", &json!("controllers"));
+        set(&mut controllers, "roles", &json!(["Controller"]));
+        set(pools, "roles", &json!(["Broker"]));
         pools.extend(controllers);
-        let generation = cluster.change(&json!({"nodePools": pools}))?;
-        cluster.wait_settled(generation)?;
-        say(&format!("separated after {:.1} s", begun.elapsed().as_secs_f64()));
-        Ok(())
-    })?;
+    };
+    let seconds = cluster.under_load("separated", |_| repooled(context, separate))?;
+    say(&format!("separated after {seconds:.1} s"));
 
     let vote = voters_by(context, &first)?;
     ensure!(
