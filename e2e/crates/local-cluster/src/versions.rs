@@ -5,8 +5,8 @@
 /// Commit of version 0.1.0. Benchmarks compare with it, and the suite `rolling-updates` upgrades from it.
 pub const FIRST_RELEASE: &str = "ae72b07fa6ed70a55a24f23023ad4a6441e05e0a";
 
-/// Commit of the last release, version 0.4.0. The suite `tour` upgrades from it.
-pub const LAST_RELEASE: &str = "7cca4a6150d275f81e77937484533e132b150da6";
+/// Commit of the last release, version 0.5.0. The suite `tour` upgrades from it.
+pub const LAST_RELEASE: &str = "1ac45cb5463e16c720a347122db4a1c8c9662259";
 
 /// Commit of version 0.3.0. It doesn't spread pods without zones. The suites `upgrade` and `platforms` upgrade from it.
 pub const FOURTH_RELEASE: &str = "2010b85c64d11152b7427917bd18a146884a8a9c";
