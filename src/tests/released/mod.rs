@@ -1,13 +1,8 @@
 //! Compatibility with earlier releases: names that manifests, scripts and dashboards use, and the state of existing
 //! clusters.
 
-mod api_shapes;
 mod backup;
-mod declarations;
-mod exports;
 mod interface;
-mod rust_api;
-mod rust_paths;
 mod schema;
 mod stored;
 
