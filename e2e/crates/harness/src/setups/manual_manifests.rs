@@ -96,15 +96,23 @@ fn replaced(manifest: &str, printed: &str, here: &str) -> Result<String> {
     Ok(manifest.replace(printed, here))
 }
 
-fn target_cluster() -> Result<Value> {
+/// The cluster of README.md. Its nodes request less CPU, so that they fit on one computer.
+pub fn readme_cluster() -> Result<Value> {
     let mut cluster: Value = serde_saphyr::from_str(&printed("README.md", "kind: ProductionKafka")?)?;
+
+    let pool = cluster.pointer_mut("/spec/nodePools/0").context("a node pool")?;
+    resources::merge(pool, &json!({"resources": {"requests": {"cpu": "100m"}}}));
+    Ok(cluster)
+}
+
+fn target_cluster() -> Result<Value> {
+    let mut cluster = readme_cluster()?;
     let recipe: Value = serde_saphyr::from_str(&printed("docs/troubleshooting.md", "heap-dumps")?)?;
 
     let pool = cluster.pointer_mut("/spec/nodePools/0").context("a node pool")?;
     let additions = json!({
         "jvm": recipe.pointer("/spec/nodePools/0/jvm"),
         "template": recipe.pointer("/spec/nodePools/0/template"),
-        "resources": {"requests": {"cpu": "100m"}},
     });
     resources::merge(pool, &additions);
     Ok(cluster)

@@ -357,6 +357,14 @@ suites:
       crates/decisions/src/render/pods/node_pod.rs, crates/decisions/src/render/pods/probes.rs,
       crates/decisions/src/render/stateful_set.rs, crates/decisions/src/render/rolling_update/waiting_template.rs]
 
+  safe-defaults:
+    minutes: 20
+    estimated: true
+    code: [protection/safe_defaults]
+    harness: [setups/manual_manifests.rs]
+    sources: [README.md, charts/productionkafka/templates, crates/decisions/src/planner/topics,
+      crates/decisions/src/planner/users, crates/decisions/src/render/settings/client_properties.rs]
+
   scale:
     # It runs only with `--full`.
     minutes: 0

@@ -20,7 +20,7 @@ use installation::{defaults, gitops, install, kafka_settings, manifests, release
 use migration::{bitnami, hardening, strimzi};
 use monitoring::{observability, plugin, traffic};
 use operations::{balance, capacity, chaos, incidents, quorum, rolling_updates, tiered_storage};
-use protection::{access, certificates, operator_rbac, own_certificates, security, teams};
+use protection::{access, certificates, operator_rbac, own_certificates, safe_defaults, security, teams};
 
 pub use installation::readme;
 pub use monitoring::screenshots;
@@ -92,6 +92,7 @@ pub const ALL: &[Suite] = &[
     certificates::SUITE,
     own_certificates::SUITE,
     security::SUITE,
+    safe_defaults::SUITE,
     observability::SUITE,
     traffic::SUITE,
     rolling_updates::SUITE,

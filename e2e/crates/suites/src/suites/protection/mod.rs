@@ -4,5 +4,6 @@ pub mod access;
 pub mod certificates;
 pub mod operator_rbac;
 pub mod own_certificates;
+pub mod safe_defaults;
 pub mod security;
 pub mod teams;
