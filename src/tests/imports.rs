@@ -99,25 +99,6 @@ fn anchored(path: &[String], module: &[String]) -> Option<Vec<String>> {
     }
 }
 
-/// The paths with `crate`, `self` or `super` in the items of a module, including tests, from the name of the crate on.
-pub fn anchored_paths(module: &[String], items: &[syn::Item]) -> Vec<Vec<String>> {
-    let mut found = Vec::new();
-    let mut file = File::default();
-
-    for item in items {
-        if let syn::Item::Mod(inner) = item
-            && let Some((_, items)) = &inner.content
-        {
-            found.extend(anchored_paths(&[module, &[inner.ident.to_string()]].concat(), items));
-        } else {
-            visit::visit_item(&mut file, item);
-        }
-    }
-
-    found.extend(file.named.iter().filter_map(|path| anchored(path, module)));
-    found
-}
-
 struct Files(BTreeMap<Module, File>);
 
 impl Files {

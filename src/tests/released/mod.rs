@@ -2,6 +2,8 @@
 //! clusters.
 
 mod backup;
+mod busy;
+mod formats;
 mod interface;
 mod schema;
 mod stored;
