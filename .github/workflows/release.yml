@@ -1,4 +1,4 @@
-# A tag such as v0.5.0 publishes a release: image, charts, command line, install.yaml and notes. `cargo e2e release` does
+# A tag such as v0.6.0 publishes a release: image, charts, command line, install.yaml and notes. `cargo e2e release` does
 # the work. To see the files before you push a tag, run it on your computer without --push.
 name: release
 
