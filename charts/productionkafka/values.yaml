@@ -104,13 +104,13 @@ rbac:
   # release in a Kubernetes cluster creates them.
   userRoles: true
 
-# ValidatingAdmissionPolicies. They protect clusters with `maintenance.deletionProtection` and their data from deletion,
+# ValidatingAdmissionPolicies. They protect volumes in use, and clusters with `maintenance.deletionProtection`, from deletion,
 # restrict the operator's service account to its own objects and to unprivileged pods, and allow only the leader to
 # evict or delete pods and to delete PVCs and StatefulSets. They also reject forbidden broker settings when they are applied.
 admissionPolicies:
   enabled: true
-  # Also reject the deletion of a namespace that has a cluster with `maintenance.deletionProtection`.
-  protectNamespaces: false
+  # Also reject the deletion of a namespace that has the volumes of a Kafka cluster.
+  protectNamespaces: true
   # Registries and repositories from which the operator may run images: its own, and those of Kafka and plugins.
   # registry.example.com/kafka allows every tag of this repository and every repository below it, but not
   # registry.example.com/kafka-tools. Empty: all images.

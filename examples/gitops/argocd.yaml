@@ -61,6 +61,6 @@ spec:
     directory: {include: production.yaml}
   destination: {server: https://kubernetes.default.svc, namespace: kafka}
   syncPolicy:
-    # No prune: if a file is removed from the repository, its Kafka cluster must not be deleted.
-    automated: {selfHeal: true}
+    # A user that is removed from the repository loses its access. A removed cluster stops, and keeps its volumes.
+    automated: {selfHeal: true, prune: true}
     syncOptions: [ServerSideApply=true]

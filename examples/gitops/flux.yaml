@@ -55,5 +55,5 @@ spec:
   sourceRef: {kind: GitRepository, name: productionkafka}
   dependsOn: [{name: productionkafka-crds}]
   wait: true
-  # If a file is removed from the repository, its Kafka cluster must not be deleted.
-  prune: false
+  # A user that is removed from the repository loses its access. A removed cluster stops, and keeps its volumes.
+  prune: true

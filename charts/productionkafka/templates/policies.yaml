@@ -3,8 +3,8 @@
 {{- $clusterName := include "productionkafka.clusterName" . | replace ":" "-" }}
 {{- $account := printf "system:serviceaccount:%s:%s" .Release.Namespace (include "productionkafka.serviceAccountName" .) }}
 # RBAC defines which verbs the operator may use on which kinds. These admission policies also restrict which objects it
-# may change, and their content. For all accounts, they reject the deletion of protected clusters and of the objects
-# that such a cluster needs.
+# may change, and their content. For all accounts, they reject the deletion of volumes in use, of namespaces with a
+# cluster's data, and of protected clusters and the objects that such a cluster needs.
 #
 # This policy rejects the deletion of a protected cluster. Requests of the namespace controller are allowed, because
 # otherwise the deletion of the cluster's namespace would never finish.
@@ -77,9 +77,53 @@ spec:
   paramRef: {selector: {}, parameterNotFoundAction: Allow}
   validationActions: [Deny]
 ---
+# Rejects the request to delete a namespace with the data of any cluster. It doesn't look for the ProductionKafka, because
+# `kubectl delete -f` and GitOps tools may delete that just before the namespace.
+#
+# The Secrets of the CAs stand in for the volumes, with which they are kept and deleted. The policy can't read the PVCs
+# themselves, because API servers may stop watching them (kubernetes/kubernetes#130887).
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ printf "%s-namespaces-with-data" $clusterName }}
+  labels: {{- include "productionkafka.labels" . | nindent 4 }}
+spec:
+  failurePolicy: Fail
+  paramKind: {apiVersion: v1, kind: Secret}
+  matchConstraints:
+    resourceRules:
+    - {apiGroups: [""], apiVersions: [v1], resources: [namespaces], operations: [DELETE]}
+  variables:
+  - name: cluster
+    expression: params.metadata.labels["productionkafka.dev/cluster"]
+  validations:
+  - expression: >-
+      has(oldObject.metadata.deletionTimestamp) || params == null || variables.cluster in
+      oldObject.metadata.?annotations[?"productionkafka.dev/allow-deletion"].orValue("").replace(" ", "").split(",")
+    messageExpression: >-
+      "namespace " + oldObject.metadata.name + " has the volumes of Kafka cluster " + variables.cluster +
+      ": to delete all its records, first run: kubectl annotate --overwrite namespace " + oldObject.metadata.name +
+      " productionkafka.dev/allow-deletion=" + variables.cluster + " (separate several clusters by commas)"
+    reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: {{ printf "%s-namespaces-with-data" $clusterName }}
+  labels: {{- include "productionkafka.labels" . | nindent 4 }}
+spec:
+  policyName: {{ printf "%s-namespaces-with-data" $clusterName }}
+  paramRef:
+    selector:
+      matchLabels: {app.kubernetes.io/managed-by: productionkafka, app.kubernetes.io/component: certificates}
+      matchExpressions:
+      - {key: productionkafka.dev/cluster, operator: Exists}
+    parameterNotFoundAction: Allow
+  validationActions: [Deny]
+---
 {{- end }}
 # Rejects the deletion of a protected cluster's PVCs, CA Secrets, identity ConfigMap and record of deleted users'
-# certificates. The cluster can't be restored without them.
+# certificates. The cluster can't be restored without them. Of any other cluster, it protects the PVCs in use.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -120,6 +164,19 @@ spec:
     messageExpression: >-
       oldObject.metadata.name + " belongs to ProductionKafka " + variables.cluster +
       ", which is protected from deletion: set spec.maintenance.deletionProtection to false first"
+    reason: Forbidden
+  # The command `replace` checks the other replicas, and then names the uid of the one PVC that it means. kubectl never does.
+  - expression: >-
+      has(namespaceObject.metadata.deletionTimestamp) || params == null || params.metadata.name != variables.cluster ||
+      request.resource.resource != "persistentvolumeclaims" || has(oldObject.metadata.deletionTimestamp) ||
+      dyn(oldObject).spec.?volumeName.orValue("") == "" ||
+      oldObject.metadata.name in params.?status.?unusedClaims.orValue([]) ||
+      variables.cluster in oldObject.metadata.?annotations[?"productionkafka.dev/allow-deletion"].orValue("").replace(" ", "").split(",") ||
+      request.?options.?preconditions.?uid.hasValue()
+    messageExpression: >-
+      "PVC " + oldObject.metadata.name + " has data of ProductionKafka " + variables.cluster +
+      ": use `kubectl productionkafka replace`, or to delete it without any check, first run: kubectl -n " + request.namespace +
+      " annotate pvc " + oldObject.metadata.name + " productionkafka.dev/allow-deletion=" + variables.cluster
     reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1

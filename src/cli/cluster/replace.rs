@@ -211,7 +211,8 @@ async fn delete_pvcs_and_pod(
     pod: &KafkaPod,
     dry_run: bool,
 ) -> Result<(), CommandError> {
-    // With the UID as a precondition, an object that was recreated under the same name isn't deleted.
+    // With the UID as a precondition, an object that was recreated under the same name isn't deleted. The admission
+    // policy also lets only such a request delete a PVC in use.
     let only_with_uid = |uid| DeleteParams {
         dry_run,
         preconditions: Some(Preconditions {

@@ -18,4 +18,5 @@ pub(super) mod security;
 mod settings;
 mod status;
 pub(super) mod tiered_storage;
+mod unused_claims;
 mod zones;

@@ -54,10 +54,16 @@ pub fn how_to_leave(namespaces: &[&str]) -> String {
         .copied()
         .filter(|name| *name != install::NAMESPACE)
         .collect();
-    let mut lines = vec![format!(
+    let delete_clusters = |namespace: &&str| {
+        format!(
+            "kubectl -n {namespace} delete pk --all && kubectl -n {namespace} delete secrets -l productionkafka.dev/cluster"
+        )
+    };
+    let mut lines: Vec<String> = others.iter().map(delete_clusters).collect();
+    lines.push(format!(
         "kubectl delete namespace --ignore-not-found {}",
         others.join(" ")
-    )];
+    ));
 
     if namespaces.contains(&install::NAMESPACE) {
         let system = install::NAMESPACE;

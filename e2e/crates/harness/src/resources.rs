@@ -63,6 +63,7 @@ pub fn clean(context: &Context, namespace: &str) -> Result<()> {
 /// Like [`clean`], but waits only for the pods. Kubernetes deletes the rest while the next suite starts.
 pub fn discard(context: &Context, namespace: &str) -> Result<()> {
     empty(context, namespace)?;
+    context.allow_namespace_deletion(namespace)?;
     let words = ["delete", "namespace", namespace, "--ignore-not-found", "--wait=false"];
     context.kubectl(&words).map(drop)
 }

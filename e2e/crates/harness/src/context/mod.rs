@@ -18,6 +18,8 @@ use std::sync::Mutex;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
+const ALLOW_DELETION: &str = "productionkafka.dev/allow-deletion";
+
 /// Name of the Helm release and of the operator's Deployment.
 pub const RELEASE: &str = "productionkafka";
 
@@ -262,8 +264,32 @@ impl Context {
         exec::output_with_input(&mut self.command(&[&words[..], &rest].concat())?, values).map(drop)
     }
 
+    /// Gives the consent that the admission policy wants for each Kafka cluster with data in a namespace.
+    pub fn allow_namespace_deletion(&self, namespace: &str) -> Result<()> {
+        let names = r"jsonpath={.items[*].metadata.labels.productionkafka\.dev/cluster}";
+        let selector = "app.kubernetes.io/component=certificates";
+        let printed = self.kubectl(&["-n", namespace, "get", "secrets", "-l", selector, "-o", names])?;
+        let clusters: std::collections::BTreeSet<&str> = printed.split_whitespace().collect();
+        if clusters.is_empty() {
+            return Ok(());
+        }
+
+        let consent = format!("{ALLOW_DELETION}={}", Vec::from_iter(clusters).join(","));
+        self.kubectl(&["annotate", "--overwrite", "namespace", namespace, &consent])
+            .map(drop)
+    }
+
+    /// Deletes a PVC that a node of this cluster uses. It exists until the pod is deleted.
+    pub fn delete_claim(&self, namespace: &str, cluster: &str, claim: &str) -> Result<()> {
+        let consent = format!("{ALLOW_DELETION}={cluster}");
+        self.kubectl(&["-n", namespace, "annotate", "--overwrite", "pvc", claim, &consent])?;
+        self.kubectl(&["-n", namespace, "delete", "pvc", claim, "--wait=false"])
+            .map(drop)
+    }
+
     /// Deletes a namespace, and waits until it is gone.
     pub fn delete_namespace(&self, namespace: &str) -> Result<()> {
+        self.allow_namespace_deletion(namespace)?;
         self.kubectl(&[
             "delete",
             "namespace",

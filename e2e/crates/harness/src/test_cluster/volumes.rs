@@ -14,7 +14,7 @@ impl TestCluster<'_> {
     /// Deletes that PVC. It exists until the pod is deleted.
     pub fn lose_metadata_claim(&self, pod: &str) -> Result<()> {
         let claim = self.metadata_claim(pod)?;
-        self.kubectl(&["delete", "pvc", &claim, "--wait=false"]).map(drop)
+        self.context.delete_claim(self.namespace, self.name, &claim)
     }
 
     /// Folder of a PVC's volume on this computer.

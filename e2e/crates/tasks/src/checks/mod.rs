@@ -41,7 +41,7 @@ const VARIANTS: [(&str, &str); 3] = [
          manualUrl: https://manual.example/\npodMonitor: {enabled: true}\n\
          prometheusRule: {enabled: true, runbooks: https://runbooks.example/kafka}\ndashboards: {enabled: true}\n\
          rbac: {readNodes: false, userRoles: false}\nadmissionPolicies: \
-         {images: [registry.example/], protectNamespaces: true}\n",
+         {images: [registry.example/], protectNamespaces: false}\n",
     ),
     (
         "no cluster-wide objects, other names, own security contexts",

@@ -18,6 +18,10 @@ use crate::render::labels;
 use kube::ResourceExt;
 use kube::core::DynamicObject;
 use productionkafka_api::Reclaim;
+use std::collections::BTreeSet;
+
+/// The next ones are listed once these are deleted.
+const MAX_LISTED: usize = 100;
 
 pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     let mut replaced = Vec::new();
@@ -33,6 +37,25 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     if !replaced.is_empty() && input.is_settled() && plan.read_kafka(input).is_some_and(is_safe) {
         plan.actions.extend(replaced);
     }
+}
+
+/// The PVCs that no node has, runs with or has last run with. The admission policy lets people delete only these, so a
+/// PVC without a pod isn't enough: the cluster may be hibernated.
+pub(crate) fn unused(input: &ClusterInput) -> Vec<String> {
+    let mounted = input.snapshot.pods.iter().flat_map(|pod| pod.claims.iter().cloned());
+    let mut in_use: BTreeSet<String> = mounted.collect();
+    for node in &input.nodes() {
+        let assigned = input.state.disks.get(&node.id).map(|known| &known.disks);
+        let last_used = input.state.observed.volumes_in_use.get(&node.id);
+        for volumes in assigned.into_iter().chain(last_used) {
+            let claims = volumes.iter().enumerate();
+            in_use.extend(claims.map(|(index, volume)| node.names.claim(index, volume.generation)));
+        }
+    }
+
+    let claims = input.snapshot.volumes.claims.keys();
+    let unused = claims.filter(|claim| !in_use.contains(*claim));
+    unused.take(MAX_LISTED).cloned().collect()
 }
 
 /// The PVCs to delete with a node. Previous volumes of controllers are kept: a controller only gets a new volume when a

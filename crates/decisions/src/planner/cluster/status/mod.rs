@@ -118,6 +118,7 @@ fn status_without_conditions(input: &ClusterInput) -> ProductionKafkaStatus {
             .partitions()
             .map(|view| replication::replication(view, cluster.min_in_sync_replicas, &input.snapshot.topic_minimums)),
         nodes,
+        unused_claims: super::disks::volume_reclaim::unused(input),
         listeners: listeners(input),
         pending_aliases: cluster.bootstrap_aliases.iter().filter(is_pending).cloned().collect(),
         lost_aliases: cluster

@@ -61,7 +61,8 @@ fn restore(context: &Context, name: &str) -> Result<()> {
 
     let patch = |patch: Value| context.kubectl(&["patch", "pv", volume, "--type=merge", "-p", &patch.to_string()]);
     patch(json!({"metadata": {"labels": {"restores": name}}, "spec": {"persistentVolumeReclaimPolicy": "Retain"}}))?;
-    context.kubectl(&["-n", NAMESPACE, "delete", "pvc", name])?;
+    context.delete_claim(NAMESPACE, CLUSTER, name)?;
+    context.kubectl(&["-n", NAMESPACE, "wait", "--for=delete", &format!("pvc/{name}")])?;
     patch(json!({"spec": {"claimRef": null, "storageClassName": CLASS}}))?;
 
     let restored = json!({

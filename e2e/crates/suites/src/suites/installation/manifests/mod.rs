@@ -31,7 +31,7 @@ pub const SUITE: Suite = Suite {
 fn run(context: &Context) -> Result<Report> {
     let mut report = Report::of(context);
     let plugin = Plugin::install(context, NAMESPACE)?;
-    install::operator(context, "admissionPolicies: {protectNamespaces: true}\n")?;
+    install::operator(context, "")?;
     resources::clean(context, NAMESPACE)?;
     context.restricted_namespace(NAMESPACE)?;
     apply_dev(context)?;

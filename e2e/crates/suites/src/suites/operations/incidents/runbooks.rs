@@ -102,6 +102,7 @@ pub fn namespace_deleted(cluster: &mut BoundedCluster<'_>) -> Result<()> {
     cluster.write("after-the-export", 500)?;
 
     cluster.witness.leave()?;
+    context.allow_namespace_deletion(NAMESPACE)?;
     cluster.kubectl(&["delete", "namespace", NAMESPACE, "--timeout=11m"])?;
     run_section(cluster, "\n## Steps\n")?;
     set_reclaim_policy(cluster, "Delete")?;

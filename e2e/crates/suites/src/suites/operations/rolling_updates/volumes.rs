@@ -250,7 +250,7 @@ fn lost(context: &Context) -> Result<()> {
     let before = uid()?;
 
     cluster.under_load("lost-disk", |_| {
-        cluster.kubectl(&["delete", "pvc", &claim, "--wait=false"])?;
+        context.delete_claim(NAMESPACE, CLUSTER, &claim)?;
         kept(context, &pod)?;
 
         cluster.kubectl(&["delete", "pod", &pod])?;

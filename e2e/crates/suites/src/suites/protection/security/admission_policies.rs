@@ -102,7 +102,8 @@ pub fn protected(context: &Context) -> Result<()> {
     ];
     let delete = |what: &str| ["-n", NAMESPACE, "delete", what, "--dry-run=server"].map(str::to_owned);
 
-    for what in needed.iter().chain([&resource]) {
+    // A PVC in use is protected in any case.
+    for what in needed.iter().skip(1).chain([&resource]) {
         context
             .kubectl(&delete(what).each_ref().map(String::as_str))
             .context("unprotected")?;
@@ -112,7 +113,7 @@ pub fn protected(context: &Context) -> Result<()> {
     holds(context, true)?;
     // The policy sees the new setting only after the API server's own watch has delivered it.
     context.wait_until("the protection is in force", Duration::from_secs(30), || {
-        let words = delete(needed.first().map_or("", String::as_str));
+        let words = delete(needed.last().map_or("", String::as_str));
         Ok(context
             .kubectl(&words.each_ref().map(String::as_str))
             .is_err()
