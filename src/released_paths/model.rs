@@ -127,7 +127,7 @@ pub mod tiered_storage {
 
 pub mod validate {
     pub use productionkafka_decisions::model::validate::{
-        empty_zones, is_dns_label, is_reference, throttle, tolerated, validate, without_invalid_requests,
+        empty_zones, is_dns_label, is_reference, throttle, validate, without_invalid_requests,
     };
 
     pub mod backup {
@@ -142,10 +142,6 @@ pub mod validate {
         pub use productionkafka_decisions::model::validate::listeners::{
             CERTIFICATE, SecretReference, TAKEN, check, named, peers,
         };
-    }
-
-    pub mod ratcheting {
-        pub use productionkafka_decisions::model::validate::changes::ratcheting::{check, tolerated};
     }
 
     pub mod workers {

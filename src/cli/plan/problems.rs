@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, HashSet};
 
 /// What `validate` reports, except where the plan knows better.
 pub fn before_plan(manifests: &Manifests, validation: &Validation) -> Vec<Entry> {
-    // The operator tolerates what it has accepted earlier, so only the plan of a cluster can tell its errors.
+    // What is valid depends on what the cluster has, so only the plan of a cluster can tell its errors.
     let is_error_of_cluster = |problem: &Problem| {
         problem.severity == Severity::Error && validation.resources.clusters.contains_key(&problem.resource)
     };

@@ -59,7 +59,7 @@ pub(crate) fn text(plan: &Preview) -> String {
         .findings
         .iter()
         .map(|finding| format!("{}: {}", finding.path, finding.message));
-    section(&mut text, "invalid, so nothing of it is applied", findings);
+    section(&mut text, "invalid", findings);
     section(&mut text, "warnings", plan.warnings.iter().cloned());
 
     section(&mut text, "objects", plan.objects.iter().map(object));

@@ -42,7 +42,15 @@ fn every_example_is_valid() {
     let report = of_path(Path::new("examples")).unwrap();
 
     assert!(report.resources > 30);
-    assert_eq!(report.count(Severity::Error), 0, "{}", report.text());
+
+    // The manual has a command that fills in the two checksums of the plugin for tiered storage.
+    let placeholders = report.text().matches("sha512: is a placeholder").count();
+    assert_eq!(
+        (report.count(Severity::Error), placeholders),
+        (2, 2),
+        "{}",
+        report.text()
+    );
 }
 
 #[test]
@@ -414,7 +422,7 @@ fn a_topic_that_blocks_restarts_and_an_acl_that_matches_nothing_get_a_warning() 
 }
 
 #[test]
-fn a_limit_that_an_earlier_release_has_accepted_is_a_warning_also_for_a_new_cluster() {
+fn a_limit_with_which_brokers_would_be_evicted_is_an_error() {
     let text = PRODUCTION.replacen(
         "limits: {memory: 1Gi}",
         "limits: {memory: 1Gi, ephemeral-storage: 512Mi}",
@@ -422,12 +430,8 @@ fn a_limit_that_an_earlier_release_has_accepted_is_a_warning_also_for_a_new_clus
     );
     let report = of_files(&[("a.yaml", &text)]);
 
-    assert_eq!(
-        (report.problems.len(), report.count(Severity::Warning)),
-        (1, 1),
-        "{}",
-        report.text()
-    );
+    assert_eq!(report.count(Severity::Error), 1, "{}", report.text());
+    assert!(report.text().contains("Kubernetes could evict it"));
 }
 
 #[test]

@@ -56,19 +56,24 @@ impl AcceptedSpec {
         }
     }
 
+    /// The generation alone doesn't tell, because the valid parts of a rejected generation are stored under its number.
+    pub fn is(&self, generation: i64, spec: &ProductionKafkaSpec) -> bool {
+        self.generation == generation && self.spec.as_ref().is_none_or(|stored| stored == spec)
+    }
+
     pub fn child(&self) -> &HashedObject {
         &self.child
     }
 }
 
-/// Stores the spec that `cluster` was built from. Writes once per generation.
+/// Stores the spec that `cluster` was built from. Writes only if it has changed.
 pub async fn store(
     context: &Context,
     cluster: &Cluster,
     spec: &ProductionKafkaSpec,
     last: &mut Option<AcceptedSpec>,
 ) -> Result<(), ReconcileError> {
-    let known = last.take().filter(|known| known.generation == cluster.generation);
+    let known = last.take().filter(|known| known.is(cluster.generation, spec));
     let accepted = known.unwrap_or_else(|| AcceptedSpec::new(cluster, spec));
     let accepted = last.insert(accepted);
     apply::all(context, &cluster.names.namespace, std::slice::from_ref(&accepted.child)).await
@@ -118,11 +123,16 @@ async fn read_stored_spec(context: &Context, current: &ProductionKafka) -> Resul
         .data
         .pointer(&format!("/data/{ACCEPTED}"))
         .and_then(Value::as_str);
-    match serde_json::from_str(text.unwrap_or_default()) {
-        Ok(stored) => Ok(Some(stored)),
-        Err(error) => {
-            tracing::warn!(name = %key.name, %error, "can't read the last valid spec");
-            Ok(None)
-        }
-    }
+    // Without that spec, the rules that protect records couldn't tell what an edit changes.
+    let unreadable = |error| ReconcileError::Content {
+        kind: "ConfigMap",
+        namespace,
+        name: key.name.clone(),
+        problem: format!(
+            "{ACCEPTED}: {error}; check that the resource describes the running cluster, and then delete this ConfigMap"
+        ),
+    };
+    serde_json::from_str(text.unwrap_or_default())
+        .map(Some)
+        .map_err(unreadable)
 }

@@ -1,7 +1,9 @@
-//! Reads the facts for validation, and stores a valid spec. For an invalid one, it loads the last valid spec.
+//! Reads the facts for validation, and stores a valid spec. For an invalid one, it loads the last valid spec, and
+//! adds the valid parts of the edit.
 
 use super::accepted_spec::{self, AcceptedSpec};
 use super::dry_run_apply;
+use super::rejected_edit::{Fallback, RejectedEdit};
 use super::snapshot::validation_facts::{self, CachedFacts};
 use super::snapshot::zones;
 use super::state::StateCache;
@@ -85,15 +87,15 @@ impl SpecReview<'_> {
             Err(findings) => findings,
         };
 
-        let instead = Box::pin(self.last_accepted(cache, state_cache)).await?;
-        cache.refused = Some(RejectedSpec {
+        let mut rejected = RejectedSpec {
             generation,
             findings,
             at: now,
             since,
-            instead: instead.clone(),
-        });
-        Ok(instead)
+            instead: None,
+        };
+        rejected.instead = Box::pin(self.instead_of(&rejected, cache, state_cache)).await?;
+        Ok(cache.refused.insert(rejected).instead.clone())
     }
 
     /// A stub isn't validated, because it has only a part of the spec.
@@ -124,9 +126,13 @@ impl SpecReview<'_> {
         facts: &ValidationFacts,
         cache: &SpecCache,
     ) -> Result<Findings, ReconcileError> {
-        let remembered = cache.accepted.as_ref().map(|accepted| accepted.generation);
-        let stored = facts.accepted.as_ref().map(|accepted| accepted.generation);
-        if remembered.or(stored) == Some(cluster.generation) {
+        let spec = &self.resource.spec;
+        let is_accepted = match (&cache.accepted, &facts.accepted) {
+            (Some(remembered), _) => remembered.is(cluster.generation, spec),
+            (None, Some(stored)) => stored.generation == cluster.generation && stored.spec == *spec,
+            (None, None) => false,
+        };
+        if is_accepted {
             return Ok(Findings::default());
         }
         dry_run_apply::findings(self.context, cluster, zones, facts.state.clone(), self.listeners).await
@@ -162,10 +168,6 @@ impl SpecReview<'_> {
         for warning in validate::warnings(&resource.spec, &facts) {
             publish_event(context, resource, EventType::Warning, warning.reason, &warning.message).await;
         }
-        for finding in validate::tolerated(&resource.spec, &facts) {
-            let note = format!("accepted by an earlier version of the operator: {finding}");
-            publish_event(context, resource, EventType::Warning, "InvalidField", &note).await;
-        }
         Ok(facts)
     }
 
@@ -190,17 +192,35 @@ impl SpecReview<'_> {
         Ok(facts)
     }
 
-    async fn last_accepted(
+    /// The spec with which the cluster runs while its resource is invalid.
+    async fn instead_of(
         &self,
+        rejected: &RejectedSpec,
         cache: &mut SpecCache,
         state_cache: &mut StateCache,
     ) -> Result<Option<EffectiveSpec>, ReconcileError> {
-        let Some(accepted) = accepted_spec::resource(self.context, self.resource, cache.accepted.as_ref()).await?
+        let Some(resource) = accepted_spec::resource(self.context, self.resource, cache.accepted.as_ref()).await?
         else {
             return Ok(None);
         };
 
-        let facts = self.read_validation_facts(&accepted, cache, state_cache).await?;
+        let facts = self.read_validation_facts(&resource, cache, state_cache).await?;
+        let edit = RejectedEdit {
+            context: self.context,
+            resource: self.resource,
+            rejected,
+            listeners: self.listeners,
+            remembered: CachedFacts {
+                accepted: cache.accepted.as_ref(),
+                kafka: self.kafka,
+            },
+        };
+        let Fallback {
+            resource: accepted,
+            facts,
+            ..
+        } = Box::pin(edit.add_valid_parts(Fallback::new(resource, facts), state_cache)).await?;
+
         let zones = zones_of(&accepted, &facts);
         let (lenient, former_facts) = as_accepted(&accepted, facts.clone());
 

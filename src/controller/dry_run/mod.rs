@@ -48,6 +48,8 @@ pub use value::{
     Problem, ReplicaMove, RestartStep, SettingChange, Verdict, VolumeMove, VoterAction, VoterChange,
 };
 
+const VALID_PARTS: &str = "the effects of the valid changes, which the operator would apply without the invalid ones";
+
 /// Returns what would happen if this resource were applied. `operator_image`: image of the operator to simulate, unless
 /// it's the one that the cluster's pods already use.
 pub async fn draft(
@@ -123,6 +125,9 @@ pub async fn draft_with_request(
         Ok(cluster) => cluster,
         Err(findings) => {
             preview.findings = findings.0.into_iter().map(problem).collect();
+            if preview.exists {
+                preview.notes.push(VALID_PARTS.to_owned());
+            }
             return Ok(preview);
         }
     };

@@ -11,7 +11,7 @@ const TOPICS: &str = "kafkatopics";
 
 pub fn spec() -> Value {
     json!({
-        "plugin": {"archives": [{"url": "https://example.com/plugin.jar", "sha512": "0".repeat(128)}]},
+        "plugin": {"archives": [{"url": "https://example.com/plugin.jar", "sha512": "1".repeat(128)}]},
         "className": "com.example.Manager",
         "config": {"secret.key": "${secret:tier:key}"},
         "secrets": ["tier"],
@@ -269,7 +269,7 @@ fn another_prefix_needs_consent_once_segments_are_uploaded() {
         });
         minutes(&mut simulation, 3).await;
         assert_eq!(simulation.taken().len(), before);
-        assert!(status(&simulation).contains("makes the uploaded segments unreadable"));
+        assert!(status(&simulation).contains("makes any uploaded segments unreadable"));
         assert!(status(&simulation).contains("edits of tieredStorage are untested"));
 
         edit(&simulation, |cluster| {
@@ -382,51 +382,23 @@ fn a_reverted_commit_deletes_nothing_and_stops_no_broker() {
     });
 }
 
-fn retention_of_brokers(simulation: &Simulation) -> Option<String> {
-    simulation.kafka.state().defaults.get("log.retention.ms").cloned()
-}
-
-async fn set_config(simulation: &mut Simulation, config: Value) {
-    edit(simulation, |cluster| cluster["tuning"]["config"] = config);
-    minutes(simulation, 2).await;
-}
-
+/// The operator hasn't seen the topic, and so knows of no upload.
 #[test]
-fn the_retention_of_the_cluster_cannot_be_removed_while_a_tiered_topic_inherits_it() {
+fn another_prefix_needs_consent_before_the_first_upload_is_observed() {
     on_one_thread(async {
-        let simulation = &mut tiered_cluster().await;
-        let year = Some("31536000000".to_owned());
-        set_config(simulation, json!({"log.retention.hours": "8760"})).await;
-        assert_eq!(retention_of_brokers(simulation), year);
+        let mut simulation = Simulation::ready().await;
+        put_key(&simulation, "first");
+        edit(&simulation, |cluster| cluster["tieredStorage"] = spec());
+        simulation.settle().await.unwrap();
+        let before = simulation.taken().len();
 
-        set_config(simulation, json!({})).await;
-        let stalled = simulation.condition(CLUSTER.0, CLUSTER.1, "Stalled").to_string();
-        assert!(
-            stalled.contains("log.retention.ms") && stalled.contains("tiered topic history"),
-            "{stalled}"
-        );
-        assert_eq!(retention_of_brokers(simulation), year);
+        put_topic(&simulation, &tiered());
+        edit(&simulation, |cluster| {
+            cluster["tieredStorage"]["config"]["key.prefix"] = json!("new/");
+        });
+        minutes(&mut simulation, 3).await;
 
-        let mut own = tiered();
-        own["retention.ms"] = json!(-1);
-        put_topic(simulation, &own);
-        minutes(simulation, 4).await;
-        assert_eq!(retention_of_brokers(simulation), None, "{}", status(simulation));
-    });
-}
-
-#[test]
-fn a_retention_that_is_written_or_that_grows_is_applied() {
-    on_one_thread(async {
-        let simulation = &mut tiered_cluster().await;
-
-        for (config, expected) in [
-            (json!({"log.retention.ms": "-1"}), Some("-1")),
-            (json!({"log.retention.hours": "24"}), Some("86400000")),
-            (json!({}), None),
-        ] {
-            set_config(simulation, config).await;
-            assert_eq!(retention_of_brokers(simulation).as_deref(), expected);
-        }
+        assert_eq!(simulation.taken().len(), before);
+        assert!(status(&simulation).contains("uploaded segments unreadable"));
     });
 }

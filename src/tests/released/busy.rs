@@ -57,11 +57,9 @@ fn add_all_kinds(simulation: &Simulation) {
 
 async fn busy_cluster() -> Simulation {
     let mut simulation = Simulation::ready().await;
-    let mut storage = tiered_storage::spec();
-    storage["plugin"]["archives"][0]["sha512"] = json!("1".repeat(128));
     let team = json!({"namespace": "shop", "topicPrefixes": ["shop."], "userPrefixes": ["shop-"]});
     let spec = json!({
-        "tieredStorage": storage, "teams": [team], "defaultUserQuotas": {"producerByteRate": 50_000_000},
+        "tieredStorage": tiered_storage::spec(), "teams": [team], "defaultUserQuotas": {"producerByteRate": 50_000_000},
         "capacity": {"protectDisks": true, "rebalance": "NewBrokers"},
         "tuning": {"config": {"log.retention.hours": "8760"}},
     });

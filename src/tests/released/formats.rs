@@ -48,7 +48,11 @@ fn the_cluster_state_of_the_last_release_loses_no_field() {
     let nothing = Vec::<String>::new();
 
     assert_eq!(lost_by::<ClusterState>(&read("samples/identity-0.5.0.json")), nothing);
-    assert_eq!(lost_by::<ObservedState>(&read("samples/observed-0.5.0.json")), nothing);
+    // No rule asks any more which topics inherit a setting.
+    assert_eq!(
+        lost_by::<ObservedState>(&read("samples/observed-0.5.0.json")),
+        [".tieredStorage.inheriting.log.retention.ms"]
+    );
     assert_eq!(
         lost_by::<Vec<PreviousCertificate>>(&read("samples/former-0.5.0.json")),
         nothing

@@ -137,69 +137,27 @@ pub const WRONG: &[Case] = &[
     ),
 ];
 
-/// If an earlier release accepted a setting, a new rule only causes a warning until the setting is edited.
 #[test]
-fn a_new_rule_rejects_only_what_an_edit_changes() {
-    let odd = &[(LISTENERS, "  tuning: {config: {num.partition: '6'}}\n  listeners:\n")];
-    let accepted = edited(odd).spec;
-    let facts = ValidationFacts {
-        accepted: Some(AcceptedSpec {
-            generation: 1,
-            spec: accepted.clone(),
-        }),
-        ..facts()
-    };
-
-    let mut same = edited(odd);
-    same.spec.tuning.jvm.heap = "256m".into();
-    assert!(validate(&same, &facts).is_ok());
-    assert_eq!(validate::tolerated(&same.spec, &facts).len(), 1);
-
-    same.spec.tuning.config.insert("num.partition".into(), "7".into());
-    assert!(validate(&same, &facts).is_ok(), "the same thing is wrong with it");
-
-    same.spec.tuning.config.insert("num.partitions".into(), "x".into());
-    let findings = validate(&same, &facts).unwrap_err();
-    assert_eq!(findings.0.len(), 1, "{findings:?}");
-}
-
-/// A running cluster keeps its JVM options. If an edit adds an invalid one, only that one is rejected.
-#[test]
-fn an_existing_jvm_option_only_causes_a_warning() {
-    let with = |options: &[&str]| {
+fn what_an_earlier_release_has_accepted_is_rejected_except_in_the_stored_spec() {
+    for tuning in [
+        "{config: {num.partition: '6'}}",
+        "{config: {connections.max.reauth.ms: '0'}}",
+        "{jvm: {options: ['-Dx=y']}}",
+    ] {
         let mut resource = edited(&[]);
-        resource.spec.tuning.jvm.options = options.iter().map(|option| (*option).to_owned()).collect();
-        resource
-    };
+        resource.spec.tuning = crate::cli::manifests::yaml::from_str(tuning).unwrap();
+        let facts = ValidationFacts {
+            accepted: Some(AcceptedSpec {
+                generation: 1,
+                spec: resource.spec.clone(),
+            }),
+            ..facts()
+        };
 
-    let running = with(&["-Dx=y", "-Xlog:gc:gc.log"]);
-    let facts = ValidationFacts {
-        accepted: Some(AcceptedSpec {
-            generation: 1,
-            spec: running.spec.clone(),
-        }),
-        ..facts()
-    };
-
-    assert!(validate(&running, &facts).is_ok());
-    assert_eq!(validate::tolerated(&running.spec, &facts).len(), 2);
-
-    let findings = validate(&with(&["-Dx=y", "-Dx=z"]), &facts).unwrap_err();
-    assert_eq!(findings.0.len(), 1, "{findings:?}");
-    assert_eq!(findings.0[0].path, "spec.tuning.jvm.options[-Dx=z]");
-
-    let telling = with(&["-Djavax.net.debug=all"]);
-    let facts = ValidationFacts {
-        accepted: Some(AcceptedSpec {
-            generation: 1,
-            spec: telling.spec.clone(),
-        }),
-        ..facts
-    };
-    assert!(
-        validate(&telling, &facts).is_err(),
-        "it tells secrets, whoever accepted it"
-    );
+        assert_eq!(validate(&resource, &facts).unwrap_err().0.len(), 1, "{tuning}");
+        let (stored, lenient) = productionkafka_decisions::planner::cluster::spec::as_accepted(&resource, facts);
+        assert!(validate(&stored, &lenient).is_ok(), "{tuning}");
+    }
 }
 
 #[test]

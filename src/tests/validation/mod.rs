@@ -13,7 +13,7 @@ use productionkafka_api::ProductionKafka;
 use productionkafka_decisions::model::ClusterState;
 use productionkafka_decisions::model::state::next_state::StateInput;
 use productionkafka_decisions::model::validate::facts::{AcceptedSpec, Claim, ExistingNode, ValidationFacts};
-use productionkafka_decisions::model::validate::{self, validate};
+use productionkafka_decisions::model::validate::validate;
 use productionkafka_decisions::test_support::resource::{VALID, facts, valid_cluster};
 
 /// Replaces a text of the valid resource.

@@ -172,7 +172,7 @@ fn findings_block_everything() {
 
     insta::assert_snapshot!(text(&plan), @r"
     kafka/orders: 2 findings
-    invalid, so nothing of it is applied:
+    invalid:
       spec.version: Kafka 4.0.0 isn't in this operator's catalogue
       spec.nodePools[brokers].replicas: too few
     ");

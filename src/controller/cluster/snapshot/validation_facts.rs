@@ -18,7 +18,7 @@ use productionkafka_api::{Listener, ProductionKafka};
 use productionkafka_decisions::model::disks::encryption_at_rest;
 use productionkafka_decisions::model::names::{ClusterKey, cluster_key};
 use productionkafka_decisions::model::tiered_storage::CA_KEY;
-use productionkafka_decisions::model::validate::facts::{AcceptedSpec, ExistingNode, StorageClassFact};
+use productionkafka_decisions::model::validate::facts::{AcceptedSpec, ExistingNode, StorageClassFact, Subject};
 use productionkafka_decisions::model::validate::listeners;
 use productionkafka_decisions::model::validate::pods::pod_template;
 use productionkafka_decisions::model::version::METADATA;
@@ -137,6 +137,7 @@ pub async fn gather(
             generation: accepted.metadata.generation.unwrap_or_default(),
             spec: accepted.spec,
         }),
+        subject: Subject::Resource,
     })
 }
 

@@ -7,4 +7,5 @@ pub mod config_values;
 pub mod dynamic_config;
 pub mod log_levels;
 pub mod properties;
+pub mod retention;
 pub mod setting_bounds;

@@ -59,6 +59,9 @@ pub struct ObservedState {
     /// The last request for a rebalance that was carried out. Its annotation may stay in Git for a new resource.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub answered_rebalance: Option<Timestamp>,
+    /// The brokers' settings that keep more than Kafka's defaults. A resource that adopts the cluster must write them.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub long_retention: BTreeMap<String, String>,
     /// Present once every node has started with tiered storage.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tiered_storage: Option<TieredStorageState>,
@@ -107,10 +110,6 @@ pub struct AutomaticRebalance {
 pub struct TieredStorageState {
     /// The first tiered topic by name.
     pub topic: Option<String>,
-    /// For each broker setting that limits the age of remote records, the first tiered topic that inherits it. `None` if
-    /// that isn't known, as in the state of version 0.3.0.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub inheriting: Option<BTreeMap<String, String>>,
     /// `None` if that isn't known, as in the state of version 0.3.0.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub uploaded: Option<UploadedSegments>,

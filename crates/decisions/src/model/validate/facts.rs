@@ -78,6 +78,16 @@ pub struct ValidationFacts {
     pub kubernetes: Option<u32>,
     /// The last spec that was accepted for this cluster.
     pub accepted: Option<AcceptedSpec>,
+    pub subject: Subject,
+}
+
+/// What is validated.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Subject {
+    #[default]
+    Resource,
+    /// The spec that the cluster keeps while its resource is invalid.
+    StoredSpec,
 }
 
 /// A spec that has passed validation.

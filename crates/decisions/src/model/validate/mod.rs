@@ -9,6 +9,7 @@ mod capacity;
 pub mod changes;
 pub mod facts;
 pub mod findings;
+mod later_rules;
 pub mod listeners;
 mod maintenance;
 pub mod metadata;
@@ -17,7 +18,6 @@ mod pools;
 pub mod security;
 mod tiered_storage;
 mod unsupported_fields;
-pub mod warnings;
 pub mod workers;
 
 mod disks;
@@ -31,15 +31,14 @@ use super::{ClientListener, Cluster, ClusterNames, KafkaVersion, MaintenancePoli
 use crate::model::version::default_image;
 pub use annotations::{throttle, without_invalid_requests};
 pub use availability::empty_zones;
-pub use changes::ratcheting::tolerated;
-use facts::ValidationFacts;
+use facts::{Subject, ValidationFacts};
 use findings::Findings;
 use kube::ResourceExt;
 pub use names::kubernetes_names::is_dns_label;
 pub use pods::image::is_reference;
 use productionkafka_api::ProductionKafka;
 use std::collections::BTreeMap;
-pub use warnings::warnings;
+pub use tiered_storage::warnings;
 
 /// Returns the validated cluster, or everything that is wrong with the resource.
 pub fn validate(resource: &ProductionKafka, facts: &ValidationFacts) -> Result<Cluster, Findings> {
@@ -79,7 +78,10 @@ pub fn validate(resource: &ProductionKafka, facts: &ValidationFacts) -> Result<C
     pools::node_ids::check(&object_names, &pools, facts, &mut findings);
     changes::check(&pools, &object_names, facts, &mut findings);
     changes::restored::check(&pools, &object_names, facts, &mut findings);
-    changes::ratcheting::check(spec, version, facts, &mut findings);
+    changes::removed_retention::check(spec, facts, &mut findings);
+    if facts.subject == Subject::Resource {
+        later_rules::check(spec, version, &mut findings);
+    }
 
     let (Some(version), Some(security), Some(upgrade)) = (version, security, upgrade) else {
         return Err(findings);

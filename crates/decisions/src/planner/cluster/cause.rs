@@ -8,7 +8,7 @@ use strum::{EnumIter, EnumMessage, EnumString, IntoStaticStr};
 /// Why a cluster isn't settled, the most urgent first. Each description has two lines: what it means, and what to do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, EnumIter, EnumMessage, EnumString, IntoStaticStr)]
 pub enum Cause {
-    /// The operator applies nothing of this spec, and keeps the last valid one.
+    /// The operator keeps the last valid values of the invalid fields, and applies the rest.
     /// Correct the fields that the message names.
     InvalidSpec,
     /// A Secret that the resource names doesn't exist yet. After 5 minutes, this is `InvalidSpec`.

@@ -9,7 +9,7 @@ use crate::error::{ReconcileError, in_kafka};
 use futures::future::join_all;
 use jiff::{SignedDuration, Timestamp};
 use productionkafka_decisions::model::principals::EVERYONE;
-use productionkafka_decisions::model::tiered_storage::{METADATA_TOPIC, RETENTION_SETTINGS};
+use productionkafka_decisions::model::tiered_storage::METADATA_TOPIC;
 use productionkafka_decisions::model::time::age::is_recent;
 use productionkafka_decisions::planner::cluster::input::ClusterInput;
 use productionkafka_decisions::planner::cluster::snapshot::live::RemoteReadCheck;
@@ -17,9 +17,7 @@ use productionkafka_decisions::planner::cluster::snapshot::tiered_storage::{
     BrokerTiering, MetadataTopic, TieredStorageSnapshot,
 };
 use productionkafka_kafka_client::tiered_storage::tiered_topics::{RemoteRead, TieredTopics};
-use productionkafka_kafka_client::{
-    ConfigEntry, ConfigQuery, ConfigResource, ConfigSource, KafkaAdmin, KafkaError, PartitionState, PartitionsView,
-};
+use productionkafka_kafka_client::{ConfigResource, KafkaAdmin, KafkaError, PartitionState, PartitionsView};
 use productionkafka_runtime::scrape::ReadingQueue;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -59,15 +57,6 @@ impl TieredStorageCache {
         let topics =
             topics.inspect_err(|error| tracing::warn!(error = error.explain(), "can't find the tiered topics"));
         self.snapshot.topics = topics.ok().map(Arc::new);
-
-        if let Some(topics) = &self.snapshot.topics {
-            let inheriting = inheriting_topics(admin, topics).await;
-            self.snapshot.inheriting = inheriting
-                .inspect_err(|error| {
-                    tracing::warn!(error = error.explain(), "can't read the retention of tiered topics");
-                })
-                .ok();
-        }
 
         if view
             .partitions
@@ -130,39 +119,6 @@ impl TieredStorageCache {
 pub async fn tiered_topics(admin: &dyn KafkaAdmin, view: &PartitionsView) -> Result<TieredTopics, KafkaError> {
     let names: BTreeSet<&String> = view.partitions.iter().map(|partition| &partition.topic).collect();
     admin.tiered_topics(names.into_iter().cloned().collect()).await
-}
-
-/// For each retention setting of the brokers, the first of these topics that has no value of its own.
-async fn inheriting_topics(
-    admin: &dyn KafkaAdmin,
-    topics: &TieredTopics,
-) -> Result<BTreeMap<String, String>, KafkaError> {
-    let mut inheriting = BTreeMap::new();
-    if topics.is_empty() {
-        return Ok(inheriting);
-    }
-
-    let query = ConfigQuery {
-        keys: Some(RETENTION_SETTINGS.map(|setting| setting.topic_key.to_owned()).into()),
-        synonyms: false,
-    };
-    let resources = topics.keys().cloned().map(ConfigResource::Topic).collect();
-    let described = admin.query_configs(resources, query).await?;
-
-    for setting in &RETENTION_SETTINGS {
-        let is_own =
-            |entry: &ConfigEntry| entry.name == setting.topic_key && entry.source == ConfigSource::DynamicTopic;
-        // A topic whose settings can't be read may inherit them.
-        let inherits = |topic: &&String| match described.get(&ConfigResource::Topic((*topic).clone())) {
-            Some(Ok(entries)) => !entries.iter().any(is_own),
-            _ => true,
-        };
-
-        if let Some(topic) = topics.keys().find(inherits) {
-            inheriting.insert(setting.broker_key.to_owned(), topic.clone());
-        }
-    }
-    Ok(inheriting)
 }
 
 /// Tries a read on each of these brokers now. A partition that one can't read is also tried on its other replicas.

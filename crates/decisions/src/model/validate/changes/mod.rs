@@ -1,7 +1,7 @@
-//! Changes to an existing cluster that would lose data or that the operator can't carry out. The whole spec is
-//! rejected before anything changes.
+//! Changes to an existing cluster that would lose data or that the operator can't carry out. They are rejected
+//! before anything changes.
 
-pub mod ratcheting;
+pub(super) mod removed_retention;
 pub(super) mod restored;
 pub(super) mod upgrade;
 

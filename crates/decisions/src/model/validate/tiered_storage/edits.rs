@@ -2,12 +2,10 @@
 
 use super::paths::{PATH, setting_path};
 use crate::model::state::observed_state::{TieredStorageState, UploadedSegments};
-use crate::model::tiered_storage::RETENTION_SETTINGS;
 use crate::model::tiered_storage::aiven_plugin::KEY_PAIRS;
 use crate::model::validate::facts::ValidationFacts;
 use crate::model::validate::findings::Findings;
-use crate::model::validate::settings::broker_config;
-use productionkafka_api::{ProductionKafkaSpec, TieredStorage};
+use productionkafka_api::TieredStorage;
 use std::collections::BTreeSet;
 
 /// Ends of the keys that say where and how a plugin stores its objects.
@@ -48,7 +46,7 @@ pub(super) fn check_location(storage: &TieredStorage, facts: &ValidationFacts, f
             findings.add(
                 setting_path(key),
                 format!(
-                    "has changed, which makes the uploaded segments unreadable: revert it, or if no segment needs the old \
+                    "has changed, which makes any uploaded segments unreadable: revert it, or if no segment needs the old \
                      value, add {key} to tieredStorage.allowedChanges (docs/tiered-storage.md)"
                 ),
             );
@@ -56,12 +54,13 @@ pub(super) fn check_location(storage: &TieredStorage, facts: &ValidationFacts, f
     }
 }
 
-/// The keys whose accepted value the uploaded segments depend on, and which the edit changes.
+/// The keys whose accepted value uploaded segments depend on, and which the edit changes.
 pub(super) fn risky_changes<'a>(storage: &'a TieredStorage, facts: &'a ValidationFacts) -> BTreeSet<&'a String> {
     let Some(before) = accepted(facts) else {
         return BTreeSet::new();
     };
-    if uploaded(facts) == UploadedSegments::Nothing {
+    // No observation can tell that the bucket is still empty at the last restart, so every cluster counts that may upload.
+    if state(facts).is_none() {
         return BTreeSet::new();
     }
 
@@ -91,40 +90,6 @@ pub(super) fn check_removal(facts: &ValidationFacts, findings: &mut Findings) {
                  tiering for each topic (docs/tiered-storage.md)"
             ),
         );
-    }
-}
-
-/// Kafka applies its default at once, and deletes the older segments from the bucket within a minute.
-pub(super) fn check_removed_retention(spec: &ProductionKafkaSpec, facts: &ValidationFacts, findings: &mut Findings) {
-    let Some(accepted) = &facts.accepted else { return };
-    let Some(tiered) = state(facts) else {
-        return;
-    };
-
-    // These have `log.retention.hours` and `log.retention.minutes` as `log.retention.ms`.
-    let before = broker_config::of_user(&accepted.spec, &mut Findings::default());
-    let after = broker_config::of_user(spec, &mut Findings::default());
-
-    for setting in &RETENTION_SETTINGS {
-        let key = setting.broker_key;
-        let is_removed = before.get(key).is_some_and(|value| (setting.keeps_more)(value)) && !after.contains_key(key);
-
-        // Until the operator has read the topics' settings, any tiered topic may inherit the value.
-        let topic = match &tiered.inheriting {
-            Some(inheriting) => inheriting.get(key),
-            None => tiered.topic.as_ref(),
-        };
-
-        if is_removed && let Some(topic) = topic {
-            findings.add(
-                format!("spec.tuning.config[{key}]"),
-                format!(
-                    "is missing, so Kafka's default of {} would delete records of the tiered topic {topic} in the \
-                     bucket: restore the line, write the value that you want, or first give each tiered topic its own {}",
-                    setting.default, setting.topic_key
-                ),
-            );
-        }
     }
 }
 

@@ -2,6 +2,7 @@
 
 mod edits;
 mod paths;
+mod plugin;
 mod settings;
 #[cfg(test)]
 mod tests;
@@ -16,14 +17,13 @@ use crate::model::tiered_storage::{CA_KEY, VOLUME_PREFIX};
 use paths::{PATH, setting_path};
 use productionkafka_api::ProductionKafkaSpec;
 use std::collections::BTreeMap;
-pub(crate) use warnings::tiered_storage_warnings;
+pub use warnings::warnings;
 
 pub fn check(spec: &ProductionKafkaSpec, facts: &ValidationFacts, findings: &mut Findings) {
     let Some(storage) = &spec.tiered_storage else {
         return edits::check_removal(facts, findings);
     };
 
-    edits::check_removed_retention(spec, facts, findings);
     edits::check_location(storage, facts, findings);
     settings::check_cache(storage, findings);
 
@@ -103,7 +103,7 @@ fn check_ca(name: &str, facts: &ValidationFacts, findings: &mut Findings) {
     }
 }
 
-/// Rules that version 0.3.0 didn't have, and that apply only to what an edit changes.
+/// The rules for tiered storage among [`super::later_rules`].
 pub(super) fn check_later_rules(spec: &ProductionKafkaSpec, findings: &mut Findings) {
     let Some(storage) = &spec.tiered_storage else { return };
 
@@ -118,4 +118,5 @@ pub(super) fn check_later_rules(spec: &ProductionKafkaSpec, findings: &mut Findi
             findings.add(setting_path(key), problem);
         }
     }
+    plugin::check(storage, findings);
 }

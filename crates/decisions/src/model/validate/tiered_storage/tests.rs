@@ -30,30 +30,33 @@ fn what_is_known_to_fail_gets_a_warning() {
         ("4.3.2", json!({"egress": []}), &["EgressMissing"]),
         (
             "4.3.2",
-            json!({"config": {"chunk.size": null}}),
-            &["PluginSettingMissing"],
-        ),
-        (
-            "4.3.2",
             json!({"metricsDomain": "aiven_kafka"}),
             &["PluginMetricsMissing"],
         ),
         ("4.3.2", json!({"metricsDomain": "aiven.kafka"}), &[]),
-        (
-            "4.3.2",
-            json!({"plugin": {"archives": [{"url": "https://example.com/a.tgz", "sha512": "00"}]}}),
-            &["PluginChecksumMissing"],
-        ),
-        (
-            "4.3.2",
-            json!({"config": {"fetch.chunk.cache.path": "/tmp"}}),
-            &["PluginCacheTooSmall"],
-        ),
     ] {
-        let warnings = tiered_storage_warnings(&spec(version, &more), &ValidationFacts::default());
+        let warnings = warnings(&spec(version, &more), &ValidationFacts::default());
 
         let reasons: Vec<&str> = warnings.iter().map(|warning| warning.reason).collect();
         assert_eq!(reasons, expected, "{version} {more}");
+    }
+}
+
+#[test]
+fn what_keeps_brokers_from_running_is_rejected() {
+    let placeholder = json!({"plugin": {"archives": [{"url": "https://example.com/a.tgz", "sha512": "00"}]}});
+
+    for (more, expected) in [
+        (json!({}), None),
+        (json!({"config": {"chunk.size": null}}), Some("has no default")),
+        (placeholder, Some("is a placeholder")),
+        (json!({"config": {"fetch.chunk.cache.path": "/tmp"}}), Some("evicts")),
+    ] {
+        let mut findings = Findings::default();
+        check_later_rules(&spec("4.3.2", &more), &mut findings);
+
+        assert_eq!(findings.0.is_empty(), expected.is_none(), "{more}");
+        assert!(findings.summary(500).contains(expected.unwrap_or_default()), "{more}");
     }
 }
 
@@ -84,7 +87,7 @@ fn upload_buffers_may_take_half_of_the_heap() {
         let mut spec = spec("4.3.2", &json!({"config": config}));
         spec.tuning.jvm.heap = heap.into();
 
-        let warnings = tiered_storage_warnings(&spec, &ValidationFacts::default());
+        let warnings = warnings(&spec, &ValidationFacts::default());
 
         assert_eq!(warnings.len(), expected, "{heap} {part_bytes:?}");
     }

@@ -14,7 +14,7 @@ use productionkafka_api::{ProductionKafkaSpec, TieredStorage};
 const UPLOAD_THREADS: &str = "remote.log.manager.copier.thread.pool.size";
 const DEFAULT_UPLOAD_THREADS: u64 = 10;
 
-pub(crate) fn tiered_storage_warnings(spec: &ProductionKafkaSpec, facts: &ValidationFacts) -> Vec<Warning> {
+pub fn warnings(spec: &ProductionKafkaSpec, facts: &ValidationFacts) -> Vec<Warning> {
     let Some(storage) = &spec.tiered_storage else {
         return Vec::new();
     };
@@ -23,12 +23,9 @@ pub(crate) fn tiered_storage_warnings(spec: &ProductionKafkaSpec, facts: &Valida
     let warnings = [
         warning("EgressMissing", blocked_download(spec, storage)),
         warning("PluginIncompatible", known_failure(spec, storage)),
-        warning("PluginCacheTooSmall", cache_in_tmp(storage)),
         warning("StorageChangeUntested", untested_edit(storage, facts)),
         warning("StorageChangeAllowed", leftover_permission(storage, facts)),
         warning("PluginHeapTooSmall", small_heap(spec, storage, facts)),
-        warning("PluginChecksumMissing", placeholder(storage)),
-        warning("PluginSettingMissing", missing_chunk_size(storage)),
         warning("PluginMetricsMissing", other_metrics_domain(storage)),
     ];
     warnings.into_iter().flatten().collect()
@@ -66,18 +63,6 @@ fn known_failure(spec: &ProductionKafkaSpec, storage: &TieredStorage) -> Option<
         format!(
             "{}: stops the uploads of Aiven's plugin 1.1.1 on Kafka {kafka}, without an error: remove it",
             setting_path(aiven_plugin::COMPRESSION_HEURISTIC)
-        )
-    })
-}
-
-fn cache_in_tmp(storage: &TieredStorage) -> Option<String> {
-    let path = storage.config.get(aiven_plugin::CACHE_PATH)?;
-
-    std::path::Path::new(path.trim()).starts_with("/tmp").then(|| {
-        format!(
-            "{}: Kubernetes evicts a broker with more than 256Mi in /tmp: set tieredStorage.cacheSize, and write \
-             /var/lib/kafka/plugin-cache",
-            setting_path(aiven_plugin::CACHE_PATH)
         )
     })
 }
@@ -135,24 +120,6 @@ fn small_heap(spec: &ProductionKafkaSpec, storage: &TieredStorage, facts: &Valid
          brokers: give it more memory, or lower {UPLOAD_THREADS} in tuning.config",
         pool.name, pool.heap_mib
     ))
-}
-
-fn placeholder(storage: &TieredStorage) -> Option<String> {
-    let mut archives = storage.plugin.archives.iter();
-    let index = archives.position(|archive| archive.sha512.bytes().all(|digit| digit == b'0'))?;
-
-    Some(format!(
-        "{PATH}.plugin.archives[{index}].sha512: is a placeholder, so the brokers won't start: write the archive's checksum"
-    ))
-}
-
-fn missing_chunk_size(storage: &TieredStorage) -> Option<String> {
-    (storage.class_name == aiven_plugin::CLASS && !storage.config.contains_key(aiven_plugin::CHUNK_SIZE)).then(|| {
-        format!(
-            "{}: is missing, and Aiven's plugin has no default: write 4194304",
-            setting_path(aiven_plugin::CHUNK_SIZE)
-        )
-    })
 }
 
 fn other_metrics_domain(storage: &TieredStorage) -> Option<String> {

@@ -19,8 +19,6 @@ const CHECKS_WITH_FETCH_ERRORS_TO_REPORT: u8 = 3;
 pub struct TieredStorageSnapshot {
     /// `None` if they aren't known.
     pub topics: Option<Arc<TieredTopics>>,
-    /// By the key of a broker's retention setting, the first of `topics` that inherits it. `None` if that isn't known.
-    pub inheriting: Option<BTreeMap<String, String>>,
     /// Present in the reconciliation that has read it, if the topic exists.
     pub metadata_topic: Option<MetadataTopic>,
     /// The ready brokers.

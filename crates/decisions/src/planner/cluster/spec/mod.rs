@@ -1,9 +1,12 @@
-//! The spec that a cluster runs with: the resource's own if it's valid, otherwise the last valid one. An accepted spec
-//! isn't rejected later because its environment has changed, but it is if it would lose data.
+//! The spec that a cluster runs with: the resource's own if it's valid, otherwise the last valid one with the valid parts
+//! of the edit. An accepted spec isn't rejected later because its environment has changed, but it is if it would lose data.
+
+pub mod parts;
 
 use super::cause::{Cause, Notice};
 use super::deletion_protection::is_deletion_blocked;
 use crate::model::time::age::is_recent;
+use crate::model::validate::facts::Subject;
 use crate::model::{Cluster, Findings, ValidationFacts, Zones};
 use jiff::Timestamp;
 use productionkafka_api::{EncryptionRequirement, NodePool, ProductionKafka};
@@ -35,7 +38,7 @@ pub struct RejectedSpec {
 
 impl RejectedSpec {
     /// Whether only objects are missing that others may still create, so that nobody has to correct the resource yet.
-    fn is_waiting(&self, now: jiff::Timestamp) -> bool {
+    pub fn is_waiting(&self, now: jiff::Timestamp) -> bool {
         self.findings.are_awaited() && is_recent(self.since, AWAIT_TIMEOUT, now)
     }
 }
@@ -48,7 +51,13 @@ pub fn notices(resource: &ProductionKafka, rejected: Option<&RejectedSpec>, now:
         && Some(refused.generation) == resource.metadata.generation
     {
         let running = refused.instead.as_ref().map(|instead| instead.cluster.generation);
-        let running = running.map(|generation| format!("; the cluster keeps running with generation {generation}"));
+        let running = running.map(|generation| {
+            if generation == refused.generation {
+                "; the cluster keeps running with the last valid values of these fields".to_owned()
+            } else {
+                format!("; the cluster keeps running with generation {generation}")
+            }
+        });
         let cause = if refused.is_waiting(now) {
             Cause::Waiting
         } else {
@@ -89,6 +98,7 @@ pub fn as_accepted(accepted: &ProductionKafka, facts: ValidationFacts) -> (Produ
         node_address_types: None,
         protects: true,
         allows_exceptions: true,
+        subject: Subject::StoredSpec,
         zones: Some(zones.into_iter().collect()),
         ..facts
     };

@@ -11,6 +11,7 @@ pub mod volumes_in_use;
 use super::listeners::files;
 use super::snapshot::objects::Undecided;
 use crate::model::listeners::listener_changes::ListenerRecords;
+use crate::model::settings::retention;
 use crate::model::validate::facts::Claim;
 use crate::model::{Cluster, ClusterState, Zones};
 use crate::planner::cluster::snapshot::objects::{KubernetesView, ObjectReads};
@@ -23,11 +24,13 @@ pub struct StatePlan {
     pub notes: Vec<String>,
 }
 
-/// Assigns zones to new nodes, follows the listeners of the spec, and marks the nodes that the spec no longer has.
+/// Assigns zones to new nodes, follows the listeners and the retention of the spec, and marks the nodes that the spec
+/// no longer has.
 pub fn with_nodes(view: KubernetesView<'_>, zones: &Zones) -> ClusterState {
     let cluster = view.cluster;
     let mut state = view.state.clone();
     zones.assign(&mut state, &cluster.pools);
+    state.observed.long_retention = retention::beyond_defaults(&cluster.config);
 
     // A StatefulSet that the watch doesn't have yet triggers another reconciliation.
     let sets = view.watched.of_kind(ObjectKind::StatefulSet);

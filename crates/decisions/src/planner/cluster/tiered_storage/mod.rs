@@ -41,7 +41,6 @@ fn next_state(input: &ClusterInput) -> Option<TieredStorageState> {
     match &input.snapshot.tiered_storage.topics {
         Some(topics) if is_in_force => Some(TieredStorageState {
             topic: topics.keys().next().cloned(),
-            inheriting: input.snapshot.tiered_storage.inheriting.clone(),
             uploaded: if topics.is_empty() {
                 Some(UploadedSegments::Nothing)
             } else {

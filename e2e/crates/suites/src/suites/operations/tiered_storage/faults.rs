@@ -63,7 +63,7 @@ pub fn wrong_plugin(cluster: &TieredCluster<'_>) -> Result<()> {
         ("NoSuchManager", json!({"tieredStorage/className": "NoSuchManager"})),
         (
             "sha512",
-            json!({"tieredStorage/plugin/archives/0/sha512": "0".repeat(128)}),
+            json!({"tieredStorage/plugin/archives/0/sha512": "1".repeat(128)}),
         ),
     ] {
         let correction = json!({"tieredStorage": cluster.storage.spec(CLUSTER)});
@@ -84,7 +84,7 @@ pub fn harmful_edits(cluster: &TieredCluster<'_>) -> Result<()> {
     for (edit, message) in [
         (
             json!({"tieredStorage": cluster.storage.spec("other")}),
-            "makes the uploaded segments unreadable",
+            "makes any uploaded segments unreadable",
         ),
         (
             json!({"tieredStorage/config/fetch.chunk.cache.path": "/var/lib/kafka/data-0"}),

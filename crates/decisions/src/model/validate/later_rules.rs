@@ -1,57 +1,29 @@
-//! Rules that earlier releases of the operator didn't have. A spec that was accepted without them stays valid, so they
-//! apply only to what an edit changes.
+//! Rules that a spec may break although it was accepted and stored, because they came later. They apply to every resource.
+//! Only the stored spec is exempt, or the operator would stop managing such a cluster instead of reporting it.
 
 use crate::model::settings::{broker_keys, setting_bounds};
-use crate::model::validate::facts::ValidationFacts;
-use crate::model::validate::findings::{Finding, Findings};
+use crate::model::validate::findings::Findings;
 use crate::model::validate::pods::{image, objects, sizes};
 use crate::model::validate::settings::{broker_config, classes, jvm};
 use crate::model::validate::tiered_storage;
 use crate::model::{KafkaVersion, quantities};
 use productionkafka_api::{ProductionKafkaSpec, Workload};
 
-/// Reports violations that weren't in the last accepted spec.
-pub fn check(
-    spec: &ProductionKafkaSpec,
-    version: Option<KafkaVersion>,
-    facts: &ValidationFacts,
-    findings: &mut Findings,
-) {
-    let before = accepted(facts, version);
-    let new = ratcheted_violations(spec, version).0.into_iter();
-    findings.0.extend(new.filter(|finding| !before.0.contains(finding)));
-}
-
-/// Violations that were already in the last accepted spec. They don't make the resource invalid.
-pub fn tolerated(spec: &ProductionKafkaSpec, facts: &ValidationFacts) -> Vec<Finding> {
-    let version = KafkaVersion::parse(&spec.version);
-    let before = accepted(facts, version);
-    let now = ratcheted_violations(spec, version).0.into_iter();
-    now.filter(|finding| before.0.contains(finding)).collect()
-}
-
-fn accepted(facts: &ValidationFacts, version: Option<KafkaVersion>) -> Findings {
-    let accepted = facts.accepted.as_ref();
-    accepted
-        .map(|accepted| ratcheted_violations(&accepted.spec, version))
-        .unwrap_or_default()
-}
-
-fn ratcheted_violations(spec: &ProductionKafkaSpec, version: Option<KafkaVersion>) -> Findings {
-    let mut findings = Findings::default();
-    image::check(spec.image.as_deref(), &mut findings);
+pub fn check(spec: &ProductionKafkaSpec, version: Option<KafkaVersion>, findings: &mut Findings) {
+    image::check(spec.image.as_deref(), findings);
     for pool in &spec.node_pools {
-        objects::pool(pool, &mut findings);
-        sizes::pool(pool, &mut findings);
+        objects::pool(pool, findings);
+        sizes::pool(pool, findings);
+        sizes::local_storage(pool, spec.tiered_storage.as_ref(), findings);
     }
     for listener in &spec.listeners {
-        objects::listener(listener, &mut findings);
+        objects::listener(listener, findings);
     }
-    objects::monitoring(&spec.monitoring, &mut findings);
-    tiered_storage::check_later_rules(spec, &mut findings);
+    objects::monitoring(&spec.monitoring, findings);
+    tiered_storage::check_later_rules(spec, findings);
 
     if let Some(version) = version {
-        settings(spec, version, &mut findings);
+        settings(spec, version, findings);
     }
     if spec.capacity.workload.as_ref().is_some_and(is_beyond_counting) {
         findings.add(
@@ -61,7 +33,7 @@ fn ratcheted_violations(spec: &ProductionKafkaSpec, version: Option<KafkaVersion
     }
 
     for option in &spec.tuning.jvm.options {
-        self::option(option, &mut findings);
+        self::option(option, findings);
     }
 
     let reauthentication = spec.tuning.config.get("connections.max.reauth.ms");
@@ -71,8 +43,6 @@ fn ratcheted_violations(spec: &ProductionKafkaSpec, version: Option<KafkaVersion
             "keeps users connected whose password was taken away: write milliseconds up to a day, such as 3600000",
         );
     }
-
-    findings
 }
 
 /// Checks keys and values against Kafka's own definitions. Settings that users may never change are reported by
