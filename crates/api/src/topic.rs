@@ -59,8 +59,8 @@ pub struct KafkaTopicSpec {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 7))]
     pub replication_factor: Option<i32>,
-    /// Settings of the topic. If you remove one, the cluster's default applies again. Settings that were never listed here stay
-    /// as they are. Numbers and booleans need no quotes.
+    /// Settings of the topic. If you remove one, the cluster's default applies again, unless that keeps fewer records.
+    /// Settings that were never listed here stay as they are. Numbers and booleans need no quotes.
     #[serde(
         default,
         deserialize_with = "settings::deserialize",

@@ -83,6 +83,14 @@ pub enum ConfigOp {
     },
 }
 
+impl ConfigOp {
+    pub fn name(&self) -> &str {
+        match self {
+            Self::Set { name, .. } | Self::Delete { name } => name,
+        }
+    }
+}
+
 /// The changes of one resource.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ConfigChange {

@@ -3,7 +3,8 @@
 use crate::controller::dry_run::SettingChange;
 use productionkafka_api::{DeletionPolicy, KafkaTopic, KafkaUser};
 use productionkafka_decisions::model::settings::config_values::is_same;
-use productionkafka_decisions::planner::topics::{self, topic_tiering};
+use productionkafka_decisions::planner::topics::config_edit::TopicSettings;
+use productionkafka_decisions::planner::topics::{self, topic_config};
 use productionkafka_decisions::planner::users::acl::bindings::{bindings, lines};
 use productionkafka_decisions::planner::users::credentials::credentials_input::rotation_request;
 use productionkafka_decisions::planner::users::foreign_access::was_applied;
@@ -156,12 +157,14 @@ pub fn of_topic(live: &KafkaTopic, wanted: &KafkaTopic, brokers: &Config) -> Res
         ));
     }
 
-    if let Some(rejection) = tiering_rejection(live, &new.config) {
-        change.findings.push(rejection);
-        return change;
-    }
+    let held = held_settings(live, &new.config, brokers);
+    change.findings.extend(held.reason);
+    let is_held = |difference: &Difference| {
+        let key = difference.field.strip_prefix("config.");
+        key.is_some_and(|key| held.keys.contains(key))
+    };
 
-    for difference in differences {
+    for difference in differences.into_iter().filter(|difference| !is_held(difference)) {
         let harm = match difference.field.as_str() {
             "partitions" if new.partitions > old.partitions => {
                 Some("Kafka can't remove partitions, and keys go to other partitions than before")
@@ -177,16 +180,33 @@ pub fn of_topic(live: &KafkaTopic, wanted: &KafkaTopic, brokers: &Config) -> Res
     change
 }
 
-/// Why the operator wouldn't apply these settings to a tiered topic.
-fn tiering_rejection(live: &KafkaTopic, wanted: &Config) -> Option<String> {
-    let status = live.status.as_ref()?;
-    let applied: BTreeSet<String> = status.applied_config.iter().cloned().collect();
+/// The edits of settings that the operator wouldn't make.
+struct HeldSettings {
+    keys: BTreeSet<String>,
+    reason: Option<String>,
+}
+
+fn held_settings(live: &KafkaTopic, wanted: &Config, brokers: &Config) -> HeldSettings {
+    let status = live.status.clone().unwrap_or_default();
+    let applied: BTreeSet<String> = status.applied_config.into_iter().collect();
     let mut current = live.spec.config.clone();
     current.retain(|name, _| applied.contains(name));
-    current.extend(status.other_config.clone());
+    current.extend(status.other_config);
 
-    let rejection = topic_tiering::edit_rejection(wanted, &current, &applied)?;
-    Some(rejection.message().to_owned())
+    let settings = TopicSettings {
+        wanted,
+        current: &current,
+        applied: &applied,
+        inherited: Some(brokers),
+    };
+    let edit = settings.edit(None);
+    let all = topic_config::topic_edits(wanted, &current, &applied);
+    let held = all.iter().filter(|op| !edit.ops.contains(op));
+
+    HeldSettings {
+        keys: held.map(|op| op.name().to_owned()).collect(),
+        reason: edit.held.as_ref().map(|state| state.message().to_owned()),
+    }
 }
 
 /// What a setting of the cluster takes away from the topics that inherit it.
@@ -342,7 +362,7 @@ mod tests {
         live.status.as_mut().unwrap().applied_config = live.spec.config.keys().cloned().collect();
 
         for (config, expected) in [
-            ("remote.storage.enable: true", "could delete records"),
+            ("remote.storage.enable: true", "would delete older records"),
             ("retention.ms: -1", "deletes all records"),
             (
                 &format!("{stopped}, local.retention.ms: 1"),

@@ -11,16 +11,18 @@ use crate::k8s::resource_cache::Completeness;
 use productionkafka_api::{KafkaTopic, RestorePhase, TeamResource};
 use productionkafka_decisions::model::KafkaVersion;
 use productionkafka_decisions::model::settings::broker_keys;
+use productionkafka_decisions::model::settings::config_values::is_same;
+use productionkafka_decisions::model::settings::retention::RetentionSetting;
 use productionkafka_decisions::model::time::backoff::{backoff, is_waiting};
 use productionkafka_decisions::planner::ready_state::{self, ReadyState};
 use productionkafka_decisions::planner::reasons::TopicReason;
-use productionkafka_decisions::planner::topics::{self, ExistingTopic, Owners, Step, topic_tiering};
+use productionkafka_decisions::planner::topics::{self, ExistingTopic, Owners, Step, TopicChange, topic_tiering};
 use productionkafka_kafka_client::admin::KafkaAdmin;
 use productionkafka_kafka_client::configs::{ConfigChange, ConfigOp, ConfigResource};
 use productionkafka_kafka_client::errors::{BrokerError, ErrorCode};
 use productionkafka_kafka_client::views::{NewPartitions, NewTopic};
 use productionkafka_transfer::backup::settings::UNFINISHED_MARKER;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -33,6 +35,8 @@ pub struct Steps {
     create: Vec<NewTopic>,
     partitions: Vec<NewPartitions>,
     configure: Vec<ConfigChange>,
+    /// The edits that are sent one by one if Kafka rejects all of a topic's together, by the topic's name.
+    harmless: HashMap<String, Vec<ConfigOp>>,
     /// The resource of each topic, by the topic's name in Kafka.
     of: HashMap<String, Arc<KafkaTopic>>,
 }
@@ -71,15 +75,35 @@ impl Outcome {
 }
 
 impl Steps {
+    fn add_change(&mut self, name: String, change: TopicChange) {
+        self.partitions.extend(change.partitions);
+        if change.settings.len() > 1 {
+            self.harmless.insert(name.clone(), change.harmless_settings);
+        }
+        if !change.settings.is_empty() {
+            self.configure.push(ConfigChange {
+                resource: ConfigResource::Topic(name),
+                ops: change.settings,
+            });
+        }
+    }
+
     /// Sends the changes to Kafka.
     pub async fn carry_out(mut self, admin: &dyn KafkaAdmin) -> ChangeResults {
         let of = std::mem::take(&mut self.of);
         let mut outcomes = Vec::new();
         let problem = self.send_to_kafka(admin, &mut outcomes).await.err();
+
+        // A topic can have several outcomes, and its status reports the last one.
+        outcomes.sort_by_key(|outcome| outcome.result.is_err());
         ChangeResults { of, outcomes, problem }
     }
 
-    async fn send_to_kafka(self, admin: &dyn KafkaAdmin, outcomes: &mut Vec<Outcome>) -> Result<(), ReconcileError> {
+    async fn send_to_kafka(
+        mut self,
+        admin: &dyn KafkaAdmin,
+        outcomes: &mut Vec<Outcome>,
+    ) -> Result<(), ReconcileError> {
         if !self.create.is_empty() {
             let mut edits: HashMap<String, Vec<ConfigOp>> = self.create.iter().map(settings).collect();
             let created = admin.create_topics(self.create, false).await;
@@ -115,20 +139,70 @@ impl Steps {
             }
         }
 
-        if !self.configure.is_empty() {
-            let changed = admin.incremental_alter_configs(self.configure.clone(), false).await;
-            let mut changed = changed.map_err(in_kafka("configure topics"))?;
-            for ConfigChange { resource, ops } in self.configure {
-                let result = changed.remove(&resource).unwrap_or(Ok(()));
-                if let ConfigResource::Topic(name) = resource {
-                    let outcome = Outcome::new(name, result, "configure topic", TopicReason::Configuring);
-                    outcomes.push(Outcome { edits: ops, ..outcome });
-                }
+        let mut one_by_one = Vec::new();
+        for outcome in configure(admin, self.configure).await? {
+            if outcome.result.is_err() {
+                one_by_one.extend(self.harmless.remove_entry(&outcome.name));
             }
+            outcomes.push(outcome);
         }
 
-        Ok(())
+        loop {
+            let next_edit = |(name, ops): &mut (String, Vec<ConfigOp>)| {
+                Some(ConfigChange {
+                    resource: ConfigResource::Topic(name.clone()),
+                    ops: vec![ops.pop()?],
+                })
+            };
+            let changes: Vec<ConfigChange> = one_by_one.iter_mut().filter_map(next_edit).collect();
+            if changes.is_empty() {
+                return Ok(());
+            }
+
+            // The rejection of the whole is reported.
+            let results = configure(admin, changes).await?;
+            outcomes.extend(results.into_iter().filter(|outcome| outcome.result.is_ok()));
+        }
     }
+}
+
+async fn configure(admin: &dyn KafkaAdmin, changes: Vec<ConfigChange>) -> Result<Vec<Outcome>, ReconcileError> {
+    if changes.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    let answer = admin.incremental_alter_configs(changes.clone(), false).await;
+    let mut results = answer.map_err(in_kafka("configure topics"))?;
+
+    let mut outcomes = Vec::new();
+    for ConfigChange { resource, ops } in changes {
+        let result = results.remove(&resource).unwrap_or(Ok(()));
+        if let ConfigResource::Topic(name) = resource {
+            let outcome = Outcome::new(name, result, "configure topic", TopicReason::Configuring);
+            outcomes.push(Outcome { edits: ops, ..outcome });
+        }
+    }
+    Ok(outcomes)
+}
+
+/// The topics whose resource sets or removes a setting for retention.
+pub(crate) fn with_other_retention(reconciliation: &Reconciliation<'_>) -> Vec<String> {
+    let cache = &reconciliation.cache;
+    let has_edit = |topic: &KafkaTopic, current: &BTreeMap<String, String>| {
+        RetentionSetting::topic_keys().any(|key| match (topic.spec.config.get(key), current.get(key)) {
+            (Some(wanted), Some(value)) => !is_same(wanted, value),
+            (Some(_), None) => true,
+            (None, Some(_)) => cache.applied(topic).config.contains(key),
+            (None, None) => false,
+        })
+    };
+
+    let edited = reconciliation.staying.iter().filter_map(|topic| {
+        let name = topics::name_of(topic);
+        let current = cache.snapshot.topics.get(&name)?.config.as_ref()?;
+        has_edit(topic, current).then_some(name)
+    });
+    Vec::from_iter(edited.collect::<BTreeSet<String>>())
 }
 
 /// Whether the resource is new, its topic isn't, and a resource that can't be read may manage that topic.
@@ -189,8 +263,7 @@ pub(crate) fn steps(
             // The topic would stay behind if the resource were deleted before it has its finalizer.
             Some(Step::Create(_)) if !reconciliation.is_held(&topic) => continue,
             Some(Step::Create(new)) => steps.create.push(new),
-            Some(Step::AddPartitions(more)) => steps.partitions.push(more),
-            Some(Step::Configure(change)) => steps.configure.push(change),
+            Some(Step::Change(change)) => steps.add_change(topics::name_of(&topic), change),
         }
         steps.of.insert(topics::name_of(&topic), topic);
     }
@@ -219,7 +292,7 @@ fn next_step(
         return None;
     }
 
-    if let Some(refusal) = topics::rejection(topic, &handle.cluster, owners) {
+    if let Some(refusal) = topics::ownership_rejection(topic, owners) {
         return Some(Step::Report(refusal));
     }
 
@@ -256,12 +329,15 @@ fn next_step(
     }
 
     let current = found.and_then(|found| found.config.as_ref());
-    if let Some(missing) = topic_tiering::missing_storage(&topic.spec.config, current, &handle.cluster, &handle.state) {
-        return Some(Step::Report(missing));
-    }
-
+    let missing_storage = topic_tiering::missing_storage(&topic.spec.config, current, &handle.cluster, &handle.state);
     let applied = reconciliation.cache.applied(topic).config;
-    Some(topics::next_step(topic, &handle.cluster, found, &applied))
+    Some(topics::next_step(
+        topic,
+        &handle.cluster,
+        found,
+        &applied,
+        missing_storage,
+    ))
 }
 
 /// The name of the restore that has given the topic its temporary settings, unless that has ended or was deleted.
@@ -288,11 +364,23 @@ pub(crate) fn note_changes(
     taken: ChangeResults,
     version: KafkaVersion,
 ) -> Result<BTreeMap<String, ReadyState>, ReconcileError> {
+    let was_asked = |topic: &&Arc<KafkaTopic>| reconciliation.cache.of(topic).asked;
+    let repeated: BTreeSet<String> = taken
+        .of
+        .values()
+        .filter(was_asked)
+        .map(|topic| topic.full_name())
+        .collect();
+
     let mut ready_states = BTreeMap::new();
     for outcome in taken.outcomes {
-        if let Some(topic) = taken.of.get(&outcome.name)
-            && let Some(ready_state) = note_outcome(reconciliation, topic, outcome, version)
-        {
+        let Some(topic) = taken.of.get(&outcome.name) else {
+            continue;
+        };
+
+        // An accepted change is reported when Kafka shows it, and earlier only if it had to be sent again.
+        let ready_state = note_outcome(reconciliation, topic, outcome, version);
+        if ready_state.is_refused() || repeated.contains(&topic.full_name()) {
             ready_states.insert(topic.full_name(), ready_state);
         }
     }
@@ -300,14 +388,13 @@ pub(crate) fn note_changes(
     taken.problem.map_or(Ok(ready_states), Err)
 }
 
-/// Remembers the result of one change. An accepted change is reported when Kafka shows it. It's reported earlier
-/// only if it had to be sent again.
+/// Remembers the result of one change.
 fn note_outcome(
     reconciliation: &mut Reconciliation<'_>,
     topic: &KafkaTopic,
     outcome: Outcome,
     version: KafkaVersion,
-) -> Option<ReadyState> {
+) -> ReadyState {
     let Outcome { name, what, doing, .. } = outcome;
     let Err(error) = outcome.result else {
         let mut applied = reconciliation.cache.applied(topic);
@@ -325,10 +412,8 @@ fn note_outcome(
             cached.created = Some(now);
         }
         cached.refused = None;
-
-        let was_sent_before = std::mem::replace(&mut cached.asked, true);
-        return was_sent_before
-            .then(|| ReadyState::waiting(doing, "Kafka has accepted it; waiting until brokers report it"));
+        cached.asked = true;
+        return ReadyState::waiting(doing, "Kafka has accepted it; waiting until brokers report it");
     };
 
     let problem = match invalid_setting(topic, version) {
@@ -351,7 +436,7 @@ fn note_outcome(
         retry: now.checked_add(wait).unwrap_or(now),
     });
 
-    Some(ReadyState::refused(TopicReason::KafkaRefused, &problem))
+    ReadyState::refused(TopicReason::KafkaRefused, &problem)
 }
 
 /// What `validate` says about the first wrong setting. Kafka's own message suggests no other name.

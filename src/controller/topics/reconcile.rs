@@ -104,6 +104,10 @@ async fn run_steps(reconciliation: &mut Reconciliation<'_>) -> Result<(), Reconc
     reconciliation.cache.pending = false;
     deletion::delete_topics(reconciliation, handle).await?;
 
+    let edited = execute::with_other_retention(reconciliation);
+    let snapshot = &mut reconciliation.cache.snapshot;
+    snapshot.read_retention(handle.admin.as_ref(), edited).await?;
+
     let mut ready_states: BTreeMap<String, ReadyState> = BTreeMap::new();
     let steps = execute::steps(reconciliation, handle, &owners, learnt, &mut ready_states)?;
     let statuses = status::changed_statuses(reconciliation, ready_states);

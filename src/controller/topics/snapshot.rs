@@ -9,10 +9,11 @@ use crate::k8s::resource_cache::Completeness;
 use jiff::Timestamp;
 use productionkafka_api::KafkaTopic;
 use productionkafka_decisions::model::Cluster;
+use productionkafka_decisions::model::settings::retention::RetentionSetting;
 use productionkafka_decisions::planner::cluster::snapshot::kafka::KafkaSnapshot;
 use productionkafka_decisions::planner::topics::{self, ExistingTopic};
 use productionkafka_kafka_client::admin::KafkaAdmin;
-use productionkafka_kafka_client::configs::{ConfigEntry, ConfigResource, ConfigSource};
+use productionkafka_kafka_client::configs::{ConfigEntry, ConfigQuery, ConfigResource, ConfigSource};
 use productionkafka_kafka_client::views::PartitionState;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -101,6 +102,36 @@ impl TopicsSnapshot {
         Ok(learnt)
     }
 
+    /// Reads what these topics keep, and what they would inherit. A deletion can't be undone, so it must not be decided by an
+    /// earlier observation.
+    pub async fn read_retention(&mut self, admin: &dyn KafkaAdmin, names: Vec<String>) -> Result<(), ReconcileError> {
+        for found in self.topics.values_mut() {
+            found.inherited = None;
+        }
+        if names.is_empty() {
+            return Ok(());
+        }
+
+        let query = ConfigQuery {
+            keys: Some(RetentionSetting::topic_keys().map(str::to_owned).collect()),
+            synonyms: true,
+        };
+        let resources = names.into_iter().map(ConfigResource::Topic).collect();
+        let described = admin.query_configs(resources, query).await;
+
+        for (resource, entries) in described.map_err(in_kafka("read the topics' retention"))? {
+            if let (ConfigResource::Topic(name), Ok(entries)) = (resource, entries)
+                && let Some(found) = self.topics.get_mut(&name)
+                && let Some(config) = &mut found.config
+            {
+                found.inherited = Some(broker_settings(&entries));
+                config.retain(|key, _| RetentionSetting::of_topic_key(key).is_none());
+                config.extend(topic_settings(entries));
+            }
+        }
+        Ok(())
+    }
+
     /// Replaces everything except the known configurations.
     pub fn take_in<'a>(&mut self, partitions: impl IntoIterator<Item = &'a PartitionState>, at: Timestamp) {
         let mut before = std::mem::take(&mut self.topics);
@@ -139,6 +170,18 @@ fn topic_settings(entries: Vec<ConfigEntry>) -> BTreeMap<String, String> {
         .collect()
 }
 
+/// The brokers' values behind these settings of a topic. Kafka lists the one with the highest precedence first.
+fn broker_settings(entries: &[ConfigEntry]) -> BTreeMap<String, String> {
+    let inherited = |entry: &ConfigEntry| {
+        let mut of_brokers = entry
+            .synonyms
+            .iter()
+            .filter(|synonym| synonym.source != ConfigSource::DynamicTopic);
+        of_brokers.find_map(|synonym| Some((synonym.name.clone(), synonym.value.clone()?)))
+    };
+    entries.iter().filter_map(inherited).collect()
+}
+
 /// Topics whose replication factor differs from their KafkaTopic, with the wanted factor. KafkaTopics that are invalid
 /// or being deleted are left out.
 pub fn changed_replication_factors(
@@ -165,13 +208,17 @@ pub fn changed_replication_factors(
         .iter()
         .filter(|topic| specifies_factor(topic))
         .filter_map(|topic| {
-            if topics::rejection(topic, cluster, &owners).is_some() {
+            if topics::ownership_rejection(topic, &owners).is_some()
+                || topics::too_few_brokers(topic, cluster).is_some()
+            {
                 return None;
             }
 
             let name = topics::name_of(topic);
             let found = snapshot.topics.get(&name)?;
-            if topics::fewer_partitions(topic, found).is_some() {
+            // A resource that has never fitted may name the wrong topic.
+            let problem = topics::own_rejection(topic).or_else(|| topics::fewer_partitions(topic, found));
+            if problem.is_some() && !topics::was_applied(topic) {
                 return None;
             }
 

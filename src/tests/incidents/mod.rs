@@ -4,6 +4,7 @@ mod hibernation;
 mod listeners;
 mod mistakes;
 mod records;
+mod retention;
 mod rolling_updates;
 mod volumes;
 

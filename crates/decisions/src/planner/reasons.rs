@@ -84,6 +84,9 @@ pub enum TopicReason {
     /// The topic asks for `remote.storage.enable`: give the cluster [tiered storage](tiered-storage.md), and wait for its
     /// restart.
     TieredStorageMissing,
+    /// A removed setting stays in force, because the cluster's default keeps less:
+    /// [write the value that you want](topics.md#removing-a-setting).
+    WouldDeleteRecords,
     /// The edit would delete records in the bucket, and isn't applied: undo it, or
     /// [say so](tiered-storage.md#switch-it-off).
     WouldDeleteRemoteRecords,

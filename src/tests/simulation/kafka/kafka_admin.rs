@@ -8,6 +8,7 @@ use crate::tests::simulation::clock;
 use crate::tests::simulation::faults::{Fault, Passage};
 use futures::FutureExt;
 use futures::future::BoxFuture;
+use productionkafka_decisions::model::settings::retention::RETENTION_SETTINGS;
 use productionkafka_decisions::model::version::METADATA;
 use productionkafka_decisions::planner::users::credentials::scram::GUARD;
 use productionkafka_kafka_client::log::metadata_log::ElectionPage;
@@ -250,6 +251,26 @@ fn entries(values: &BTreeMap<String, String>, source: ConfigSource) -> Vec<Confi
     values.iter().map(entry).collect()
 }
 
+/// Gives a topic's settings for retention the brokers' values as synonyms, and adds those that it inherits.
+fn add_inherited_retention(own: &mut Vec<ConfigEntry>, brokers: &BTreeMap<String, String>) {
+    for setting in &RETENTION_SETTINGS {
+        let (Some(key), Some(value)) = (setting.topic_key, brokers.get(setting.broker_key)) else {
+            continue;
+        };
+
+        let source = ConfigSource::DynamicDefaultBroker;
+        if own.iter().all(|entry| entry.name != key) {
+            own.extend(entries(&[(key.to_owned(), value.clone())].into(), source));
+        }
+        let entry = own.iter_mut().find(|entry| entry.name == key).unwrap();
+        entry.synonyms.push(productionkafka_kafka_client::ConfigSynonym {
+            name: setting.broker_key.to_owned(),
+            value: Some(value.clone()),
+            source,
+        });
+    }
+}
+
 impl KafkaAdmin for Admin {
     fn describe_quorum(&self, target: Target) -> AdminFuture<'_, QuorumView> {
         self.ask(target, |kafka| {
@@ -407,7 +428,10 @@ impl KafkaAdmin for Admin {
                     let inherited = query.keys.is_some().then(|| state.defaults.clone());
                     let own = state.topics.get(name).map(|topic| topic.config.clone());
                     let mut all = entries(&inherited.unwrap_or_default(), ConfigSource::DynamicDefaultBroker);
-                    let own = entries(&own.unwrap_or_default(), ConfigSource::DynamicTopic);
+                    let mut own = entries(&own.unwrap_or_default(), ConfigSource::DynamicTopic);
+                    if query.synonyms {
+                        add_inherited_retention(&mut own, &state.defaults);
+                    }
                     all.retain(|entry| own.iter().all(|set| set.name != entry.name));
                     all.extend(own);
                     all

@@ -17,11 +17,12 @@ impl KafkaState {
     pub(super) fn objection(&self, change: &ConfigChange, asked: Option<i32>) -> Option<String> {
         // Below `metadata.version` 4.3-IV0, controllers reject every change of `cordoned.log.dirs`.
         let has_cordons = self.features.get(METADATA).is_none_or(|level| *level >= 30);
-        let name = |op: &ConfigOp| match op {
-            ConfigOp::Set { name, .. } | ConfigOp::Delete { name } => name.clone(),
-        };
-        if !has_cordons && change.ops.iter().any(|op| name(op) == "cordoned.log.dirs") {
+        if !has_cordons && change.ops.iter().any(|op| op.name() == "cordoned.log.dirs") {
             return Some("cordoned.log.dirs isn't supported".to_owned());
+        }
+
+        if change.ops.iter().any(|op| op.name() == "no.such.key") {
+            return Some("Unknown topic config name: no.such.key".to_owned());
         }
 
         let validating_broker = match &change.resource {

@@ -1,6 +1,7 @@
 //! Decides what a topic needs next: to be created, more partitions, other settings, or nothing. Also decides which
 //! state is reported. Pure.
 
+pub mod config_edit;
 pub mod internal_topics;
 pub mod topic_config;
 pub mod topic_tiering;
@@ -8,13 +9,14 @@ pub mod topic_tiering;
 use super::ready_state::{self, ReadyState};
 use super::reasons::TopicReason;
 use crate::model::Cluster;
+use config_edit::{ConfigEdit, TopicSettings};
 use kube::ResourceExt;
 use productionkafka_api::settings::LONGEST_VALUE;
 use productionkafka_api::{
     ConditionType, DeletionPolicy, KafkaTopic, SingleReplicaPartitions, TeamResource, conditions,
 };
 use productionkafka_kafka_client::TopicId;
-use productionkafka_kafka_client::configs::ConfigChange;
+use productionkafka_kafka_client::configs::ConfigOp;
 use productionkafka_kafka_client::topics::internal_topics::is_internal;
 use productionkafka_kafka_client::views::{NewPartitions, NewTopic};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -32,12 +34,22 @@ const LONGEST_KEY: usize = 255;
 #[derive(Clone, Debug, PartialEq)]
 pub enum Step {
     Create(NewTopic),
-    AddPartitions(NewPartitions),
-    Configure(ConfigChange),
+    Change(TopicChange),
     /// Nothing to do: everything that the resource asks for is in place, except replicas that are still being moved.
     InPlace(ReadyState),
     /// Nothing to do at the moment; the state to report.
     Report(ReadyState),
+}
+
+/// What is changed in an existing topic.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct TopicChange {
+    pub partitions: Option<NewPartitions>,
+    /// Kafka accepts all of them or none.
+    pub settings: Vec<ConfigOp>,
+    /// Those of `settings` that are sent one by one if Kafka rejects the whole. The others could delete records that the
+    /// rejected setting was meant to keep.
+    pub harmless_settings: Vec<ConfigOp>,
 }
 
 /// The topic's name in Kafka.
@@ -85,10 +97,14 @@ pub fn owners(topics: &[Arc<KafkaTopic>]) -> Owners {
     owners
 }
 
-/// Why the resource can't be applied, if there's a reason.
+/// Why the resource can't be applied as a whole, whatever Kafka has.
 pub fn rejection(topic: &KafkaTopic, cluster: &Cluster, owners: &Owners) -> Option<ReadyState> {
+    ownership_rejection(topic, owners).or_else(|| field_rejection(topic, cluster))
+}
+
+/// Why none of the resource's fields can be applied.
+pub fn ownership_rejection(topic: &KafkaTopic, owners: &Owners) -> Option<ReadyState> {
     let name = name_of(topic);
-    let wanted = factor(topic, cluster);
 
     if let Some(state) = internal_name(&name) {
         return Some(state);
@@ -104,14 +120,15 @@ pub fn rejection(topic: &KafkaTopic, cluster: &Cluster, owners: &Owners) -> Opti
         return Some(ReadyState::refused(TopicReason::NameTaken, &message));
     }
 
-    if let Some(ready_state) = ready_state::of_stub(topic) {
-        return Some(ready_state);
-    }
+    ready_state::of_stub(topic)
+}
 
-    if let Some(state) = long_setting(topic) {
-        return Some(state);
-    }
+fn field_rejection(topic: &KafkaTopic, cluster: &Cluster) -> Option<ReadyState> {
+    too_few_brokers(topic, cluster).or_else(|| long_setting(topic))
+}
 
+pub fn too_few_brokers(topic: &KafkaTopic, cluster: &Cluster) -> Option<ReadyState> {
+    let wanted = factor(topic, cluster);
     if wanted > cluster.brokers() {
         let message = format!(
             "spec.replicationFactor: {wanted} replicas need as many brokers, there are {}: lower it, or add brokers",
@@ -136,10 +153,12 @@ fn internal_name(name: &str) -> Option<ReadyState> {
     None
 }
 
+fn is_long(key: &str, value: &str) -> bool {
+    key.len() > LONGEST_KEY || value.chars().count() > LONGEST_VALUE
+}
+
 fn long_setting(topic: &KafkaTopic) -> Option<ReadyState> {
-    let is_too_long =
-        |(key, value): &(&String, &String)| key.len() > LONGEST_KEY || value.chars().count() > LONGEST_VALUE;
-    if let Some((key, _)) = topic.spec.config.iter().find(is_too_long) {
+    if let Some((key, _)) = topic.spec.config.iter().find(|(key, value)| is_long(key, value)) {
         let message = format!(
             "spec.config[{key:.60}]: the name of a setting can have at most {LONGEST_KEY} characters, and its value \
              {LONGEST_VALUE}"
@@ -213,43 +232,93 @@ fn default_partitions(cluster: &Cluster) -> i32 {
     given.and_then(|text| text.trim().parse().ok()).unwrap_or(1)
 }
 
-/// The next step for a topic that isn't rejected.
+/// The next step for a topic that its resource may manage. `applied`: the keys that the resource has set.
+/// `missing_storage`: why the topic can't become tiered yet.
 pub fn next_step(
     topic: &KafkaTopic,
     cluster: &Cluster,
     found: Option<&ExistingTopic>,
     applied: &BTreeSet<String>,
+    missing_storage: Option<ReadyState>,
 ) -> Step {
-    let name = name_of(topic);
     let Some(found) = found else {
-        return Step::Create(NewTopic {
-            name,
-            partitions: Some(topic.spec.partitions.unwrap_or_else(|| default_partitions(cluster))),
-            replication_factor: i16::try_from(factor(topic, cluster)).ok(),
-            config: topic.spec.config.clone(),
-        });
+        return match field_rejection(topic, cluster).or(missing_storage) {
+            Some(rejection) => Step::Report(rejection),
+            None => Step::Create(new_topic(topic, cluster)),
+        };
     };
 
-    if let Some(rejected) = fewer_partitions(topic, found) {
-        return Step::Report(rejected);
-    }
-    if let Some(count) = topic.spec.partitions.filter(|count| *count > found.partitions) {
-        return Step::AddPartitions(NewPartitions { topic: name, count });
-    }
-
+    let rejection = field_rejection(topic, cluster).or_else(|| fewer_partitions(topic, found));
     let Some(config) = &found.config else {
-        return Step::Report(ReadyState::waiting(
-            TopicReason::NotObserved,
-            "Kafka doesn't describe the topic yet",
-        ));
+        let unknown = || ReadyState::waiting(TopicReason::NotObserved, "Kafka doesn't describe the topic yet");
+        return Step::Report(rejection.unwrap_or_else(unknown));
     };
-    if let Some(rejected) = topic_tiering::edit_rejection(&topic.spec.config, config, applied) {
-        return Step::Report(rejected);
-    }
-    if let Some(change) = topic_config::topic_edits(&name, &topic.spec.config, config, applied) {
-        return Step::Configure(change);
+
+    let settings = TopicSettings {
+        wanted: &topic.spec.config,
+        current: config,
+        applied,
+        inherited: found.inherited.as_ref(),
+    };
+    let ConfigEdit { ops, held } = settings.edit(missing_storage);
+    let problem = rejection.or(held);
+
+    // A resource that has never fitted may name the wrong topic, so it can only make that one keep more.
+    let change = if problem.is_some() && !was_applied(topic) {
+        change_of(None, ops.into_iter().filter(|op| settings.keeps_more(op)), settings)
+    } else {
+        change_of(more_partitions(topic, found), ops, settings)
+    };
+    if change != TopicChange::default() {
+        return Step::Change(change);
     }
 
+    problem.map_or_else(
+        || Step::InPlace(state_in_place(topic, cluster, found, config)),
+        Step::Report,
+    )
+}
+
+fn new_topic(topic: &KafkaTopic, cluster: &Cluster) -> NewTopic {
+    NewTopic {
+        name: name_of(topic),
+        partitions: Some(topic.spec.partitions.unwrap_or_else(|| default_partitions(cluster))),
+        replication_factor: i16::try_from(factor(topic, cluster)).ok(),
+        config: topic.spec.config.clone(),
+    }
+}
+
+fn more_partitions(topic: &KafkaTopic, found: &ExistingTopic) -> Option<NewPartitions> {
+    let count = topic.spec.partitions.filter(|count| *count > found.partitions)?;
+    Some(NewPartitions {
+        topic: name_of(topic),
+        count,
+    })
+}
+
+fn change_of(
+    partitions: Option<NewPartitions>,
+    ops: impl IntoIterator<Item = ConfigOp>,
+    settings: TopicSettings<'_>,
+) -> TopicChange {
+    let is_too_long = |op: &ConfigOp| matches!(op, ConfigOp::Set { name, value } if is_long(name, value));
+    let (too_long, ops): (Vec<_>, Vec<_>) = ops.into_iter().partition(is_too_long);
+    let harmless: Vec<ConfigOp> = ops.iter().filter(|op| settings.is_harmless(op)).cloned().collect();
+
+    TopicChange {
+        partitions,
+        settings: if too_long.is_empty() { ops } else { harmless.clone() },
+        harmless_settings: harmless,
+    }
+}
+
+/// The state of a topic that needs no request. `config`: its own settings.
+fn state_in_place(
+    topic: &KafkaTopic,
+    cluster: &Cluster,
+    found: &ExistingTopic,
+    config: &BTreeMap<String, String>,
+) -> ReadyState {
     if let Some(wanted) = other_factor(topic, found) {
         let (least, most) = found.replicas;
         let is = if least == most {
@@ -261,7 +330,7 @@ pub fn next_step(
             "the replication factor goes from {is} to {wanted}: see status.rebalance of ProductionKafka {}",
             topic.spec.cluster
         );
-        return Step::InPlace(ReadyState::waiting(TopicReason::Reassigning, &message));
+        return ReadyState::waiting(TopicReason::Reassigning, &message);
     }
 
     let kept = if topic_config::others(&topic.spec.config, config).next().is_some() {
@@ -278,9 +347,7 @@ pub fn next_step(
     ];
     let warning: String = warnings.into_iter().flatten().collect();
 
-    Step::InPlace(ReadyState::ready(&format!(
-        "topic {name} is as specified{kept}{warning}"
-    )))
+    ReadyState::ready(&format!("topic {} is as specified{kept}{warning}", name_of(topic)))
 }
 
 /// Rejects a resource that asks for fewer partitions than the topic has.
@@ -316,6 +383,8 @@ pub struct ExistingTopic {
     pub under_replicated: i32,
     /// Settings of the topic itself, without defaults; `None` if they aren't known yet.
     pub config: Option<BTreeMap<String, String>>,
+    /// The brokers' settings for retention, if they were read in this reconciliation.
+    pub inherited: Option<BTreeMap<String, String>>,
 }
 
 #[cfg(test)]
@@ -323,7 +392,6 @@ mod tests {
     use super::*;
     use crate::test_support::resource::valid_cluster;
     use crate::test_support::yaml;
-    use productionkafka_kafka_client::configs::ConfigOp;
 
     fn topic(spec: &str) -> KafkaTopic {
         let text = format!(
@@ -351,8 +419,9 @@ mod tests {
     fn each_step_follows_from_what_kafka_has() {
         let cluster = valid_cluster();
         let applied = BTreeSet::from(["b".to_owned()]);
-        let step_for =
-            |spec: &str, found: Option<ExistingTopic>| next_step(&topic(spec), &cluster, found.as_ref(), &applied);
+        let step_for = |spec: &str, found: Option<ExistingTopic>| {
+            next_step(&topic(spec), &cluster, found.as_ref(), &applied, None)
+        };
         let describe = |step: Step| match step {
             Step::Report(ready_state) | Step::InPlace(ready_state) => format!("{ready_state:?}"),
             other => format!("{other:?}"),
@@ -366,19 +435,15 @@ mod tests {
             (Some(3), Some(3), 1)
         );
 
-        let more = step_for("partitions: 3", Some(found(2, (3, 3), None)));
-        assert_eq!(
-            more,
-            Step::AddPartitions(NewPartitions {
-                topic: "t".into(),
-                count: 3
-            })
-        );
+        let Step::Change(more) = step_for("partitions: 3", Some(found(2, (3, 3), Some(&[])))) else {
+            panic!()
+        };
+        assert_eq!(more.partitions.unwrap().count, 3);
 
         assert!(describe(step_for("partitions: 1", Some(found(2, (3, 3), Some(&[]))))).contains("FewerPartitions"));
         assert!(describe(step_for("partitions: 2", Some(found(2, (3, 3), None)))).contains("NotObserved"));
 
-        let Step::Configure(change) = step_for(
+        let Step::Change(change) = step_for(
             "partitions: 2, config: {a: '1'}",
             Some(found(2, (3, 3), Some(&[("b", "2"), ("by-hand", "3")]))),
         ) else {
@@ -388,7 +453,7 @@ mod tests {
             name: "a".into(),
             value: "1".into(),
         };
-        assert_eq!(change.ops, [set, ConfigOp::Delete { name: "b".into() }]);
+        assert_eq!(change.settings, [set, ConfigOp::Delete { name: "b".into() }]);
 
         for replicas in [(2, 2), (2, 3), (4, 4)] {
             let step = step_for(
@@ -476,7 +541,7 @@ mod tests {
 
     #[test]
     fn a_topic_without_partitions_in_its_spec_keeps_those_that_it_has() {
-        let step = |found| next_step(&topic("config: {}"), &valid_cluster(), found, &BTreeSet::new());
+        let step = |found| next_step(&topic("config: {}"), &valid_cluster(), found, &BTreeSet::new(), None);
         let existing = found(12, (3, 3), Some(&[]));
         assert!(matches!(step(Some(&existing)), Step::InPlace(state) if state.is_ready()));
         assert!(matches!(
@@ -496,7 +561,7 @@ mod tests {
             (3, 3),
             Some(&[("a", "0.5"), ("b", "true"), ("c", "compact,delete"), ("d", "1.0")]),
         );
-        let step = next_step(&topic, &valid_cluster(), Some(&described), &BTreeSet::new());
+        let step = next_step(&topic, &valid_cluster(), Some(&described), &BTreeSet::new(), None);
         assert!(matches!(step, Step::InPlace(_)), "{step:?}");
     }
 }

@@ -1,7 +1,7 @@
 //! Decides which settings of a topic are set, removed or kept.
 
 use crate::model::settings::config_values::is_same;
-use productionkafka_kafka_client::configs::{ConfigChange, ConfigOp, ConfigResource};
+use productionkafka_kafka_client::configs::ConfigOp;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Temporary configuration of topics whose replicas are being moved.
@@ -13,11 +13,10 @@ const TOPIC_THROTTLE_KEYS: [&str; 2] = [
 /// Merges topic configuration as `kubectl apply` does: sets what differs, removes keys in `applied` that the resource
 /// doesn't name any more, and keeps everything else. `current` is the topic's own configuration.
 pub fn topic_edits(
-    topic: &str,
     wanted: &BTreeMap<String, String>,
     current: &BTreeMap<String, String>,
     applied: &BTreeSet<String>,
-) -> Option<ConfigChange> {
+) -> Vec<ConfigOp> {
     let differing = wanted
         .iter()
         .filter(|(name, value)| !current.get(*name).is_some_and(|actual| is_same(actual, value)));
@@ -30,11 +29,7 @@ pub fn topic_edits(
 
     let removed = others(wanted, current).filter(|(name, _)| applied.contains(*name));
     ops.extend(removed.map(|(name, _)| ConfigOp::Delete { name: name.clone() }));
-
-    (!ops.is_empty()).then(|| ConfigChange {
-        resource: ConfigResource::Topic(topic.to_owned()),
-        ops,
-    })
+    ops
 }
 
 /// Configuration of a topic that its resource doesn't name.
@@ -70,8 +65,8 @@ mod tests {
         ]);
         let applied = ["a", "c", "gone", TOPIC_THROTTLE_KEYS[0]].map(str::to_owned).into();
 
-        let ops = topic_edits("t", &wanted, &current, &applied).unwrap().ops;
+        let ops = topic_edits(&wanted, &current, &applied);
         assert_eq!(ops, [set("b", "2"), delete("c")]);
-        assert_eq!(topic_edits("t", &BTreeMap::new(), &current, &BTreeSet::new()), None);
+        assert_eq!(topic_edits(&BTreeMap::new(), &current, &BTreeSet::new()), []);
     }
 }

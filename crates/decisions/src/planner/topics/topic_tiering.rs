@@ -6,15 +6,21 @@ use crate::planner::reasons::TopicReason;
 use productionkafka_kafka_client::tiered_storage::tiered_topics::{
     COPY_DISABLE, DELETE_ON_DISABLE, ENABLE, LOCAL_RETENTION, is_true,
 };
-use productionkafka_kafka_client::topics::topic_config::{
-    CLEANUP_POLICY, CleanupPolicy, RETENTION_BYTES, RETENTION_MS,
-};
 use std::collections::{BTreeMap, BTreeSet};
 
 type Config = BTreeMap<String, String>;
 
 fn has(config: &Config, key: &str) -> bool {
     is_true(config.get(key).map(String::as_str))
+}
+
+pub fn is_tiered(config: &Config) -> bool {
+    has(config, ENABLE)
+}
+
+/// These settings depend on each other, so they are changed together or not at all.
+pub fn is_tiering_setting(key: &str) -> bool {
+    key.starts_with("remote.") || LOCAL_RETENTION.contains(&key)
 }
 
 /// Why a topic can't become tiered yet. `current`: its own settings, if it exists.
@@ -44,39 +50,24 @@ pub fn unconfigured_storage(wanted: &Config, cluster: &Cluster) -> Option<ReadyS
     })
 }
 
-/// Why the settings `wanted` aren't applied to an existing topic. `applied`: the keys that the resource has set.
+/// Why the settings for tiering in `wanted` aren't applied to an existing topic. `applied`: the keys that the resource has set.
 pub fn edit_rejection(wanted: &Config, current: &Config, applied: &BTreeSet<String>) -> Option<ReadyState> {
     silent_deletion(wanted, current, applied).or_else(|| local_retention_without_uploads(wanted))
 }
 
 /// Rejects an edit that would delete remote records without saying so. `applied`: the keys that the resource has set.
 pub fn silent_deletion(wanted: &Config, current: &Config, applied: &BTreeSet<String>) -> Option<ReadyState> {
-    if !has(current, ENABLE) {
-        return None;
-    }
-
-    let is_removed = |key: &str| applied.contains(key) && current.contains_key(key) && !wanted.contains_key(key);
     let is_switched_off = wanted.contains_key(ENABLE) && !has(wanted, ENABLE);
-    if is_switched_off && has(wanted, DELETE_ON_DISABLE) {
+    let is_removed = applied.contains(ENABLE) && !wanted.contains_key(ENABLE);
+    let is_silent = is_removed || is_switched_off && !has(wanted, DELETE_ON_DISABLE);
+    if !is_tiered(current) || !is_silent {
         return None;
     }
 
-    let message = if is_switched_off || is_removed(ENABLE) {
-        format!(
-            "spec.config[{ENABLE}]: switching it off deletes all records in the bucket. To keep them, set it to true, \
-             and {COPY_DISABLE} to true; to delete them, set it to false, and {DELETE_ON_DISABLE} to true"
-        )
-    } else {
-        let keeps_all = CleanupPolicy::of(current).is_some_and(CleanupPolicy::keeps_all);
-        let key = [RETENTION_MS, RETENTION_BYTES]
-            .into_iter()
-            .chain(keeps_all.then_some(CLEANUP_POLICY))
-            .find(|key| is_removed(key))?;
-        format!(
-            "spec.config[{key}]: without it, the cluster's default could delete records in the bucket: write the \
-             value that you want"
-        )
-    };
+    let message = format!(
+        "spec.config[{ENABLE}]: switching it off deletes all records in the bucket. To keep them, set it to true, \
+         and {COPY_DISABLE} to true; to delete them, set it to false, and {DELETE_ON_DISABLE} to true"
+    );
     Some(ReadyState::refused(TopicReason::WouldDeleteRemoteRecords, &message))
 }
 
@@ -129,7 +120,6 @@ mod tests {
             ("", true),
             ("retention.ms=-1 remote.log.delete.on.disable=true", true),
             ("retention.ms=-1 remote.storage.enable=false", true),
-            ("remote.storage.enable=true", true),
             ("remote.storage.enable=TRUE retention.ms=1000", false),
             ("remote.storage.enable=false remote.log.delete.on.disable=true", false),
         ] {
@@ -143,17 +133,6 @@ mod tests {
             "set by hand"
         );
         assert_eq!(silent_deletion(&config(""), &config("retention.ms=-1"), &applied), None);
-    }
-
-    #[test]
-    fn an_empty_cleanup_policy_cannot_be_removed() {
-        let wanted = config("remote.storage.enable=true");
-
-        for (policy, is_rejected) in [("", true), ("delete", false)] {
-            let current = config(&format!("remote.storage.enable=true cleanup.policy={policy}"));
-            let rejection = silent_deletion(&wanted, &current, &current.keys().cloned().collect());
-            assert_eq!(rejection.is_some(), is_rejected, "{policy}");
-        }
     }
 
     #[test]
