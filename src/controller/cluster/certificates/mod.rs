@@ -25,6 +25,7 @@ use productionkafka_decisions::planner::cluster::certificates::expiry;
 use productionkafka_decisions::planner::cluster::certificates::forecast::{CertificateForecast, forecast_certificates};
 use productionkafka_decisions::planner::cluster::certificates::keys::StoredLeaf;
 use productionkafka_decisions::planner::cluster::certificates::leaf::{LeafAction, issued_leaf, parse_leaf, plan_leaf};
+use productionkafka_decisions::planner::cluster::certificates::node_certificates;
 use productionkafka_decisions::planner::cluster::snapshot::ServedCertificates;
 use productionkafka_decisions::planner::cluster::snapshot::objects::KubernetesView;
 use std::collections::BTreeMap;
@@ -223,6 +224,15 @@ async fn read_leaf(
     wanted: &DesiredCertificate,
 ) -> Result<Option<StoredLeaf>, ReconcileError> {
     let data = secrets::read(context, &cluster.names.namespace, &wanted.secret).await?;
+    if let Some(data) = &data
+        && let Err(error) = node_certificates::read(data.0.get(node_certificates::FORMER))
+    {
+        tracing::warn!(
+            secret = %wanted.secret,
+            %error,
+            "can't read the node's former certificates; it is restarted if it runs with one"
+        );
+    }
     Ok(data.map(|data| parse_leaf(wanted.layout, data)))
 }
 

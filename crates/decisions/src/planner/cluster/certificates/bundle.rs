@@ -208,8 +208,9 @@ impl ClusterCertificates {
         match (wanted.node, wanted.layout) {
             (Some(id), Layout::Node) => {
                 self.running.serials.insert(id, leaf.serial.clone());
+                // A former certificate that isn't known may expire at any time, so a node that runs with one is restarted.
                 let formers = node_certificates::read(leaf.data.0.get(node_certificates::FORMER));
-                self.running.formers.insert(id, formers);
+                self.running.formers.insert(id, formers.unwrap_or_default());
             }
             (Some(id), _) => {
                 self.servers.insert(id, leaf.serial.clone());

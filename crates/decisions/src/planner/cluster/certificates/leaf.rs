@@ -102,7 +102,7 @@ fn former(stored: &StoredLeaf, reason: IssueReason) -> Option<(String, String)> 
         return None;
     }
 
-    let before = node_certificates::read(stored.data.0.get(node_certificates::FORMER));
+    let before = node_certificates::read(stored.data.0.get(node_certificates::FORMER)).unwrap_or_default();
     let last = PreviousCertificate {
         serial: stored.serial.clone(),
         not_after: stored.not_after,

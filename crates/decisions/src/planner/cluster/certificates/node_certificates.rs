@@ -54,10 +54,9 @@ pub fn write(formers: &[PreviousCertificate]) -> String {
     serde_json::to_string(formers).unwrap_or_default()
 }
 
-/// Text that can't be parsed counts as empty: a node that runs with a former certificate is restarted then.
-pub fn read(text: Option<&String>) -> Vec<PreviousCertificate> {
-    text.and_then(|text| serde_json::from_str(text).ok())
-        .unwrap_or_default()
+/// Without the text, there are none.
+pub fn read(text: Option<&String>) -> serde_json::Result<Vec<PreviousCertificate>> {
+    text.map_or_else(|| Ok(Vec::new()), |text| serde_json::from_str(text))
 }
 
 /// The certificates of all nodes.
@@ -190,7 +189,7 @@ mod tests {
         assert!(third.iter().all(|former| !former.tolerated));
         let many = (0..9).fold(third, |all, end| succeeded(&all, former("x", end, true)));
         assert_eq!((many.len(), many[MAX_LISTED].not_after), (MAX_LISTED + 1, at(8)));
-        assert_eq!(read(Some(&write(&many))), many);
-        assert_eq!(read(Some(&"[{".to_owned())), []);
+        assert_eq!(read(Some(&write(&many))).unwrap(), many);
+        assert!(read(Some(&"[{".to_owned())).is_err());
     }
 }
