@@ -533,11 +533,12 @@ spec:
   - name: leader
     expression: 'has(params.metadata.annotations) ? params.metadata.annotations[?"productionkafka.dev/leader"].orValue("") : ""'
   validations:
-  - expression: request.resource.resource != "pods" || request.subResource != "eviction" || request.name.matches("^.+-.+-[0-9]+-0$")
+  # The only CREATE here is an eviction. A DELETE has no `request.subResource`, and reading an absent field denies the request.
+  - expression: request.operation != "CREATE" || request.name.matches("^.+-.+-[0-9]+-0$")
     message: the operator's account may evict pods of Kafka nodes only
     reason: Forbidden
   - expression: >-
-      variables.leader != "" && "authentication.kubernetes.io/pod-name" in request.userInfo.extra &&
+      variables.leader != "" && has(request.userInfo.extra) && "authentication.kubernetes.io/pod-name" in request.userInfo.extra &&
       variables.leader in request.userInfo.extra["authentication.kubernetes.io/pod-name"]
     message: this operator doesn't lead (ServiceAccount {{ $name }}-leader names another), so it may take nothing away
     reason: Forbidden
