@@ -69,8 +69,8 @@ pub use cluster::team::{Team, TeamResource};
 pub use cluster::tiered_storage::{StoragePlugin, TieredStorage};
 pub use cluster::tuning::{Flush, Jvm, OperatingSystem, PoolJvm, Profile, Tuning};
 pub use cluster::{
-    ACKNOWLEDGE_DATA_LOSS, AUDIT_UNTIL, ProductionKafka, ProductionKafkaSpec, REBALANCE, REBALANCE_THROTTLE,
-    RESERVE_PRINCIPALS, default_version,
+    ACKNOWLEDGE_DATA_LOSS, AUDIT_UNTIL, DYNAMIC_QUORUM, ProductionKafka, ProductionKafkaSpec, REBALANCE,
+    REBALANCE_THROTTLE, RESERVE_PRINCIPALS, default_version,
 };
 pub use conditions::ConditionType;
 pub use connect::{InstalledPlugin, KafkaConnect, KafkaConnectSpec, KafkaConnectStatus, MOST_WORKERS, WorkerPods};

@@ -152,11 +152,12 @@ pub const WRONG: &[Case] = &[
         &[(
             "name: orders,",
             "name: orders, annotations: {productionkafka.dev/rebalance: now, \
-             productionkafka.dev/rebalance-throttle: 1Ki},",
+             productionkafka.dev/rebalance-throttle: 1Ki, productionkafka.dev/dynamic-quorum: 'no'},",
         )],
         &[
             ("metadata.annotations[productionkafka.dev/rebalance]", "isn't a time"),
             ("rebalance-throttle", "isn't a rate of at least 1Mi"),
+            ("dynamic-quorum", "or remove the annotation"),
         ],
     ),
     // Disks, memory, heap.

@@ -120,6 +120,8 @@ pub const REBALANCE_THROTTLE: &str = "productionkafka.dev/rebalance-throttle";
 /// Annotation: `"true"` gives nodes and the operator names in Kafka that no client can have. New clusters have them from the
 /// start. Every node restarts twice.
 pub const RESERVE_PRINCIPALS: &str = "productionkafka.dev/reserve-principals";
+/// Annotation: `"true"` makes a static quorum dynamic. That can't be undone.
+pub const DYNAMIC_QUORUM: &str = "productionkafka.dev/dynamic-quorum";
 
 /// Annotation with a time. Losses that the operator has noticed until then leave the status.
 pub const ACKNOWLEDGE_DATA_LOSS: &str = "productionkafka.dev/acknowledge-data-loss";

@@ -413,10 +413,7 @@ fn the_plan_for_a_dynamic_quorum_contains_its_restarts() {
         let plan = simulation.plan(file.clone()).await;
         assert!(!plan.dynamic_quorum, "{}", text(&plan));
 
-        file["metadata"]["annotations"]["productionkafka.dev/dynamic-quorum"] = json!("false");
-        assert!(!simulation.plan(file.clone()).await.dynamic_quorum);
-
-        file["metadata"]["annotations"]["productionkafka.dev/dynamic-quorum"] = json!("yes");
+        file["metadata"]["annotations"]["productionkafka.dev/dynamic-quorum"] = json!("true");
         let plan = simulation.plan(file.clone()).await;
         assert!(plan.dynamic_quorum);
         assert_eq!(restarts(&plan).len(), 6, "{}", text(&plan));

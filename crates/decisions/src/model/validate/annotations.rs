@@ -5,7 +5,8 @@ use super::findings::Findings;
 use crate::model::quantities;
 use kube::ResourceExt;
 use productionkafka_api::{
-    ACKNOWLEDGE_DATA_LOSS, AUDIT_UNTIL, ProductionKafka, REBALANCE, REBALANCE_THROTTLE, RESERVE_PRINCIPALS,
+    ACKNOWLEDGE_DATA_LOSS, AUDIT_UNTIL, DYNAMIC_QUORUM, ProductionKafka, REBALANCE, REBALANCE_THROTTLE,
+    RESERVE_PRINCIPALS,
 };
 
 /// Minimum throttle in bytes per second. With less, a new replica may never catch up with its leader.
@@ -35,6 +36,13 @@ pub fn check(resource: &ProductionKafka, findings: &mut Findings) {
         findings.add(
             path(RESERVE_PRINCIPALS),
             format!("{text:?} is neither \"true\" nor \"false\""),
+        );
+    }
+
+    if let Some(text) = given(DYNAMIC_QUORUM).filter(|text| *text != "true") {
+        findings.add(
+            path(DYNAMIC_QUORUM),
+            format!("{text:?} isn't \"true\": write that to convert the quorum for good, or remove the annotation"),
         );
     }
 }

@@ -16,20 +16,16 @@ use crate::planner::cluster::cause::Cause;
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::snapshot::kafka::FETCH_TIMEOUT_MS;
 use crate::planner::cluster::state::state_change::StateChange;
+use productionkafka_api::DYNAMIC_QUORUM;
 
 /// Feature that lets a quorum change its voters.
 pub const KRAFT: &str = "kraft.version";
-
-/// Annotation that requests a dynamic quorum. Released versions accepted any value, so only `false` isn't a request.
-const ANNOTATION: &str = "productionkafka.dev/dynamic-quorum";
 
 /// Directory id that Kafka reports for a voter whose volume it doesn't know: 16 zero bytes as base64url.
 const UNKNOWN_DIRECTORY_ID: &str = "AAAAAAAAAAAAAAAAAAAAAA";
 
 pub fn plan(input: &ClusterInput, plan: &mut Plan) {
-    let is_requested = input
-        .annotation(ANNOTATION)
-        .is_some_and(|value| !value.eq_ignore_ascii_case("false"));
+    let is_requested = input.annotation(DYNAMIC_QUORUM) == Some("true");
     let quorum = if input.features().is_some() {
         input.quorum()
     } else {
