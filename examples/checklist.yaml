@@ -31,7 +31,6 @@ spec:
   defaultUserQuotas: {producerByteRate: 10485760, consumerByteRate: 20971520}
   capacity:
     workload: {messagesPerSecond: 1000, messageBytes: 1Ki, retention: 7d, consumerGroups: 3}
-    protectDisks: true
     rebalance: NewBrokers
   maintenance:
     deletionProtection: true

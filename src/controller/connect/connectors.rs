@@ -19,6 +19,7 @@ use productionkafka_decisions::model::connect::ConnectNames;
 use productionkafka_decisions::model::names::ClusterKey;
 use productionkafka_decisions::model::validate::workers as validate;
 use productionkafka_decisions::planner::connect::settings::{self, KafkaFacts};
+use productionkafka_decisions::planner::connect::writers::drops_delayed_records;
 use productionkafka_decisions::planner::ready_state::{self, ReadyState};
 use productionkafka_decisions::planner::reasons::ConnectorReason;
 use productionkafka_transfer::connect::{Config, ConnectClient, Connector, TargetState};
@@ -40,6 +41,7 @@ pub struct Observation<'a> {
     pub is_settled: bool,
     /// `protectDisks` denies writes, or is about to.
     pub are_writes_denied: bool,
+    pub are_writes_throttled: bool,
     pub kafka: KafkaFacts<'a>,
     pub plugins: Vec<InstalledPlugin>,
     pub connectors: BTreeMap<String, Connector>,
@@ -140,7 +142,9 @@ pub async fn reconcile(
         let history = cache.connectors.entry(resource.name_any()).or_default();
         history.observe(live, workers, now);
 
-        let suspension = Suspension::of(&resource, live, observation.are_writes_denied);
+        let must_stop = observation.are_writes_denied
+            || observation.are_writes_throttled && drops_delayed_records(&resource, observation.connect);
+        let suspension = Suspension::of(&resource, live, must_stop);
         history.set_suspended(suspension == Some(Suspension::Lasts));
         let action = match suspension {
             None => history.next(config.as_ref().ok(), decide::target(resource.spec.state), live, now),

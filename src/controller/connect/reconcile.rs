@@ -284,6 +284,7 @@ impl Reconciliation<'_> {
                         pods: &self.pods,
                         is_settled,
                         are_writes_denied: handle.state.observed.stops_connectors(),
+                        are_writes_throttled: handle.state.observed.throttled_writes.is_some(),
                         kafka: self.kafka_facts(handle),
                         plugins: cache.plugins.clone(),
                         connectors,

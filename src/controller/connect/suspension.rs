@@ -1,4 +1,4 @@
-//! Stops the connectors that write while `protectDisks` denies writes, and resumes them afterwards. Pure.
+//! Stops the connectors that write while `protectDisks` could cost them records, and resumes them afterwards. Pure.
 
 use productionkafka_api::{ConnectorState, KafkaConnector};
 use productionkafka_decisions::planner::connect::writers::may_write;
@@ -14,11 +14,11 @@ pub enum Suspension {
 }
 
 impl Suspension {
-    pub fn of(resource: &KafkaConnector, live: Option<&Connector>, are_writes_denied: bool) -> Option<Self> {
+    pub fn of(resource: &KafkaConnector, live: Option<&Connector>, must_stop: bool) -> Option<Self> {
         if resource.spec.state != ConnectorState::Running || !may_write(resource) {
             return None;
         }
-        if are_writes_denied {
+        if must_stop {
             return Some(Self::Lasts);
         }
 

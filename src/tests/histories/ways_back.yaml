@@ -65,7 +65,7 @@ edits:
 - set: {logging/format: Json}
 - set: {logging/loggers: {kafka: WARN}}
 - set:
-    capacity/protectDisks: true
+    capacity/protectDisks: false
     capacity/rebalance: NewBrokers
     capacity/broker: {networkThroughput: 1G}
     capacity/workload: {messageBytes: 100, messagesPerSecond: 1, retention: 1h}

@@ -20,9 +20,9 @@ pub struct Capacity {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rebalance: Option<RebalancePolicy>,
     /// Slows producers down shortly before full volumes would cause an outage, and rejects writes if that isn't enough.
-    /// Consumers go on. Default: false.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub protect_disks: bool,
+    /// Consumers go on. Default: true.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub protect_disks: Option<bool>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

@@ -1,7 +1,9 @@
-//! `protectDisks`.
+//! `protectDisks`, which is on by default.
 
 use super::{BROKERS, denied_topics, edit, fill, readings, status, throttles};
 use crate::tests::connect::says;
+use crate::tests::histories::records::produce;
+use crate::tests::simulation::kafka::replication;
 use crate::tests::simulation::{Fault, Simulation, on_one_thread};
 use productionkafka_decisions::planner::cluster::disks::disk_protection::denial;
 use serde_json::json;
@@ -10,7 +12,6 @@ use std::collections::BTreeMap;
 async fn protected() -> Simulation {
     let mut simulation = Simulation::new(None);
     simulation.create();
-    edit(&simulation, &json!({"capacity": {"protectDisks": true}}));
     simulation.settle().await.unwrap();
     simulation
 }
@@ -65,7 +66,7 @@ fn writes_are_denied_only_while_full_volumes_would_cause_an_outage() {
 }
 
 #[test]
-fn without_the_field_nothing_is_denied_and_removing_it_ends_a_denial() {
+fn turning_the_protection_off_ends_a_denial() {
     on_one_thread(async {
         let mut simulation = protected().await;
         find_filled(&mut simulation, &BROKERS, 99).await;
@@ -88,7 +89,7 @@ fn volumes_that_fill_fast_are_protected_earlier_and_stay_so_until_there_is_more_
         while throttles(&simulation).is_empty() {
             percent += 1;
             assert!(percent < 90);
-            fill(&simulation, &BROKERS, percent);
+            write_to_each_volume(&simulation, size_of_volume(&simulation) / 100);
             simulation.tick().await;
             simulation.tick().await;
         }
@@ -98,7 +99,7 @@ fn volumes_that_fill_fast_are_protected_earlier_and_stay_so_until_there_is_more_
         while denied_topics(&simulation).is_empty() {
             percent += 1;
             assert!(percent < 99);
-            fill(&simulation, &BROKERS, percent);
+            write_to_each_volume(&simulation, size_of_volume(&simulation) / 100);
             simulation.tick().await;
             simulation.tick().await;
         }
@@ -110,7 +111,7 @@ fn volumes_that_fill_fast_are_protected_earlier_and_stay_so_until_there_is_more_
             "nothing fills, but only because of the ACL"
         );
 
-        fill(&simulation, &BROKERS, 79);
+        fill(&simulation, &BROKERS, 50);
         readings(&mut simulation, 1).await;
         assert!(denied_topics(&simulation).is_empty());
     });
@@ -221,20 +222,40 @@ fn the_end_of_a_denial_has_its_event_also_while_a_restart_is_due() {
     });
 }
 
-fn enlarge_to_a_tebibyte(simulation: &Simulation) {
+/// The file systems get this size, but their PVCs stay small.
+async fn move_to_shared_disk(simulation: &mut Simulation) {
+    super::allow_expansion(simulation);
+    readings(simulation, 1).await;
+    simulation.api.state().max_volume_bytes = None;
+
     let replication = &mut simulation.kafka.state().replication;
     replication.sizes = replication.volumes.keys().map(|uid| (uid.clone(), 1 << 40)).collect();
 }
 
-fn add_to_each_volume(simulation: &Simulation, bytes: i64) {
-    for ballast in simulation.kafka.state().replication.ballast.values_mut() {
-        *ballast += bytes;
-    }
+async fn enlarge_to_a_tebibyte(simulation: &mut Simulation) {
+    super::allow_expansion(simulation);
+    super::edit_brokers(simulation, &json!({"storage": {"volumes": [{"size": "1Ti"}]}}));
+    simulation.settle().await.unwrap();
+    assert_eq!(size_of_volume(simulation), 1 << 40);
+}
+
+fn size_of_volume(simulation: &Simulation) -> i64 {
+    replication::log_dirs(&simulation.kafka.state(), 100)[0]
+        .total_bytes
+        .unwrap()
+}
+
+fn write_to_each_volume(simulation: &Simulation, bytes: i64) {
+    let partitions = simulation.kafka.state().topics["payments"].replicas.len();
+    produce(
+        simulation,
+        bytes / replication::RECORD_BYTES / i64::try_from(partitions).unwrap() + 1,
+    );
 }
 
 async fn fill_for_two_minutes(simulation: &mut Simulation, bytes_per_minute: i64) {
     for _ in 0..2 {
-        add_to_each_volume(simulation, bytes_per_minute);
+        write_to_each_volume(simulation, bytes_per_minute);
         readings(simulation, 1).await;
     }
 }
@@ -243,11 +264,11 @@ async fn fill_for_two_minutes(simulation: &mut Simulation, bytes_per_minute: i64
 fn below_97_percent_only_a_rate_that_lasts_is_throttled_and_only_while_it_lasts() {
     on_one_thread(async {
         let mut simulation = protected().await;
-        enlarge_to_a_tebibyte(&simulation);
+        enlarge_to_a_tebibyte(&mut simulation).await;
         find_filled(&mut simulation, &BROKERS, 85).await;
         readings(&mut simulation, 2).await;
 
-        add_to_each_volume(&simulation, 20 << 30);
+        write_to_each_volume(&simulation, 20 << 30);
         readings(&mut simulation, 3).await;
         assert!(!has_event(&simulation, "WritesThrottled"), "one burst");
 
@@ -270,7 +291,7 @@ fn producers_are_only_throttled_while_the_volumes_last() {
         );
         simulation.settle().await.unwrap();
         let before = simulation.kafka.state().quotas.clone();
-        enlarge_to_a_tebibyte(&simulation);
+        enlarge_to_a_tebibyte(&mut simulation).await;
         let rate = |simulation: &Simulation| status(simulation)["capacity"]["producerByteRate"].as_f64().unwrap();
 
         find_filled(&mut simulation, &BROKERS, 97).await;
@@ -319,6 +340,64 @@ fn a_user_keeps_the_throttle_until_its_end_and_then_gets_its_edited_quota() {
         readings(&mut simulation, 2).await;
         assert_eq!(quota(&simulation), "60000000");
         assert!(throttles(&simulation).is_empty());
+    });
+}
+
+#[test]
+fn each_quota_is_at_least_a_quarter_of_what_producers_have_written_before_it() {
+    on_one_thread(async {
+        let mut simulation = protected().await;
+        enlarge_to_a_tebibyte(&mut simulation).await;
+        find_filled(&mut simulation, &BROKERS, 85).await;
+
+        // Each broker leads a third of what it stores.
+        let mut rate = (300_i64 << 20) / 3;
+        let mut steps = 0;
+        for _ in 0..60 {
+            let before = super::clock::seconds();
+            Simulation::pass_time(5);
+            simulation.tick().await;
+
+            let quota = status(&simulation)["capacity"]["producerByteRate"].as_i64();
+            if let Some(quota) = quota.filter(|quota| *quota < rate) {
+                assert!(quota > rate / 5, "from {rate} to {quota}");
+                rate = quota;
+                steps += 1;
+            }
+            write_to_each_volume(&simulation, 3 * rate * (super::clock::seconds() - before));
+        }
+
+        assert!(
+            steps > 1 && !has_event(&simulation, "WritesDenied"),
+            "{steps} steps to {rate}"
+        );
+    });
+}
+
+#[test]
+fn a_shared_disk_throttles_nobody_unless_kafka_is_about_to_fill_it() {
+    on_one_thread(async {
+        let mut simulation = protected().await;
+        move_to_shared_disk(&mut simulation).await;
+        find_filled(&mut simulation, &BROKERS, 90).await;
+
+        readings(&mut simulation, 2).await;
+        let writes = simulation.writes();
+        readings(&mut simulation, 2).await;
+        assert_eq!(simulation.writes(), writes);
+
+        for percent in [92, 94, 96, 98, 99, 99] {
+            fill(&simulation, &BROKERS, percent);
+            write_to_each_volume(&simulation, 10 << 20);
+            readings(&mut simulation, 1).await;
+        }
+        assert!(!has_event(&simulation, "WritesThrottled"));
+
+        for _ in 0..3 {
+            write_to_each_volume(&simulation, 1 << 30);
+            readings(&mut simulation, 1).await;
+        }
+        assert!(!throttles(&simulation).is_empty() && denied_topics(&simulation).is_empty());
     });
 }
 
@@ -377,6 +456,27 @@ fn a_connector_that_writes_stops_before_a_denial_and_resumes_even_with_a_rejecte
 
         simulation.kafka.state().connect.is_unreachable = false;
         says(&mut simulation, CONNECTORS, "tolerant", "InvalidConfig").await;
+        assert_eq!(connector_states(&simulation), ["RUNNING", "RUNNING"]);
+    });
+}
+
+#[test]
+fn a_quota_stops_only_the_connectors_that_would_drop_delayed_records() {
+    on_one_thread(async {
+        let mut simulation = with_connectors().await;
+        find_filled(&mut simulation, &BROKERS, 97).await;
+        readings(&mut simulation, 1).await;
+        assert!(!throttles(&simulation).is_empty());
+        assert_eq!(connector_states(&simulation), ["RUNNING", "RUNNING"]);
+
+        simulation.edit(CONNECTORS, "tolerant", |connector| {
+            connector["spec"]["config"]["producer.override.max.block.ms"] = json!("60000");
+        });
+        readings(&mut simulation, 1).await;
+        assert_eq!(connector_states(&simulation), ["RUNNING", "STOPPED"]);
+
+        fill(&simulation, &BROKERS, 50);
+        readings(&mut simulation, 2).await;
         assert_eq!(connector_states(&simulation), ["RUNNING", "RUNNING"]);
     });
 }

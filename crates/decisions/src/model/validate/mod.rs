@@ -164,7 +164,7 @@ fn cluster_from_parts(resource: &ProductionKafka, facts: &ValidationFacts, parts
         workload: parts.workload,
         broker_limits: parts.broker_limits,
         rebalance: spec.capacity.rebalance.unwrap_or_default(),
-        protects_disks: spec.capacity.protect_disks,
+        protects_disks: spec.capacity.protect_disks.unwrap_or(true),
         tiered_storage: spec.tiered_storage.clone(),
         thresholds: spec.monitoring.thresholds.clone(),
     }

@@ -16,27 +16,38 @@ const MAX_READINGS: usize = 32;
 #[derive(Clone, Copy, Debug)]
 struct Reading {
     at: Timestamp,
-    used: Bytes,
+    size: Bytes,
 }
 
 impl Reading {
     fn rate_since(self, earlier: Self) -> Rate {
         let seconds = self.at.duration_since(earlier.at).as_secs().max(1).unsigned_abs();
-        Rate(self.used.0.saturating_sub(earlier.used.0) / seconds)
+        Rate(self.size.0.saturating_sub(earlier.size.0) / seconds)
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct FillHistory {
+    used: Readings,
+    logs: Readings,
+}
+
+impl FillHistory {
+    /// Adds the volume's reading, and sets its rates.
+    pub fn record(&mut self, volume: &mut Volume) {
+        let at = volume.read_at;
+        (volume.fill_rate, volume.last_fill_rate) = self.used.record(Reading { at, size: volume.used });
+        (volume.log_rate, volume.last_log_rate) = self.logs.record(Reading { at, size: volume.logs });
     }
 }
 
 /// The newest reading comes first.
 #[derive(Clone, Debug, Default)]
-pub struct FillHistory(VecDeque<Reading>);
+struct Readings(VecDeque<Reading>);
 
-impl FillHistory {
-    /// Adds the volume's reading, and sets its two fill rates.
-    pub fn record(&mut self, volume: &mut Volume) {
-        let newest = Reading {
-            at: volume.read_at,
-            used: volume.used,
-        };
+impl Readings {
+    /// Returns the rate that has lasted throughout the window, and the average one.
+    fn record(&mut self, newest: Reading) -> (Rate, Rate) {
         self.0.push_front(newest);
         self.0.truncate(MAX_READINGS);
 
@@ -45,8 +56,7 @@ impl FillHistory {
             .iter()
             .find(|reading| newest.at.duration_since(reading.at) >= WINDOW);
         let first = before_window.or(self.0.back()).unwrap_or(&newest);
-        volume.last_fill_rate = newest.rate_since(*first);
-        volume.fill_rate = self.lasting_rate(newest).unwrap_or_default();
+        (self.lasting_rate(newest).unwrap_or_default(), newest.rate_since(*first))
     }
 
     /// The lowest rate among the parts of the window. `None` until the readings cover the window with two parts.

@@ -36,6 +36,8 @@ pub struct PartitionRate {
     reading: u32,
     pub bytes: u64,
     pub written: Averages,
+    /// Bytes per second between the last two readings that tell.
+    pub last_written: u64,
     /// What is written, minus what retention and compaction remove.
     pub growth: Averages,
     consumed: u64,
@@ -56,6 +58,7 @@ impl PartitionRate {
         // If segments were deleted, the growth says nothing about the writes.
         if growth >= 0.0 {
             self.written.add(growth, seconds);
+            self.last_written = whole(growth / seconds);
         }
     }
 }

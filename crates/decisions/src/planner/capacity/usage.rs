@@ -22,6 +22,11 @@ pub struct Volume {
     pub fill_rate: Rate,
     /// How fast it has filled on average in the last minute.
     pub last_fill_rate: Rate,
+    /// The part of `used` that is replicas.
+    pub logs: Bytes,
+    /// How fast the replicas have grown, measured like `fill_rate` and `last_fill_rate`.
+    pub log_rate: Rate,
+    pub last_log_rate: Rate,
     /// What it gains in six hours and in a day, at the write rates of the last hour and within retention.
     pub growth_in_six_hours: Bytes,
     pub growth_in_a_day: Bytes,
@@ -124,12 +129,17 @@ impl Usage {
 fn volume(node: i32, dir: &LogDir) -> Option<Volume> {
     let total = u64::try_from(dir.total_bytes?).ok().filter(|total| *total > 0)?;
     let usable = u64::try_from(dir.usable_bytes?).ok()?;
+    let sizes = dir
+        .replicas
+        .iter()
+        .filter_map(|replica| u64::try_from(replica.size_bytes).ok());
 
     dir.error.is_none().then(|| Volume {
         node,
         path: dir.path.clone(),
         total: Bytes(total),
         used: Bytes(total.saturating_sub(usable)),
+        logs: Bytes(sizes.fold(0, u64::saturating_add)),
         ..Volume::default()
     })
 }

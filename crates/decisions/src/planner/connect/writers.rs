@@ -2,7 +2,7 @@
 //! rejected record or dead letter as done (`WorkerSourceTask.producerSendFailed`, `DeadLetterQueueReporter.report`).
 
 use kube::ResourceExt as _;
-use productionkafka_api::{KafkaConnector, OnDeniedWrite, TaskState};
+use productionkafka_api::{KafkaConnect, KafkaConnector, OnDeniedWrite, TaskState};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -28,6 +28,18 @@ impl WritingConnectors {
 
 pub fn may_write(connector: &KafkaConnector) -> bool {
     worst_case(connector).is_some()
+}
+
+/// Whether a quota is enough to make the connector drop records. By default, the producers of Connect wait without a limit.
+pub fn drops_delayed_records(connector: &KafkaConnector, workers: &KafkaConnect) -> bool {
+    let is_limited = |key: &&str| {
+        connector.spec.config.contains_key(&format!("producer.override.{key}"))
+            || workers.spec.config.contains_key(&format!("producer.{key}"))
+    };
+    worst_case(connector) == Some(OnDeniedWrite::Drop)
+        && ["delivery.timeout.ms", "max.block.ms", "retries"]
+            .iter()
+            .any(is_limited)
 }
 
 /// The spec may be applied at any moment. If it's rejected, the settings that the status describes keep running.

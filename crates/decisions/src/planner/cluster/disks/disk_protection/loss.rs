@@ -1,5 +1,6 @@
 //! Finds out whether the cluster can do without some volumes, and which topics fill them.
 
+use super::filling::Filling;
 use super::limits::THROTTLE_BEFORE;
 use crate::model::state::observed_state::VolumeId;
 use crate::model::text::short_list;
@@ -36,6 +37,15 @@ impl Loss<'_> {
             .filter_map(|id| self.input.volume_usage(id.node, id.index))
     }
 
+    /// A quota counts on each leader, and a volume also has the followers of other leaders.
+    pub fn copies(&self) -> u64 {
+        self.input.cluster.replication_factor.max(1).unsigned_abs().into()
+    }
+
+    pub fn fillings(&self) -> impl Iterator<Item = Filling<'_>> {
+        self.usages().map(|volume| Filling::of(self.input, volume))
+    }
+
     /// Whether a broker's replica is on one of the volumes. If its place isn't known, it may be.
     fn holds(&self, partition: &Partition, broker: i32) -> bool {
         let mut own = self.volumes.iter().filter(|id| id.node == broker);
@@ -55,7 +65,7 @@ impl Loss<'_> {
     fn outlasts_restart(&self) -> bool {
         let lasts = |id: &VolumeId| {
             let volume = self.input.volume_usage(id.node, id.index);
-            volume.is_some_and(|volume| !volume.may_be_full_within(THROTTLE_BEFORE))
+            volume.is_some_and(|volume| !Filling::of(self.input, volume).may_be_full_within(THROTTLE_BEFORE))
         };
         !is_active(self.input) && self.volumes.iter().all(lasts)
     }

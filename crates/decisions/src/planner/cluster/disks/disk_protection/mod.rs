@@ -3,23 +3,25 @@
 //! A quota comes first, because it only makes producers wait. If the volumes still fill up, the connectors that write are
 //! stopped, and then ACLs deny writes. One full broker is a failure that the cluster tolerates, and limits no producer.
 //!
-//! A volume is *endangered* at 97 %, or at 85 % if the rate of a whole minute fills it within ten minutes. Each step gets
-//! 30 s to take effect before the next one.
+//! A volume is *endangered* at 97 %, or at 85 % if Kafka's rate of a whole minute fills it within ten minutes. On a disk that
+//! other programs have filled, only the rate counts. Each step gets 30 s to take effect before the next one.
 //!
 //! | state | if | then |
 //! |---|---|---|
-//! | open | losing the endangered volumes would be an outage | throttled |
+//! | open | losing the endangered volumes would be an outage | throttled to a quarter of the present rate |
 //! | throttled | a volume is still full within an hour | a quarter of the quota |
 //! | throttled | all are below 97 %, and last for four hours | four times the quota; open if that no longer protects them |
-//! | throttled | a volume is at 99 %, or still full within two minutes | connectors stop |
+//! | throttled | a volume is at 99 %, or full within two minutes, and a lower quota won't help | connectors stop |
 //! | connectors stop | all have stopped, or there are none | denied |
 //! | any | the volumes are below 90 %, and five points emptier than at first | open |
 
 mod acls;
+mod filling;
 mod limits;
 mod loss;
 mod quotas;
 mod throttle;
+mod write_rate;
 
 use super::volume_growth;
 use crate::model::Node;
@@ -30,6 +32,7 @@ use crate::planner::cluster::cause::{Cause, Notice};
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::snapshot::live::Read;
 pub use acls::denial;
+use filling::Filling;
 use limits::{DENY_BEFORE, ENDANGERED_PERCENT, MIN_ENDANGERED_PERCENT, THROTTLE_BEFORE, WATCH_BEFORE, WATCH_INTERVAL};
 use loss::{Loss, is_active};
 use std::collections::BTreeSet;
@@ -40,7 +43,8 @@ pub fn watched<'a>(input: &'a ClusterInput, usage: &'a Usage) -> impl Iterator<I
     let critical = cluster.thresholds.disk_critical_percent.min(MIN_ENDANGERED_PERCENT);
 
     usage.volumes.iter().filter(move |volume| {
-        let is_endangered = volume.percent() >= critical || volume.may_be_full_within(WATCH_BEFORE);
+        let is_nearly_full = volume.percent() >= critical && Filling::of(input, volume).reaches(critical);
+        let is_endangered = is_nearly_full || volume.may_be_full_within(WATCH_BEFORE);
         is_active(input) || is_endangered && (cluster.protects_disks || volume_growth::reserve(input, volume) > 0)
     })
 }
@@ -107,7 +111,13 @@ fn endangered_volumes(input: &ClusterInput) -> BTreeSet<VolumeId> {
         let Some(volume) = input.volume_usage(id.node, id.index) else {
             return until.is_some();
         };
-        is_full_soon(input, volume) || volume.percent() >= until.unwrap_or(ENDANGERED_PERCENT)
+
+        let percent = volume.percent();
+        let is_too_full = match until {
+            Some(until) => percent >= until,
+            None => percent >= ENDANGERED_PERCENT && Filling::of(input, volume).reaches(ENDANGERED_PERCENT),
+        };
+        is_too_full || is_full_soon(input, volume)
     };
 
     let ids = |node: Node<'_>| {
@@ -125,10 +135,12 @@ fn is_full_soon(input: &ClusterInput, volume: &Volume) -> bool {
     // The storage provider gets time to enlarge it.
     let can_grow = volume_growth::can_grow(input, volume);
     let time = if can_grow { DENY_BEFORE } else { THROTTLE_BEFORE };
-    if volume.percent() >= ENDANGERED_PERCENT {
-        volume.may_be_full_within(time)
+
+    let filling = Filling::of(input, volume);
+    if filling.reaches(ENDANGERED_PERCENT) {
+        filling.may_be_full_within(time)
     } else {
-        volume.is_full_within(time)
+        filling.is_full_within(time)
     }
 }
 

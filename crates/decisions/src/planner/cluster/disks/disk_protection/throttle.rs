@@ -1,22 +1,23 @@
 //! Chooses how fast users may write, and notices when that isn't enough.
 
+use super::filling::Filling;
 use super::limits::{DENY_BEFORE, ENDANGERED_PERCENT, STEP_TIME, THROTTLE_BEFORE, WATCH_BEFORE};
 use super::loss::{Loss, until_there_is_room};
-use super::quotas;
+use super::{quotas, write_rate};
 use crate::model::disks::throttled_writes::ThrottledWrites;
-use crate::planner::capacity::Volume;
 use crate::planner::capacity::units::{Rate, Seconds};
 use crate::planner::cluster::action::{Action, Event, Plan};
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::snapshot::live::Read;
 use std::cmp::Reverse;
 
-/// The first quota lets one user write for this long.
+/// No quota begins below the one that lets a user write for this long.
 const TARGET_TIME: Seconds = Seconds(4 * 3_600);
 /// Kafka pauses a client until its last request fits the quota, also if the quota is removed meanwhile (`QuotaUtils`).
 /// With this rate, a request of 1 MiB earns less than the 30 s of `request.timeout.ms`.
 const MIN_RATE: u32 = 32 << 10;
-/// A larger step would earn a long pause for what was written before it.
+/// Kafka judges the last ten seconds by the new quota (`ClientQuotaManager`), so a step of this size pauses a client for 30 s.
+/// With a larger one, also as the first, records would expire after the two minutes of `delivery.timeout.ms`.
 const STEP_FACTOR: u32 = 4;
 
 const DENY_PERCENT: i32 = 99;
@@ -32,21 +33,29 @@ pub fn adjust(loss: &Loss<'_>, plan: &mut Plan) -> Option<ThrottledWrites> {
     throttled.volumes.extend(loss.volumes);
 
     let stepped_at = throttled.stepped_at;
-    let shows_effect = |volume: &&Volume| volume.read_at.duration_since(stepped_at) >= STEP_TIME;
-    let since_step: Vec<&Volume> = loss.usages().filter(shows_effect).collect();
-    let is_still_full_within = |time: Seconds| since_step.iter().any(|volume| volume.is_full_within(time));
+    let quota = throttled.bytes_per_second;
+    let shows_effect = |filling: &Filling<'_>| filling.volume.read_at.duration_since(stepped_at) >= STEP_TIME;
+    let since_step: Vec<Filling<'_>> = loss.fillings().filter(shows_effect).collect();
 
-    if is_still_full_within(DENY_BEFORE) || loss.usages().any(|volume| volume.percent() >= DENY_PERCENT) {
+    let is_out_of_time =
+        |filling: &Filling<'_>| filling.is_full_within(DENY_BEFORE) && !would_lower_quota_help(loss, filling, quota);
+    if since_step.iter().any(is_out_of_time) || loss.fillings().any(|filling| filling.reaches(DENY_PERCENT)) {
         throttled.denial_due_since.get_or_insert(input.now);
     }
 
     // During a denial, nothing fills only because of the ACLs.
     let is_only_throttled = throttled.denial_due_since.is_none() && input.state.observed.denied_writes.is_none();
-    let lasts = |volume: &&Volume| volume.percent() < ENDANGERED_PERCENT && !volume.may_be_full_within(TARGET_TIME);
+    let lasts =
+        |filling: &Filling<'_>| !filling.reaches(ENDANGERED_PERCENT) && !filling.may_be_full_within(TARGET_TIME);
     let do_all_last = since_step.len() == loss.volumes.len() && since_step.iter().all(lasts);
 
-    // The quota counts for each user, and it's unknown how many of them write.
-    if is_still_full_within(WATCH_BEFORE) && throttled.bytes_per_second > MIN_RATE {
+    // The quota counts for each user, and it's unknown how many of them write. The pause after a step hides the lasting
+    // rate, so the average decides while even one user could fill the volumes.
+    let is_generous = quota > quota_that_fills_within(loss, WATCH_BEFORE);
+    let is_too_fast = |filling: &Filling<'_>| {
+        filling.is_full_within(WATCH_BEFORE) || is_generous && filling.may_be_full_within(WATCH_BEFORE)
+    };
+    if since_step.iter().any(is_too_fast) && quota > MIN_RATE {
         throttled.bytes_per_second = (throttled.bytes_per_second / STEP_FACTOR).max(MIN_RATE);
         throttled.stepped_at = input.now;
     } else if is_only_throttled && do_all_last {
@@ -85,18 +94,26 @@ pub fn adjust(loss: &Loss<'_>, plan: &mut Plan) -> Option<ThrottledWrites> {
 
 /// The quota with which one user fills the fullest volume in that time.
 fn quota_that_fills_within(loss: &Loss<'_>, time: Seconds) -> u32 {
-    // A quota counts on each leader, and a volume also has the followers of other leaders.
-    let copies = u64::from(loss.input.cluster.replication_factor.max(1).unsigned_abs());
     let room = loss.usages().map(|volume| volume.free().0).min().unwrap_or_default();
-    u32::try_from(room / time.0 / copies).unwrap_or(u32::MAX)
+    u32::try_from(room / time.0 / loss.copies()).unwrap_or(u32::MAX)
+}
+
+/// Whether the quota is what sets the pace of the volume, and can still be lowered. With many busy users it isn't.
+fn would_lower_quota_help(loss: &Loss<'_>, filling: &Filling<'_>, quota: u32) -> bool {
+    // A client may exceed its quota at first, until Kafka has measured it.
+    let explained = Rate(quota.into()) * loss.copies() * 2;
+    quota > MIN_RATE && filling.rate <= explained
 }
 
 fn first(loss: &Loss<'_>) -> ThrottledWrites {
     let mut topics = loss.topics();
     topics.sort_by_key(|topic| Reverse(topic.bytes));
 
+    let present = u32::try_from(write_rate::of_busiest_leader(loss)).unwrap_or(u32::MAX);
+    let lasting = quota_that_fills_within(loss, TARGET_TIME);
+
     ThrottledWrites {
-        bytes_per_second: quota_that_fills_within(loss, TARGET_TIME).max(MIN_RATE),
+        bytes_per_second: (present / STEP_FACTOR).max(lasting).max(MIN_RATE),
         stepped_at: loss.input.now,
         until_percent: loss
             .usages()

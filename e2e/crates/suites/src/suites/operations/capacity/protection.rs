@@ -31,7 +31,6 @@ fn run(context: &Context) -> Result<Report> {
     }
 
     let cluster = BoundedCluster::start(context, 3, &["1Gi", "256Mi"])?;
-    cluster.edit(&json!({"capacity": {"protectDisks": true}}))?;
     cluster.create_topic(TOPIC, "100:101:102,100:101:102", 2)?;
     let application = Application::start(&cluster)?;
 

@@ -33,7 +33,6 @@ pub fn grow(cluster: &BoundedCluster<'_>, application: &Application<'_>) -> Resu
     let before = processes(cluster)?;
     cluster.edit(&json!({
         MAX_SIZE_PATH: MAX_SIZE,
-        "capacity": {"protectDisks": true},
         "security/authorization/prune": true,
     }))?;
     let generation = cluster.field("pk/orders", ".metadata.generation")?;

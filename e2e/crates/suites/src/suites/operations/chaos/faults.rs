@@ -64,7 +64,7 @@ impl<'c, 'a> Faults<'c, 'a> {
                 cluster.edit(&json!({format!("nodePools/{pool}/resources/limits/memory"): next}))
             }
             Event::ToggleCapacity => {
-                let is_on = cluster.field("pk/orders", ".spec.capacity.protectDisks")? == "true";
+                let is_on = cluster.field("pk/orders", ".spec.capacity.protectDisks")? != "false";
                 set_capacity(cluster, self.roles, !is_on)
             }
             Event::NearlyFillAllBrokers { free_permille } => {
