@@ -291,7 +291,7 @@ pub trait KafkaAdmin: Send + Sync {
         no_endpoint(leader)
     }
 
-    /// The unclean leader elections in the part of the active controller's metadata log that begins at this offset.
+    /// The changes of leaders, unclean or not, in the part of the active controller's metadata log that begins at this offset.
     fn unclean_elections(&self, controller: Leader, _offset: i64) -> AdminFuture<'_, ElectionPage> {
         no_endpoint(controller.id)
     }

@@ -97,6 +97,7 @@ pub fn power_failure(simulation: &Simulation, last: usize, volume: VolumeFate) {
 
     for crashing in pods.iter().map(|(name, _)| name).chain([&name]) {
         simulation.end_process(crashing);
+        simulation.renew_sandbox(crashing);
         brokers::update(&simulation.kafka);
     }
 
@@ -189,7 +190,7 @@ fn acknowledge(simulation: &Simulation, message: &str) {
     let is_explained = if message.contains("has lost") {
         !state.replication.abandoned.is_empty()
     } else {
-        !state.unclean_elections.is_empty()
+        state.unclean_elections() > 0
     };
     drop(state);
 

@@ -112,6 +112,24 @@ fn after_a_power_cut_the_fullest_replicas_win_without_the_operator_or_a_person()
 }
 
 #[test]
+fn no_loss_is_reported_if_only_the_processes_of_all_brokers_are_killed() {
+    on_one_thread(async {
+        let mut simulation = with_records(90).await;
+        ticks(&mut simulation, 5).await;
+
+        for pod in BROKERS {
+            simulation.end_process(pod);
+            brokers::update(&simulation.kafka);
+        }
+        ticks(&mut simulation, 30).await;
+
+        assert!(simulation.kafka.state().unclean_elections() > 0);
+        assert!(told(&simulation).contains("nothing to do"), "{}", told(&simulation));
+        simulation.assert_no_violations();
+    });
+}
+
+#[test]
 fn an_unclean_election_is_reported_once_wherever_the_operator_is_killed() {
     for write in 1..=4 {
         on_one_thread(async {

@@ -210,6 +210,18 @@ impl Simulation {
         });
     }
 
+    /// The Kubernetes node of a pod has restarted.
+    pub fn renew_sandbox(&self, pod: &str) {
+        Self::pass_time(1);
+        let now = clock::now().to_string();
+        self.edit("pods", pod, |pod| {
+            let sandbox = json!({"type": "PodReadyToStartContainers", "status": "True", "lastTransitionTime": now});
+            let conditions = pod["status"]["conditions"].as_array_mut().unwrap();
+            conditions.retain(|condition| condition["type"] != sandbox["type"]);
+            conditions.push(sandbox);
+        });
+    }
+
     /// The kubelet evicts a pod, if it exists, and its StatefulSet deletes it.
     pub fn evict_by_kubelet(&self, name: &str) {
         if self.get("pods", name).is_none() {

@@ -225,10 +225,19 @@ fn kubelet(api: &Apiserver, kafka: &Kafka, key: &Key, mut pod: Value, has_leader
         "state": {"running": {"startedAt": started}},
     });
 
+    let mut conditions =
+        vec![json!({"type": "Ready", "status": if ready { "True" } else { "False" }, "lastTransitionTime": now})];
+    let former = pod["status"]["conditions"].as_array().into_iter().flatten();
+    conditions.extend(
+        former
+            .filter(|condition| condition["type"] == "PodReadyToStartContainers")
+            .cloned(),
+    );
+
     pod["status"] = json!({
         "phase": "Running",
         "podIP": format!("10.0.0.{}", node_id(&pod)),
-        "conditions": [{"type": "Ready", "status": if ready { "True" } else { "False" }, "lastTransitionTime": now}],
+        "conditions": conditions,
         "containerStatuses": [container],
     });
     api.state().put(Actor::Other, key, pod);

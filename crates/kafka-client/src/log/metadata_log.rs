@@ -31,19 +31,33 @@ pub const LAST_KNOWN_ELR_TAG: u64 = 7;
 pub const RECOVERING: &[u8] = &[1];
 const NO_LEADER: &[u8] = &[0xff; 4];
 pub const EMPTY_LIST: &[u8] = &[1];
+const LIST_OF_ONE: &[u8] = &[2];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct UncleanElection {
+pub struct LeaderChange {
     /// In the metadata log.
     pub offset: i64,
     pub topic: TopicId,
     pub partition: i32,
+    pub leadership: Leadership,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Leadership {
+    /// The last replica has left the ISR. Kafka records that only with eligible leader replicas (KIP-966).
+    Ended {
+        last_leader: i32,
+    },
+    CleanElection,
+    UncleanElection {
+        winner: Option<i32>,
+    },
 }
 
 /// What one part of the metadata log contains.
 #[derive(Debug, PartialEq, Eq)]
 pub struct ElectionPage {
-    pub elections: Vec<UncleanElection>,
+    pub changes: Vec<LeaderChange>,
     pub next_offset: i64,
 }
 
@@ -90,7 +104,7 @@ pub(crate) async fn election_page(
 fn parse_election_page(part: &FetchedPartition, offset: i64) -> Result<ElectionPage, Unreadable> {
     // Up to the start of its log, the controller offers a snapshot instead of records.
     let mut page = ElectionPage {
-        elections: Vec::new(),
+        changes: Vec::new(),
         next_offset: offset.max(part.start.saturating_add(1)),
     };
 
@@ -104,8 +118,8 @@ fn parse_election_page(part: &FetchedPartition, offset: i64) -> Result<ElectionP
         page.next_offset = batch.end().offset;
         if batch.is_visible {
             let _all = batch.each_record(offset, LARGEST, |record| {
-                page.elections
-                    .extend(record.value().and_then(|value| unclean_election(record.offset, value)));
+                page.changes
+                    .extend(record.value().and_then(|value| leader_change(record.offset, value)));
                 ControlFlow::Continue(())
             })?;
         }
@@ -114,7 +128,7 @@ fn parse_election_page(part: &FetchedPartition, offset: i64) -> Result<ElectionP
 }
 
 /// `None` for all other records.
-fn unclean_election(offset: i64, mut value: &[u8]) -> Option<UncleanElection> {
+fn leader_change(offset: i64, mut value: &[u8]) -> Option<LeaderChange> {
     let _frame_version = read_unsigned(&mut value)?;
     if read_unsigned(&mut value)? != PARTITION_CHANGE_RECORD {
         return None;
@@ -131,11 +145,27 @@ fn unclean_election(offset: i64, mut value: &[u8]) -> Option<UncleanElection> {
         changed_fields.insert(tag, value.split_off(..size)?);
     }
 
-    is_unclean(&changed_fields).then_some(UncleanElection {
+    Some(LeaderChange {
         offset,
         topic,
         partition,
+        leadership: leadership(&changed_fields)?,
     })
+}
+
+/// What a change of a partition says about its leader, if anything.
+pub fn leadership(changed_fields: &BTreeMap<u64, &[u8]>) -> Option<Leadership> {
+    let broker = |bytes: &[u8]| Some(i32::from_be_bytes(bytes.try_into().ok()?)).filter(|id| *id >= 0);
+    let winner = changed_fields.get(&LEADER_TAG).and_then(|field| broker(field));
+
+    if is_unclean(changed_fields) {
+        Some(Leadership::UncleanElection { winner })
+    } else if winner.is_some() {
+        Some(Leadership::CleanElection)
+    } else {
+        let last_leader = broker(changed_fields.get(&LAST_KNOWN_ELR_TAG)?.strip_prefix(LIST_OF_ONE)?)?;
+        Some(Leadership::Ended { last_leader })
+    }
 }
 
 /// Only an unclean election sets the state `RECOVERING` (KIP-704). But the state lasts until the ISR changes, which never
@@ -143,7 +173,7 @@ fn unclean_election(offset: i64, mut value: &[u8]) -> Option<UncleanElection> {
 ///
 /// That election still clears the last known leader, which only a partition without a leader has. A clean one would also
 /// take the new leader out of the ELR (`PartitionChangeBuilder`).
-pub fn is_unclean(changed_fields: &BTreeMap<u64, &[u8]>) -> bool {
+fn is_unclean(changed_fields: &BTreeMap<u64, &[u8]>) -> bool {
     let field = |tag: u64| changed_fields.get(&tag).copied();
     let gets_leader = field(LEADER_TAG).is_some_and(|leader| leader != NO_LEADER);
     let was_offline = field(LAST_KNOWN_ELR_TAG) == Some(EMPTY_LIST);
@@ -180,13 +210,25 @@ mod tests {
     fn only_new_and_committed_unclean_elections_count() {
         let found = parse_election_page(&log(&[1, 0, 1, 1], 3), 1).unwrap();
 
-        let election = UncleanElection {
-            offset: 2,
+        let change = |offset, leadership| LeaderChange {
+            offset,
             topic: TopicId(Uuid::from_bytes([9; 16])),
             partition: 7,
+            leadership,
         };
-        assert_eq!(found.elections, [election]);
+        let unclean = Leadership::UncleanElection { winner: Some(100) };
+        assert_eq!(
+            found.changes,
+            [change(1, Leadership::CleanElection), change(2, unclean)]
+        );
         assert_eq!(found.next_offset, 3);
+    }
+
+    #[test]
+    fn a_partition_that_goes_offline_names_its_last_leader() {
+        let fields = [(LEADER_TAG, NO_LEADER), (LAST_KNOWN_ELR_TAG, &[2, 0, 0, 0, 101])];
+        assert_eq!(leadership(&fields.into()), Some(Leadership::Ended { last_leader: 101 }));
+        assert_eq!(leadership(&[(LEADER_TAG, NO_LEADER)].into()), None);
     }
 
     #[test]

@@ -4,14 +4,15 @@
 
 use jiff::Timestamp;
 use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+use std::sync::Arc;
 
 /// The last process of each node that was seen ready.
 #[derive(Clone, Default)]
-pub struct BrokerProcesses(BTreeMap<i32, Process>);
+pub struct BrokerProcesses(BTreeMap<i32, Arc<Process>>);
 
-#[derive(Clone)]
-struct Process {
+pub struct Process {
+    pub node: i32,
     id: Option<String>,
     sandbox: Sandbox,
 }
@@ -39,19 +40,21 @@ impl BrokerProcesses {
         for pod in pods.iter().filter(|pod| pod.ready) {
             if let Some((node, sandbox)) = pod.node_id.zip(Sandbox::of(pod)) {
                 let id = pod.process.clone();
-                self.0.insert(node, Process { id, sandbox });
+                self.0.insert(node, Arc::new(Process { node, id, sandbox }));
             }
         }
     }
 
+    pub fn of(&self, node: i32) -> Option<Arc<Process>> {
+        self.0.get(&node).cloned()
+    }
+}
+
+impl Process {
     /// The status of a pod may be late after a power cut. So the status must show the new process, too.
-    pub fn restarted_in_place(&self, pods: &[KafkaPod]) -> BTreeSet<i32> {
-        let restarted = pods.iter().filter_map(|pod| {
-            let node = pod.node_id?;
-            let before = self.0.get(&node)?;
-            (Sandbox::of(pod)? == before.sandbox && pod.process != before.id).then_some(node)
-        });
-        restarted.collect()
+    pub fn has_restarted_in_place(&self, pods: &[KafkaPod]) -> bool {
+        let mut own = pods.iter().filter(|pod| pod.node_id == Some(self.node));
+        own.any(|pod| Sandbox::of(pod).as_ref() == Some(&self.sandbox) && pod.process != self.id)
     }
 }
 
@@ -74,7 +77,7 @@ mod tests {
     #[test]
     fn only_a_new_process_in_the_known_sandbox_has_restarted_in_place() {
         let mut processes = BrokerProcesses::default();
-        assert!(processes.restarted_in_place(&pod("a", 1, "second")).is_empty());
+        assert!(processes.of(100).is_none());
         processes.remember_ready(&pod("a", 1, "first"));
 
         for (situation, pods, expected) in [
@@ -84,7 +87,7 @@ mod tests {
             ("an outdated status", pod("a", 1, "first"), false),
         ] {
             assert_eq!(
-                processes.restarted_in_place(&pods).contains(&100),
+                processes.of(100).unwrap().has_restarted_in_place(&pods),
                 expected,
                 "{situation}"
             );

@@ -1,15 +1,21 @@
 //! Follows the metadata log, because an unclean leader election may lose records that are newer than the last reading of
 //! the high watermarks. The log also has the elections that happened while no operator ran.
+//!
+//! Kafka also calls it unclean if it elects the last leader after a crash. That replica was in sync to the end, so it has all
+//! acknowledged records if its kernel has survived. Such an election isn't reported.
 
-use super::broker_processes::BrokerProcesses;
+use super::broker_processes::{BrokerProcesses, Process};
 use jiff::{SignedDuration, Timestamp};
 use productionkafka_decisions::model::time::age::is_recent;
 use productionkafka_decisions::planner::cluster::input::ClusterInput;
 use productionkafka_decisions::planner::cluster::snapshot::ElectionCheck;
+use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
 use productionkafka_decisions::planner::cluster::status::loss_message;
 use productionkafka_kafka_client::log::Leader;
+use productionkafka_kafka_client::log::metadata_log::{LeaderChange, Leadership};
 use productionkafka_kafka_client::{KafkaAdmin, KafkaError, PartitionState, PartitionsView, TopicId};
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 /// The status waits for the answers, so that it isn't green after a loss.
@@ -25,6 +31,8 @@ pub struct UncleanElections {
     failing_since: Option<Timestamp>,
     /// As they were when the log was last read to its end.
     processes: BrokerProcesses,
+    /// For each offline partition, the process that has led it last. Its successor may be ready long before the election.
+    last_leaders: BTreeMap<(TopicId, i32), Arc<Process>>,
 }
 
 impl UncleanElections {
@@ -43,28 +51,37 @@ impl UncleanElections {
         let known = self.check.next_offset.or(input.state.observed.elections_checked_until);
         self.check.next_offset = Some(known.map_or(end, |offset| offset.min(end)));
 
-        let mut elected = PartitionsByTopic::new();
-        match tokio::time::timeout(TIMEOUT, self.read_elections_until(admin, controller, end, &mut elected)).await {
+        let mut changes = Vec::new();
+        let read = self.read_changes_until(admin, controller, end, &mut changes);
+        match tokio::time::timeout(TIMEOUT, read).await {
             Ok(Ok(())) => self.failing_since = None,
             Ok(Err(error)) => self.note_failure(&error.explain(), input.now),
             Err(timeout) => self.note_failure(&timeout.to_string(), input.now),
         }
 
         let pods = &input.snapshot.pods;
-        drop_harmless(&mut elected, view, &self.processes.restarted_in_place(pods));
-        if self.check.next_offset == Some(end) {
+        let mut elected = PartitionsByTopic::new();
+        for change in &changes {
+            self.follow(change, pods, &mut elected);
+        }
+
+        // An earlier observation that stands in for a failed one is older than the pods.
+        let snapshots = input.snapshot.kafka.as_ref().zip(input.snapshot.kafka_before.as_ref());
+        let is_repeated = snapshots.is_some_and(|(now, before)| Arc::ptr_eq(now, before));
+        if self.check.next_offset == Some(end) && !is_repeated {
             self.processes.remember_ready(pods);
+            self.forget_deleted_topics(view);
         }
         describe_unclean_elections(view, elected)
     }
 
     /// Records after `end` are left for the next time, because the names of their topics may not be known yet.
-    async fn read_elections_until(
+    async fn read_changes_until(
         &mut self,
         admin: &dyn KafkaAdmin,
         controller: Leader,
         end: i64,
-        elected: &mut PartitionsByTopic,
+        changes: &mut Vec<LeaderChange>,
     ) -> Result<(), KafkaError> {
         while let Some(offset) = self.check.next_offset.filter(|offset| *offset < end) {
             let page = admin.unclean_elections(controller, offset).await?;
@@ -72,14 +89,41 @@ impl UncleanElections {
                 return Err(KafkaError::missing("Fetch", &format!("offset {offset}")));
             }
 
-            for election in page.elections.iter().filter(|election| election.offset < end) {
-                elected.entry(election.topic).or_default().insert(election.partition);
-                self.check.last_election = Some(election.offset);
-            }
+            changes.extend(page.changes.iter().filter(|change| change.offset < end));
             self.check.next_offset = Some(page.next_offset.min(end));
             self.failing_since = None;
         }
         Ok(())
+    }
+
+    /// Adds the partition to `elected` if the change may have lost records.
+    fn follow(&mut self, change: &LeaderChange, pods: &[KafkaPod], elected: &mut PartitionsByTopic) {
+        let partition = (change.topic, change.partition);
+        let last = self.last_leaders.remove(&partition);
+
+        match change.leadership {
+            Leadership::Ended { last_leader } => {
+                let process = self.processes.of(last_leader);
+                self.last_leaders.extend(process.map(|process| (partition, process)));
+            }
+            Leadership::CleanElection => {}
+            Leadership::UncleanElection { winner } => {
+                self.check.last_election = Some(change.offset);
+
+                let is_harmless =
+                    last.is_some_and(|last| winner == Some(last.node) && last.has_restarted_in_place(pods));
+                if !is_harmless {
+                    elected.entry(change.topic).or_default().insert(change.partition);
+                }
+            }
+        }
+    }
+
+    fn forget_deleted_topics(&mut self, view: &PartitionsView) {
+        if !self.last_leaders.is_empty() && view.errors.is_empty() {
+            let existing: BTreeSet<TopicId> = view.partitions.iter().map(|state| state.topic_id).collect();
+            self.last_leaders.retain(|(topic, _), _| existing.contains(topic));
+        }
     }
 
     fn note_failure(&mut self, error: &str, now: Timestamp) {
@@ -93,20 +137,6 @@ impl UncleanElections {
             ));
         }
     }
-}
-
-/// The only replica of a partition has lost nothing if its kernel has survived. With more replicas, the election may
-/// have chosen one that was behind.
-fn drop_harmless(elected: &mut PartitionsByTopic, view: &PartitionsView, restarted_in_place: &BTreeSet<i32>) {
-    for state in &view.partitions {
-        if let [only] = state.replicas.as_slice()
-            && restarted_in_place.contains(only)
-            && let Some(partitions) = elected.get_mut(&state.topic_id)
-        {
-            partitions.remove(&state.partition);
-        }
-    }
-    elected.retain(|_, partitions| !partitions.is_empty());
 }
 
 fn describe_unclean_elections(view: &PartitionsView, mut elected: PartitionsByTopic) -> Option<String> {
@@ -142,4 +172,60 @@ fn describe_unclean_elections(view: &PartitionsView, mut elected: PartitionsByTo
     }
 
     Some(loss_message::of_elections(names.iter().map(String::as_str)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn pods(sandbox_second: i64, process: &str) -> [KafkaPod; 2] {
+        [100, 101].map(|node| KafkaPod {
+            node_id: Some(node),
+            ip: Some("10.0.0.1".into()),
+            address_since: Timestamp::from_second(sandbox_second).ok(),
+            process: Some(process.into()),
+            ready: true,
+            ..KafkaPod::default()
+        })
+    }
+
+    #[test]
+    fn only_the_election_of_a_last_leader_that_has_restarted_in_place_is_harmless() {
+        let ended = Leadership::Ended { last_leader: 100 };
+
+        for (situation, before, winner, sandbox_second, is_reported) in [
+            ("killed processes", vec![ended], 100, 1, false),
+            ("a power cut", vec![ended], 100, 2, true),
+            ("another replica wins", vec![ended], 101, 1, true),
+            ("the last leader is unknown", vec![], 100, 1, true),
+            (
+                "another one has led since",
+                vec![ended, Leadership::CleanElection],
+                100,
+                1,
+                true,
+            ),
+        ] {
+            let change = |leadership| LeaderChange {
+                offset: 0,
+                topic: TopicId::default(),
+                partition: 0,
+                leadership,
+            };
+            let mut elections = UncleanElections::default();
+            let mut elected = PartitionsByTopic::new();
+            elections.processes.remember_ready(&pods(1, "first"));
+
+            let restarted = pods(sandbox_second, "second");
+            for leadership in before {
+                elections.follow(&change(leadership), &restarted, &mut elected);
+            }
+            // Kafka waits with the election until the other eligible replicas are back.
+            elections.processes.remember_ready(&restarted);
+            let election = Leadership::UncleanElection { winner: Some(winner) };
+            elections.follow(&change(election), &restarted, &mut elected);
+
+            assert_eq!(!elected.is_empty(), is_reported, "{situation}");
+        }
+    }
 }

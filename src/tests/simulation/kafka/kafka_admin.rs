@@ -820,9 +820,9 @@ impl KafkaAdmin for Admin {
                 state.records
             };
 
-            let mut elections = state.unclean_elections.clone();
-            elections.retain(|election| (offset..next_offset).contains(&election.offset));
-            ElectionPage { elections, next_offset }
+            let mut changes = state.leader_changes.clone();
+            changes.retain(|change| (offset..next_offset).contains(&change.offset));
+            ElectionPage { changes, next_offset }
         })
     }
 

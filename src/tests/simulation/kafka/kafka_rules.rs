@@ -100,7 +100,7 @@ fn the_simulation_answers_as_kafka_does() {
     }
 
     assert_eq!(
-        state.unclean_elections.len(),
+        state.unclean_elections(),
         4,
         "the operator also finds the one without a mark"
     );

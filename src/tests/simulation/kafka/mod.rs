@@ -19,6 +19,7 @@ use super::request::Key;
 use super::secrets::Credentials;
 use productionkafka_decisions::planner::users::acl::AclDocument;
 use productionkafka_decisions::render::labels;
+use productionkafka_kafka_client::log::metadata_log::{LeaderChange, Leadership};
 use productionkafka_kafka_client::{
     AclBinding, BrokerError, ErrorCode, QuotaEntity, QuotaValues, Reassignment, ScramMechanism, ScramUpsert, TopicId,
     TopicPartition,
@@ -112,7 +113,8 @@ pub struct KafkaState {
     pub reassignments: Vec<String>,
     /// Length of the metadata log.
     pub records: i64,
-    pub unclean_elections: Vec<productionkafka_kafka_client::log::metadata_log::UncleanElection>,
+    /// Those that begin or end a time without a leader, and all unclean elections.
+    pub leader_changes: Vec<LeaderChange>,
     /// The active controller answers a fetch without records.
     pub withholds_metadata_log: bool,
     /// Changes of voters in order: `+id`, `-id`, or `=id` for a voter that became the only one.
@@ -212,6 +214,11 @@ impl KafkaState {
         {
             self.read.insert(id, mounted.clone());
         }
+    }
+
+    pub fn unclean_elections(&self) -> usize {
+        let is_unclean = |change: &&LeaderChange| matches!(change.leadership, Leadership::UncleanElection { .. });
+        self.leader_changes.iter().filter(is_unclean).count()
     }
 
     /// Stores a new topic with a new id.

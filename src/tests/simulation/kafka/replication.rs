@@ -3,11 +3,11 @@
 
 use super::KafkaState;
 use super::partition::Election;
-use productionkafka_kafka_client::log::metadata_log::{self, UncleanElection};
+use productionkafka_kafka_client::log::metadata_log::{self, LeaderChange, Leadership};
 use productionkafka_kafka_client::{BrokerError, ErrorCode, LogDir, LogDirReplica, PartitionState, TopicPartition};
 use std::collections::{BTreeMap, BTreeSet};
 
-const RECORD_BYTES: i64 = 100_000;
+pub const RECORD_BYTES: i64 = 100_000;
 const VOLUME_BYTES: i64 = 1 << 30;
 /// Records in one step: for a move, and for a replica that catches up without a throttle.
 const THROTTLED: i64 = 4;
@@ -104,6 +104,9 @@ pub fn elect(state: &mut KafkaState, id: &TopicPartition, election: Election) ->
     let former_elr = partition.elr.clone();
     let was_offline = partition.last_leader.is_some();
     let Some(leader) = partition.elect(election, &replicas, &replication.active) else {
+        if let Some(last_leader) = partition.last_leader.filter(|_| !was_offline) {
+            log_change(state, id, Leadership::Ended { last_leader });
+        }
         return false;
     };
 
@@ -127,15 +130,21 @@ pub fn elect(state: &mut KafkaState, id: &TopicPartition, election: Election) ->
         record.insert(metadata_log::LEADER_RECOVERY_STATE_TAG, metadata_log::RECOVERING);
     }
 
-    if metadata_log::is_unclean(&record) {
-        state.unclean_elections.push(UncleanElection {
-            offset: state.records,
-            topic: state.topics[&id.topic].id,
-            partition: id.partition,
-        });
-        state.records += 1;
+    let leadership = metadata_log::leadership(&record).unwrap();
+    if was_offline || leadership != Leadership::CleanElection {
+        log_change(state, id, leadership);
     }
     true
+}
+
+fn log_change(state: &mut KafkaState, id: &TopicPartition, leadership: Leadership) {
+    state.leader_changes.push(LeaderChange {
+        offset: state.records,
+        topic: state.topics[&id.topic].id,
+        partition: id.partition,
+        leadership,
+    });
+    state.records += 1;
 }
 
 /// Returns whether the replica has all records of its leader.
