@@ -150,13 +150,23 @@ fn recovery_options(cluster: &ClusterKey, status: &ProductionKafkaStatus) -> Str
         not_running.join(", ")
     );
 
-    match survivors().map(|survivor| survivor.id).next() {
+    match survivors().map(|survivor| survivor.id).find(|id| has_log(*id)) {
         Some(id) => {
+            let next_step = match checked_survivor(status, id) {
+                Ok(_) => format!(
+                    "kubectl productionkafka quorum {name} -n {namespace} --go-on-with {id} --accept-metadata-loss"
+                ),
+                Err(objections) => format!("not possible yet: {objections}"),
+            };
+            let records = if controllers(status).any(NodeStatus::is_broker) {
+                "Records on the remaining volumes stay."
+            } else {
+                "Records in partitions stay."
+            };
             let _ = writeln!(
                 text,
                 "2. if the disks are lost for good: continue with controller {id}, whose log is the longest. What only \
-                 the others had\n   is lost: topics, ACLs and settings that were acknowledged. Records in partitions \
-                 stay.\n     kubectl productionkafka quorum {name} -n {namespace} --go-on-with {id} --accept-metadata-loss"
+                 the others had\n   is lost: topics, ACLs and settings that were acknowledged. {records}\n     {next_step}"
             );
         }
         None => text.push_str(
@@ -188,6 +198,12 @@ fn checked_survivor(status: &ProductionKafkaStatus, id: i32) -> Result<LogEnd, S
         leaderless: status.conditions.iter().find(reports_no_leader).is_some(),
         controllers: &nodes().map(|node| node.id).collect(),
         brokers: &nodes().filter(|node| node.is_broker()).map(|node| node.id).collect(),
+        empty: &status
+            .quorum
+            .iter()
+            .flat_map(|quorum| &quorum.empty_nodes)
+            .copied()
+            .collect(),
         running: &nodes()
             .filter(|node| !is_absent(node))
             .map(|node| node.id)
@@ -279,6 +295,25 @@ mod tests {
                 .unwrap_err()
                 .contains("may still have a leader")
         );
+    }
+
+    #[test]
+    fn with_both_roles_the_command_is_advised_only_if_it_would_be_accepted() {
+        let mut status = status(false);
+        for node in &mut status.nodes[..3] {
+            node.roles = "Controller,Broker".into();
+        }
+
+        status.quorum.as_mut().unwrap().empty_nodes = vec![0];
+        let advice = report(&orders(), &status);
+        assert!(
+            advice.contains("not possible yet: node 1 is a broker too") && !advice.contains("--go-on-with"),
+            "{advice}"
+        );
+
+        status.quorum.as_mut().unwrap().empty_nodes = vec![0, 1];
+        assert!(report(&orders(), &status).contains("--go-on-with 2"));
+        assert!(checked_survivor(&status, 2).is_ok());
     }
 
     #[test]

@@ -181,6 +181,9 @@ pub struct QuorumStatus {
     /// While there is no active controller: where the log of each running controller ends, the longest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub survivors: Vec<SurvivorStatus>,
+    /// While there is no active controller: the nodes with both roles that have lost all their volumes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub empty_nodes: Vec<i32>,
 }
 
 /// End of the metadata log of one controller.
@@ -285,7 +288,7 @@ pub struct CapacityStatus {
     /// By how much the busiest broker exceeds its fair share.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub imbalance: Option<LoadPercent>,
-    /// `Denied` while `protectDisks` rejects writes, otherwise `Open`. Absent without `protectDisks`.
+    /// `Denied` while `protectDisks` rejects writes, otherwise `Open`. Absent with `protectDisks: false`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub writes: Option<Writes>,
     /// While `protectDisks` throttles writes: the bytes per second that each user may send to each broker.

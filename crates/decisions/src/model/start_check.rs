@@ -29,6 +29,9 @@ pub struct StartCheck {
     pub added_volumes: BTreeMap<i32, usize>,
     pub recreated_claims: BTreeSet<i32>,
     pub loss_accepted: BTreeSet<i32>,
+    /// Brokers whose records were abandoned in a recovery of the quorum.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub abandoned: BTreeSet<i32>,
 }
 
 impl StartCheck {
@@ -44,6 +47,7 @@ impl StartCheck {
             namespace: cluster.names.namespace.clone(),
             recreated_claims: observed.recreated_claims.clone(),
             loss_accepted: observed.loss_accepted.clone(),
+            abandoned: observed.abandoned_brokers.clone(),
             ..Self::default()
         };
         for node in cluster.nodes(state).into_iter().filter(|node| node.roles.broker) {
@@ -61,11 +65,12 @@ impl StartCheck {
         self.brokers.contains_key(&broker) && self.brokers.len() > 1 && !self.loss_accepted.contains(&broker)
     }
 
-    /// Leaves out new brokers, whose pods may not even have a Kubernetes node yet.
+    /// Leaves out new and abandoned brokers, whose pods may not even have a Kubernetes node yet.
     #[doc(hidden)]
     pub fn brokers_with_records(&self) -> BTreeSet<i32> {
         let ids = self.brokers.keys().copied();
-        ids.filter(|broker| self.has_used(*broker, 0)).collect()
+        ids.filter(|broker| self.has_used(*broker, 0) && !self.abandoned.contains(broker))
+            .collect()
     }
 
     /// Whether the broker has served with a volume at this index.

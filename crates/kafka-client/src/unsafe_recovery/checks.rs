@@ -58,6 +58,8 @@ pub struct LostQuorum<'a> {
     pub controllers: &'a BTreeSet<i32>,
     /// Controllers that are also brokers.
     pub brokers: &'a BTreeSet<i32>,
+    /// Those of `brokers` that have lost all their volumes.
+    pub empty: &'a BTreeSet<i32>,
     /// Controllers whose process may be running, because Kubernetes hasn't confirmed its end.
     pub running: &'a BTreeSet<i32>,
     pub standing: &'a [LogEnd],
@@ -72,8 +74,8 @@ pub enum Objection {
         running: usize,
         majority: usize,
     },
-    /// The node is also a broker, so its volume contains partitions as well as the metadata log.
-    IsBroker(i32),
+    /// Another node is also a broker, and the volumes that it would lose may still have partitions.
+    MayHaveRecords(i32),
     /// The controller doesn't report where its log ends.
     Silent(i32),
     /// The controller's log has changed since the decision.
@@ -95,9 +97,10 @@ impl fmt::Display for Objection {
                 "{running} controllers may run and {majority} are enough: wait until they elect a leader, or delete \
                  their pods if they are gone for good"
             ),
-            Self::IsBroker(id) => write!(
+            Self::MayHaveRecords(id) => write!(
                 f,
-                "node {id} is a broker too: its disk, which would have to be left behind, holds partitions"
+                "node {id} is a broker too, and its volumes may still have records: start it with them, or delete its \
+                 PVCs and its pod if they are lost for good"
             ),
             Self::Silent(id) => write!(f, "controller {id} doesn't report where its log ends"),
             Self::Moved { now } => write!(
@@ -123,10 +126,8 @@ pub fn objections(quorum: &LostQuorum<'_>, chosen: &LogEnd) -> Vec<Objection> {
     let majority = quorum.controllers.len() / 2 + 1;
     // A controller that restarted with an empty volume has no metadata to contribute.
     let is_blank = |id: &&i32| {
-        quorum
-            .standing
-            .iter()
-            .any(|log_end| log_end.id == **id && log_end.offset == 0)
+        let mut log_ends = quorum.standing.iter();
+        quorum.empty.contains(id) || log_ends.any(|log_end| log_end.id == **id && log_end.offset == 0)
     };
     let running = quorum
         .controllers
@@ -137,7 +138,8 @@ pub fn objections(quorum: &LostQuorum<'_>, chosen: &LogEnd) -> Vec<Objection> {
         found.push(Objection::MajorityRuns { running, majority });
     }
 
-    found.extend(quorum.brokers.iter().copied().map(Objection::IsBroker));
+    let abandoned = quorum.brokers.difference(quorum.empty).filter(|id| **id != chosen.id);
+    found.extend(abandoned.copied().map(Objection::MayHaveRecords));
 
     let Some(own) = quorum.standing.iter().find(|log_end| log_end.id == chosen.id) else {
         found.push(Objection::Silent(chosen.id));
@@ -179,6 +181,7 @@ mod tests {
             leaderless,
             controllers: &set(&[0, 1, 2, 3, 4]),
             brokers: &set(brokers),
+            empty: &BTreeSet::new(),
             running: &set(running),
             standing,
         };
@@ -187,7 +190,7 @@ mod tests {
 
     #[test]
     fn only_the_longest_log_of_a_minority_may_be_chosen_and_only_while_unchanged() {
-        use Objection::{Further, IsBroker, MajorityRuns, Moved, NotLeaderless, Silent};
+        use Objection::{Further, MajorityRuns, MayHaveRecords, Moved, NotLeaderless, Silent};
         let rest = [OWN, at(3, 7, 500)];
         assert_eq!(found(true, &[], &[2, 3], &rest), []);
         assert_eq!(
@@ -210,11 +213,30 @@ mod tests {
             "those with empty disks have nothing to bring in"
         );
 
-        assert_eq!(found(true, &[4], &[2], &rest), [IsBroker(4)]);
+        assert_eq!(found(true, &[4], &[2], &rest), [MayHaveRecords(4)]);
         assert_eq!(found(true, &[], &[2], &[at(3, 7, 500)]), [Silent(2)]);
         assert_eq!(found(true, &[], &[2], &[at(2, 8, 500)]), [Moved { now: at(2, 8, 500) }]);
         for other in [at(3, 7, 501), at(3, 8, 0)] {
             assert_eq!(found(true, &[], &[2, 3], &[OWN, other]), [Further { id: 3, than: 2 }]);
+        }
+    }
+
+    #[test]
+    fn of_nodes_with_both_roles_only_another_one_with_its_volumes_is_in_the_way() {
+        let all = BTreeSet::from([0, 1, 2]);
+        for (empty, running, expected) in [
+            (vec![0, 1], vec![0, 1, 2], vec![]),
+            (vec![0], vec![0, 2], vec![Objection::MayHaveRecords(1)]),
+        ] {
+            let quorum = LostQuorum {
+                leaderless: true,
+                controllers: &all,
+                brokers: &all,
+                empty: &empty.into_iter().collect(),
+                running: &running.into_iter().collect(),
+                standing: &[OWN],
+            };
+            assert_eq!(objections(&quorum, &OWN), expected);
         }
     }
 

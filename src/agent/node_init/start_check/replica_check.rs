@@ -28,6 +28,7 @@ use tokio::net::TcpStream;
 const TLS_DIRECTORY: &str = "/etc/kafka/tls";
 /// It includes the DNS lookup.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
+const ELECTIONS_PER_REQUEST: usize = 1000;
 
 /// A port in the pod of another broker.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -89,6 +90,7 @@ impl<'a> ReplicaCheck<'a> {
         let input = StartInput {
             broker: self.broker,
             brokers: cluster.brokers_with_records(),
+            abandoned: cluster.abandoned.clone(),
             volumes,
             kafka: kafka.as_ref().map_err(String::as_str),
             is_first_controller: may_be_awaited && !self.is_open_on_any_peer(cluster, CONTROLLER_PORT).await,
@@ -160,7 +162,9 @@ impl<'a> ReplicaCheck<'a> {
         partitions.retain(|partition| partition.replicas.contains(&self.broker));
 
         let mut compared = partitions.clone();
-        compared.retain(|partition| volumes.compares(self.broker, partition));
+        if !cluster.abandoned.contains(&self.broker) {
+            compared.retain(|partition| volumes.compares(self.broker, partition));
+        }
         for partition in &mut compared {
             partition.replicas.retain(|broker| *broker != self.broker);
         }
@@ -310,12 +314,24 @@ fn followers_of_metadata_log(quorum: &QuorumView) -> BTreeSet<i32> {
 }
 
 async fn elect(client: &KafkaClient, elections: &[FullerReplica]) -> Result<(), KafkaError> {
+    // Another order of the replicas would make one broker the preferred leader of all these partitions.
+    let (unopposed, elections): (Vec<_>, Vec<_>) = elections.iter().partition(|election| election.is_only_candidate);
+    for batch in unopposed.chunks(ELECTIONS_PER_REQUEST) {
+        let ids = batch.iter().map(|election| election.partition.id()).collect();
+        for (id, outcome) in client.elect_unclean_leaders(ids).await? {
+            match outcome {
+                Ok(()) => println!("elected the only remaining replica of {id}"),
+                Err(cause) => eprintln!("can't elect the only remaining replica of {id}: {cause}"),
+            }
+        }
+    }
+
     if elections.is_empty() {
         return Ok(());
     }
 
     let moves = client.list_partition_reassignments().await?;
-    for FullerReplica { partition, broker } in elections {
+    for FullerReplica { partition, broker, .. } in elections {
         let id = partition.id();
         match client.force_leader(partition, *broker, moves.contains_key(&id)).await? {
             None => println!("elected broker {broker} for {id}, because it has more records"),

@@ -39,6 +39,10 @@ pub fn explain(obstacle: &StartObstacle, cluster: &StartCheck) -> String {
         StartObstacle::InSync { partition } => format!(
             "it may have lost records of {partition}, and Kafka still counts it as in sync; check the controllers"
         ),
+        StartObstacle::QuorumRecovering => {
+            "it has new volumes, and waits until the recovered quorum has a leader (docs/runbooks/quorum-loss.md)"
+                .to_owned()
+        }
         StartObstacle::Unreachable { cause } => {
             format!("a volume is empty or was restored, and no other broker answers; start them, or {skip}: {cause}")
         }

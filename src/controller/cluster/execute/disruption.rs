@@ -46,6 +46,8 @@ pub async fn execute(executor: &mut Executor<'_>, disruption: Disruption) -> Res
 /// A broker that hangs or is fenced has no partitions to hand over, and a frozen JVM ignores SIGTERM. The kubelet
 /// doesn't shorten a grace period once it has begun.
 const HANGING_BROKER_GRACE_SECONDS: u32 = 90;
+/// A broker waits five minutes for a controller to confirm its shutdown, and during a recovery of the quorum none can.
+const LOST_QUORUM_GRACE_SECONDS: u32 = 10;
 
 /// Returns the reason if Kubernetes refuses.
 async fn restart_pods(
@@ -88,20 +90,26 @@ async fn restart_pods(
     Ok(None)
 }
 
-async fn remove(context: &Context, pod: &KafkaPod, method: RemovalMethod) -> Result<Option<String>, ReconcileError> {
+async fn remove(
+    context: &Context,
+    pod: &KafkaPod,
+    method: RemovalMethod,
+    grace_seconds: Option<u32>,
+) -> Result<Option<String>, ReconcileError> {
     let pod = eviction::PodReference {
         namespace: &pod.namespace,
         name: &pod.name,
         uid: &pod.uid,
     };
-    let removal = eviction::evict_or_delete(context, pod, method, None).await?;
+    let removal = eviction::evict_or_delete(context, pod, method, grace_seconds).await?;
     Ok(removal.refusal())
 }
 
 async fn delete_pods(executor: &mut Executor<'_>, pods: Vec<KafkaPod>) -> Result<(), ReconcileError> {
     executor.input.report.refused_deletion = None;
     for pod in pods {
-        if let Some(why) = remove(executor.context, &pod, RemovalMethod::Delete).await? {
+        let grace_seconds = pod.combined.then_some(LOST_QUORUM_GRACE_SECONDS);
+        if let Some(why) = remove(executor.context, &pod, RemovalMethod::Delete, grace_seconds).await? {
             let message = format!("delete pod {}: {why}", pod.name);
             executor.input.report.refused_deletion = Some(Refusal::new(None, pod.uid, message, executor.input.now));
             break;
@@ -131,7 +139,7 @@ async fn change_voters(executor: &mut Executor<'_>, step: Step) -> Result<(), Re
         Step::Resign(voter) => {
             let pod = input.node(voter.id).and_then(|node| input.pod(&node));
             if let Some(pod) = pod.filter(|pod| !pod.terminating) {
-                refusal = remove(executor.context, pod, RemovalMethod::Evict).await?;
+                refusal = remove(executor.context, pod, RemovalMethod::Evict, None).await?;
             }
             Ok(())
         }

@@ -29,6 +29,8 @@ pub struct KafkaAccess {
     brokers_up: bool,
     /// Ids of the running controllers.
     controllers: Vec<i32>,
+    /// Those that have lost their volumes, and with them their vote. Their pods may wait without Kafka.
+    without_vote: BTreeSet<i32>,
 }
 
 impl KafkaAccess {
@@ -50,6 +52,7 @@ impl KafkaAccess {
             admin: cached_or_new_client(connections, &input.cluster, certs, endpoints, open)?,
             brokers_up: brokers_up(input),
             controllers,
+            without_vote: input.snapshot.volumes.nodes_without_claims.clone(),
         })
     }
 
@@ -77,7 +80,7 @@ impl KafkaAccess {
         kafka.features = keep(features, &mut kafka.problem);
 
         if kafka.quorum.as_ref().is_none_or(|quorum| quorum.leader_id.is_none()) {
-            kafka.leaderless = is_leaderless(admin, &self.controllers).await;
+            kafka.leaderless = is_leaderless(admin, &self.controllers, &self.without_vote).await;
         }
 
         if self.brokers_up && kafka.quorum.is_some() {
@@ -184,7 +187,7 @@ pub fn or_last_complete(kafka: KafkaSnapshot, last: Option<&Arc<KafkaSnapshot>>)
 /// Whether there is no active controller: some controllers answer, but none of them is active or follows one that may
 /// be active. A controller without a majority keeps naming the last active controller (KIP-996). That one only counts
 /// if it runs and doesn't answer.
-async fn is_leaderless(admin: &dyn KafkaAdmin, controllers: &[i32]) -> bool {
+async fn is_leaderless(admin: &dyn KafkaAdmin, controllers: &[i32], without_vote: &BTreeSet<i32>) -> bool {
     let requests = controllers.iter().map(|id| async move {
         match admin.describe_controllers(Target::Controller(*id)).await {
             Ok(answer) => Some((*id, answer.controller_id)),
@@ -194,7 +197,10 @@ async fn is_leaderless(admin: &dyn KafkaAdmin, controllers: &[i32]) -> bool {
     let answers = futures::future::join_all(requests).await;
     let answers: BTreeMap<i32, Option<i32>> = answers.into_iter().flatten().collect();
 
-    let may_lead = |id: &i32| controllers.contains(id) && answers.get(id).is_none_or(|named| *named == Some(*id));
+    let may_lead = |id: &i32| match answers.get(id) {
+        Some(named) => *named == Some(*id),
+        None => controllers.contains(id) && !without_vote.contains(id),
+    };
     !answers.is_empty() && !answers.values().flatten().any(may_lead)
 }
 

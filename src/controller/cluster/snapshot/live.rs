@@ -211,6 +211,7 @@ fn live_claim(claim: &DynamicObject) -> LiveClaim {
     LiveClaim {
         class: class.map(str::to_owned),
         may_have_data: unbound_volumes::may_have_data(claim),
+        may_be_restored: unbound_volumes::may_be_restored(claim),
         is_deleted: claim.metadata.deletion_timestamp.is_some(),
     }
 }

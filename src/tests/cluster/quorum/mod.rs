@@ -2,6 +2,7 @@
 //! cluster settles, even if the operator is killed after any of its writes.
 
 mod changes;
+mod one_disk;
 mod roles;
 
 use crate::tests::simulation::{CLUSTER, Fault, Simulation, on_one_thread, sample};
@@ -171,6 +172,16 @@ fn a_static_quorum_becomes_dynamic_on_request() {
         assert!(simulation.kafka.state().votes.is_empty());
 
         edit(&simulation, |pools| pools[0]["replicas"] = json!(3));
+        simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
+            cluster["metadata"]["annotations"]["productionkafka.dev/dynamic-quorum"] = json!("no");
+        });
+        for _ in 0..10 {
+            simulation.tick().await;
+        }
+        let next = simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"]["nextAction"].to_string();
+        assert!(next.contains("dynamic-quorum") && next.contains("ignored"), "{next}");
+        assert_eq!(names_voters(&simulation), 6);
+
         simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
             cluster["metadata"]["annotations"]["productionkafka.dev/dynamic-quorum"] = json!("true");
         });

@@ -131,6 +131,7 @@ fn compare(kafka: &Kafka, pod: &Value, volumes: &[String], check: &StartCheck) -
     let input = StartInput {
         broker,
         brokers: check.brokers_with_records(),
+        abandoned: check.abandoned.clone(),
         volumes: volume_facts,
         kafka: facts.as_ref().ok_or("no broker runs"),
         is_first_controller: false,

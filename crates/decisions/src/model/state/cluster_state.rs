@@ -106,6 +106,9 @@ impl ClusterState {
         for (id, disks) in &mut self.disks {
             if *id != recovery.survivor && self.controllers.contains(id) {
                 *disks = std::mem::take(disks).abandoned();
+                if self.observed.served_claims.contains_key(id) {
+                    self.observed.abandoned_brokers.insert(*id);
+                }
             }
         }
 

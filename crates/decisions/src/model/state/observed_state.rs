@@ -36,6 +36,9 @@ pub struct ObservedState {
     /// Brokers that got such a PVC, until the status says whether their partitions have lost records.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub unchecked_brokers: BTreeSet<i32>,
+    /// Brokers that a recovery of the quorum has given empty volumes, until they are ready.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub abandoned_brokers: BTreeSet<i32>,
     /// The unclean leader elections before this offset of the metadata log were reported.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub elections_checked_until: Option<i64>,

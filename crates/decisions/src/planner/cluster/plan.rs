@@ -8,10 +8,10 @@ use super::quorum::{bootstrap, unsafe_recovery, voters};
 use super::reassignment::{self, adoption, decommission};
 use super::rolling_update::restarts;
 use super::settings::{broker_config, log_levels};
-use super::snapshot::Snapshot;
 use super::snapshot::objects::WatchedObjects;
-use super::state::observed_state;
+use super::snapshot::{Snapshot, VolumeSnapshot};
 use super::state::state_change::StateChange;
+use super::state::{observed_state, served_claims};
 use super::{feature_levels, hibernation, tiered_storage};
 use crate::model::{Cluster, ClusterState};
 use crate::planner::hibernation::Stage;
@@ -40,6 +40,10 @@ pub fn first_input(
     let snapshot = Snapshot {
         pods: watched.pods.clone(),
         hibernation,
+        volumes: VolumeSnapshot {
+            nodes_without_claims: served_claims::all_gone(&cluster, &state, watched),
+            ..VolumeSnapshot::default()
+        },
         ..Snapshot::default()
     };
     ClusterInput::new(resource, cluster, state, snapshot, now)

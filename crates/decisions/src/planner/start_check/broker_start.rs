@@ -69,6 +69,8 @@ pub enum StartObstacle {
     InSync {
         partition: String,
     },
+    /// The broker has new volumes, and the recovery of the quorum hasn't ended.
+    QuorumRecovering,
     /// The broker may have lost records, and no other one answers.
     Unreachable {
         cause: String,

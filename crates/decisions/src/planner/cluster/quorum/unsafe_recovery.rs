@@ -7,6 +7,9 @@
 //! | delete the survivor's pod; `node-init` then makes it the only voter | rejected by `node-init`, or seen as done |
 //! | once it is the leader and the only voter, remove the decision       | observed as done                         |
 //!
+//! Other nodes that are also brokers must have lost all their volumes. With their new ones, they wait in the start check
+//! until the remaining replicas lead (`start_decision::after_recovery`).
+//!
 //! After that the other controllers get votes in the same way as new controllers. Nothing happens without the
 //! annotation, which is only valid for one controller with one epoch and offset. It must not restart the survivor while
 //! the others could still start with their previous volumes: these contain the old voters, so the others would form a
@@ -25,6 +28,7 @@ use crate::render::{SOLE_VOTER, labels};
 use k8s_openapi::api::apps::v1::StatefulSet;
 use productionkafka_kafka_client::unsafe_recovery::checks::{LogEnd, LostQuorum, objections};
 use productionkafka_kafka_client::views::QuorumView;
+use std::collections::BTreeSet;
 
 /// Annotation with the user's decision: `controller=2 epoch=7 offset=4711`.
 pub const ANNOTATION: &str = "productionkafka.dev/recover-quorum";
@@ -51,6 +55,46 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) -> bool {
     true
 }
 
+/// The nodes with both roles that have lost all their volumes. Without a quorum, their Kafka ends after a minute and is
+/// started again later, so most of the time they report no log.
+pub fn empty_nodes(input: &ClusterInput) -> BTreeSet<i32> {
+    let is_empty = |node: &Node<'_>| {
+        let has_lost_claims = input.snapshot.volumes.nodes_without_claims.contains(&node.id);
+        match input.snapshot.log_ends.iter().find(|log| log.id == node.id) {
+            // Only the first volume has the metadata log.
+            Some(log) => log.log_end == 0 && (has_lost_claims || node.disks.len() == 1),
+            None => has_lost_claims,
+        }
+    };
+    let controllers = input.cluster.controller_nodes(&input.state).into_iter();
+    let brokers = controllers.filter(|node| node.roles.broker);
+    brokers.filter(is_empty).map(|node| node.id).collect()
+}
+
+/// Leaves out the nodes that are silent, and whose new PVCs may come from a snapshot. `None` until the PVCs are read.
+fn confirmed_empty_nodes(input: &ClusterInput, controllers: &[Node<'_>], plan: &mut Plan) -> Option<BTreeSet<i32>> {
+    let mut empty = empty_nodes(input);
+    let mut are_read = true;
+
+    for node in controllers {
+        let has_reported = input.snapshot.log_ends.iter().any(|log| log.id == node.id);
+        if !empty.contains(&node.id) || has_reported && node.disks.len() == 1 {
+            continue;
+        }
+
+        for disk in &node.disks {
+            match plan.read(Read::Claim(disk.claim.clone()), input.live.claims.get(&disk.claim)) {
+                Some(Some(claim)) if claim.may_be_restored => {
+                    empty.remove(&node.id);
+                }
+                Some(_) => {}
+                None => are_read = false,
+            }
+        }
+    }
+    are_read.then_some(empty)
+}
+
 fn pod<'a>(input: &'a ClusterInput, node: &Node<'_>) -> Option<&'a KafkaPod> {
     input.live.pod(&node.names.pod).map(|pod| &pod.summary)
 }
@@ -59,9 +103,10 @@ fn begin_recovery(input: &ClusterInput, controllers: &[Node<'_>], asked: &str, p
     let invalid = |_| format!("{asked:?} isn't like `controller=2 epoch=7 offset=4711`");
     let chosen: LogEnd = asked.parse().map_err(invalid)?;
 
-    if plan.read(Read::Pods, input.live.pods.as_ref()).is_none() {
+    let pods = plan.read(Read::Pods, input.live.pods.as_ref());
+    let (Some(_), Some(empty)) = (pods, confirmed_empty_nodes(input, controllers, plan)) else {
         return Ok(());
-    }
+    };
 
     let brokers = controllers.iter().filter(|node| node.roles.broker);
     let may_run = |node: &&Node<'_>| pod(input, node).is_some_and(|pod| pod.worker_node.is_some());
@@ -74,6 +119,7 @@ fn begin_recovery(input: &ClusterInput, controllers: &[Node<'_>], asked: &str, p
         leaderless: input.kafka().is_some_and(|kafka| kafka.leaderless),
         controllers: &input.state.controllers,
         brokers: &brokers.map(|node| node.id).collect(),
+        empty: &empty,
         running: &controllers.iter().filter(may_run).map(|node| node.id).collect(),
         standing: &log_ends.collect::<Vec<_>>(),
     };

@@ -80,6 +80,8 @@ pub struct LivePod {
 pub struct LiveClaim {
     pub class: Option<String>,
     pub may_have_data: bool,
+    /// It has a source such as a snapshot, or somebody else has created it.
+    pub may_be_restored: bool,
     /// It exists only as long as a pod uses it (`kubernetes.io/pvc-protection`).
     pub is_deleted: bool,
 }

@@ -186,6 +186,8 @@ pub struct VolumeSnapshot {
     pub deleted: BTreeSet<String>,
     /// They were deleted while the cluster is hibernated.
     pub lost: BTreeSet<String>,
+    /// The nodes with both roles whose PVCs were all deleted since they were last ready.
+    pub nodes_without_claims: BTreeSet<i32>,
     /// Since when the file system waits to grow.
     pub resizes: BTreeMap<String, Timestamp>,
     pub sizes: BTreeMap<String, ClaimSize>,

@@ -3,7 +3,7 @@
 
 pub mod lost;
 pub mod observed_state;
-mod served_claims;
+pub(super) mod served_claims;
 pub mod state_change;
 pub mod unbound_volumes;
 pub mod volumes_in_use;

@@ -17,6 +17,7 @@ pub fn follow(cluster: &Cluster, state: &mut ClusterState, watched: &WatchedObje
     let mut with_new_claims = BTreeSet::new();
     let mut loss_accepted = BTreeSet::new();
     let mut used_consents = BTreeMap::new();
+    let mut abandoned = state.observed.abandoned_brokers.clone();
     for node in cluster.nodes(state).iter().filter(|node| node.roles.broker) {
         let pod = watched.pod(node).filter(|pod| !pod.terminating);
         if let Some(pod) = pod
@@ -42,6 +43,7 @@ pub fn follow(cluster: &Cluster, state: &mut ClusterState, watched: &WatchedObje
             && let Some(current) = current
         {
             served.insert(node.id, current);
+            abandoned.remove(&node.id);
         } else if let Some(before) = before {
             if let Some(current) = current
                 && with_new_claims.contains(&node.id)
@@ -66,10 +68,27 @@ pub fn follow(cluster: &Cluster, state: &mut ClusterState, watched: &WatchedObje
         unchecked.extend(with_new_claims);
     }
 
+    abandoned.retain(|id| served.contains_key(id));
+    state.observed.abandoned_brokers = abandoned;
     state.observed.served_claims = served;
     state.observed.recreated_claims = recreated.into_keys().collect();
     state.observed.loss_accepted = loss_accepted;
     state.observed.used_consents = used_consents;
+}
+
+/// The nodes with both roles for which none of the PVCs exists that they were last ready with.
+pub fn all_gone(cluster: &Cluster, state: &ClusterState, watched: &WatchedObjects) -> BTreeSet<i32> {
+    let are_gone = |node: &Node<'_>| {
+        let exists = |(index, served): (usize, &ServedClaim)| {
+            let name = node.names.claim(index, served.generation);
+            let mut claims = watched.of_kind(ObjectKind::PersistentVolumeClaim);
+            claims.any(|claim| claim.name == name && claim.uid.ends_with(&served.uid))
+        };
+        let served = state.observed.served_claims.get(&node.id);
+        node.roles.broker && served.is_some_and(|served| !served.iter().enumerate().any(exists))
+    };
+    let controllers = cluster.controller_nodes(state).into_iter();
+    controllers.filter(are_gone).map(|node| node.id).collect()
 }
 
 /// `None` while one of them is missing.

@@ -49,8 +49,13 @@ pub fn replace(
 
 /// Whether the PVC has a volume, says where its data comes from, or was created by somebody else.
 pub fn may_have_data(claim: &DynamicObject) -> bool {
+    is_bound(claim) || may_be_restored(claim)
+}
+
+/// Whether the PVC may have had data from the start.
+pub fn may_be_restored(claim: &DynamicObject) -> bool {
     let is_set = |field: &str| claim.data.pointer(field).is_some_and(|value| !value.is_null());
-    is_bound(claim) || SOURCES.into_iter().any(is_set) || is_foreign(claim)
+    SOURCES.into_iter().any(is_set) || is_foreign(claim)
 }
 
 /// The operator adds its annotation to every PVC that it uses. But whoever created the PVC stays a manager of its spec.

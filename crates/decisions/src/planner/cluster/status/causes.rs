@@ -5,6 +5,7 @@ use super::{conditions, data_loss, nodes, quorum, upgradeable};
 use crate::planner::cluster::cause::{Cause, Notice};
 use crate::planner::cluster::disks::volume_growth;
 use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::quorum::unsafe_recovery;
 use crate::planner::cluster::rolling_update::halt;
 use crate::planner::cluster::rolling_update::restart_input::deleted_claim_message;
 use crate::planner::rolling_update::node_list;
@@ -177,9 +178,10 @@ fn of_quorum(input: &ClusterInput, status: &ProductionKafkaStatus) -> Option<Not
     // An empty disk has no vote, so waiting doesn't help if another controller has metadata and no majority is left.
     let logs = &input.snapshot.log_ends;
     let all = input.state.controllers.len();
-    let empty = logs.iter().filter(|log| log.log_end == 0);
-    let empty: Vec<String> = empty.map(|log| format!("controller {}", log.id)).collect();
-    if (1..logs.len()).contains(&empty.len()) && all.saturating_sub(empty.len()) <= all / 2 {
+    let mut empty = unsafe_recovery::empty_nodes(input);
+    empty.extend(logs.iter().filter(|log| log.log_end == 0).map(|log| log.id));
+    let empty: Vec<String> = empty.iter().map(|id| format!("controller {id}")).collect();
+    if logs.iter().any(|log| log.log_end > 0) && all.saturating_sub(empty.len()) <= all / 2 {
         let empty = empty.join(", ");
         return Some(Cause::QuorumLost.with(format!(
             "too few controllers have metadata to elect a leader (empty disks: {empty}); {} says what you can do",

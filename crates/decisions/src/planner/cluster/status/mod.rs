@@ -113,7 +113,7 @@ fn status_without_conditions(input: &ClusterInput) -> ProductionKafkaStatus {
             nodes.iter().filter(is_ready).count(),
             cluster.brokers()
         )),
-        quorum: quorum.or_else(|| quorum::without_leader(&input.snapshot.log_ends)),
+        quorum: quorum.or_else(|| quorum::without_leader(input)),
         replication: input
             .partitions()
             .map(|view| replication::replication(view, cluster.min_in_sync_replicas, &input.snapshot.topic_minimums)),

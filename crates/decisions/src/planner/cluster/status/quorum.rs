@@ -15,7 +15,7 @@
 
 use super::verdict::Verdict;
 use crate::planner::cluster::input::ClusterInput;
-use crate::planner::cluster::snapshot::ControllerLogEnd;
+use crate::planner::cluster::quorum::unsafe_recovery;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
 use jiff::Timestamp;
 use productionkafka_api::conditions::rfc3339;
@@ -57,12 +57,15 @@ pub fn status(view: &QuorumView, input: &ClusterInput) -> Option<QuorumStatus> {
         voters,
         observers: observers(view, input),
         survivors: Vec::new(),
+        empty_nodes: Vec::new(),
     })
 }
 
 /// Returns the end of each controller's log while there is no active controller, the highest first.
-pub fn without_leader(survivors: &[ControllerLogEnd]) -> Option<QuorumStatus> {
-    let mut survivors: Vec<SurvivorStatus> = survivors
+pub fn without_leader(input: &ClusterInput) -> Option<QuorumStatus> {
+    let mut survivors: Vec<SurvivorStatus> = input
+        .snapshot
+        .log_ends
         .iter()
         .map(|log| SurvivorStatus {
             id: log.id,
@@ -76,6 +79,7 @@ pub fn without_leader(survivors: &[ControllerLogEnd]) -> Option<QuorumStatus> {
     Some(QuorumStatus {
         leader_epoch: i32::try_from(survivors.first()?.epoch).ok()?,
         survivors,
+        empty_nodes: unsafe_recovery::empty_nodes(input).into_iter().collect(),
         ..QuorumStatus::default()
     })
 }

@@ -20,7 +20,9 @@
 //! | has an empty or restored volume, and no broker runs | `Unreachable` | a broker runs |
 //! | has such a volume, and is still in the ISR | `InSync`, `NoQuorum` | Kafka has fenced it, or a replica in sync answers |
 //! | has such a volume, would lead, and a replica is silent | `ReplicaUnknown` | that broker answers, or `elect --without` |
+//! | got its volumes in a recovery of the quorum | `QuorumRecovering`, `InSync` | remaining replicas lead, which it elects |
 
+mod after_recovery;
 mod peers;
 #[cfg(test)]
 mod tests;
@@ -88,6 +90,8 @@ pub struct StartInput<'a> {
     pub broker: i32,
     /// All brokers that may have records.
     pub brokers: BTreeSet<i32>,
+    /// Brokers whose records were abandoned in a recovery of the quorum.
+    pub abandoned: BTreeSet<i32>,
     pub volumes: VolumeFacts,
     /// Or why no broker answers.
     pub kafka: Result<&'a KafkaFacts, &'a str>,
@@ -112,6 +116,8 @@ pub struct StartDecision {
 pub struct FullerReplica {
     pub partition: PartitionState,
     pub broker: i32,
+    /// No other replica can start meanwhile, so Kafka elects this one whatever the order of the replicas is.
+    pub is_only_candidate: bool,
 }
 
 impl StartDecision {
@@ -163,12 +169,18 @@ impl StartInput<'_> {
         let mut decision = StartDecision::default();
 
         match self.kafka {
+            // The survivor's former process still answers, with the metadata from before the loss.
+            Ok(kafka) if kafka.lacks_quorum && self.follows_recovery() => {
+                decision.obstacles.push(StartObstacle::QuorumRecovering);
+            }
             Ok(kafka) => {
                 for partition in &kafka.partitions {
                     let Some(local) = local_log(partition) else { continue };
                     let before = decision.obstacles.len();
 
-                    if local.may_be_stale || !self.volumes.has_crashed {
+                    if self.follows_recovery() {
+                        self.check_after_recovery(partition, kafka, &mut decision);
+                    } else if local.may_be_stale || !self.volumes.has_crashed {
                         decision.obstacles.extend(self.obstacles(partition, local, kafka));
                     } else if self.may_lead(partition, kafka) {
                         self.check_after_crash(partition, kafka, known, &mut decision);
@@ -287,6 +299,7 @@ impl StartInput<'_> {
             decision.elections.push(FullerReplica {
                 partition: partition.clone(),
                 broker,
+                is_only_candidate: false,
             });
         }
     }

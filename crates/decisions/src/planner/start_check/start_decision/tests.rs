@@ -39,6 +39,7 @@ fn input(kafka: Option<&KafkaFacts>, waited: Duration) -> StartInput<'_> {
     StartInput {
         broker: 1,
         brokers: [1, 2, 3].into(),
+        abandoned: BTreeSet::new(),
         volumes: CRASHED,
         kafka: kafka.ok_or("no broker runs"),
         is_first_controller: false,
@@ -311,5 +312,64 @@ fn the_clock_stands_still_while_an_awaited_broker_recovers_its_logs() {
         let decision = decide(&input(Some(&kafka), Duration::ZERO), &known(&[]));
         assert_eq!(decision.obstacles, [StartObstacle::BrokerAbsent { broker: 3 }]);
         assert_eq!(decision.waits_with_time_limit(), has_time_limit, "{recovering:?}");
+    }
+}
+
+#[test]
+fn after_a_recovery_of_the_quorum_an_abandoned_broker_waits_until_the_survivor_leads() {
+    let survivor = [(3, 1, 900)];
+    let offline_after = |last_leader, elr: &[i32], running: &[(i32, i32, i64)]| KafkaFacts {
+        partitions: vec![PartitionState {
+            last_leader: Some(last_leader),
+            elr: Some(elr.to_vec()),
+            offline: vec![1, 2],
+            ..offline()
+        }],
+        logs: logs(running),
+        ..KafkaFacts::default()
+    };
+    let before_recovery = KafkaFacts {
+        lacks_quorum: true,
+        ..led(&[1, 2, 3], &survivor)
+    };
+
+    for (kafka, expected, elected) in [
+        (before_recovery, &["QuorumRecovering"][..], None),
+        (led(&[1, 2, 3], &survivor), &["InSync"], None),
+        // Broker 2 may still become the last leader, and this one must not run when 3 is elected.
+        (led(&[2, 3], &survivor), &["InSync"], None),
+        (led(&[2, 3], &[(2, 1, 900), (3, 1, 900)]), &[], None),
+        (offline_after(1, &[1, 2], &survivor), &["FewerRecords"], Some((3, true))),
+        (
+            offline_after(2, &[1, 2], &[(3, -1, 0)]),
+            &["FewerRecords"],
+            Some((3, true)),
+        ),
+        (
+            offline_after(1, &[1], &[(2, -1, 0), (3, 1, 900)]),
+            &["FewerRecords"],
+            Some((3, false)),
+        ),
+        (offline_after(1, &[1, 2], &[]), &["ReplicaUnknown"], None),
+        (offline_after(1, &[1, 3], &survivor), &["ReplicaUnknown"], None),
+        (offline_after(3, &[2], &survivor), &[], None),
+        (led(&[3], &survivor), &[], None),
+    ] {
+        let input = StartInput {
+            abandoned: [1, 2].into(),
+            volumes: VolumeFacts {
+                has_lost_one: true,
+                ..VolumeFacts::default()
+            },
+            ..input(Some(&kafka), Duration::ZERO)
+        };
+        let decision = input.decide(&KnownLogs::default(), |_| Some(LocalLog::MISSING));
+
+        assert_eq!(kinds(&decision), expected, "{:?}", kafka.partitions);
+        let election = decision.elections.first();
+        assert_eq!(
+            election.map(|election| (election.broker, election.is_only_candidate)),
+            elected
+        );
     }
 }
