@@ -16,7 +16,13 @@ connection: dict[str, str] = {
 }
 
 producer = KafkaProducer(**connection, acks="all", enable_idempotence=True, max_in_flight_requests_per_connection=1)
-consumer = KafkaConsumer("greetings", **connection, group_id="greeter-kafka-python", auto_offset_reset="earliest")
+consumer = KafkaConsumer(
+    "greetings",
+    **connection,
+    group_id="greeter-kafka-python",
+    auto_offset_reset="earliest",
+    isolation_level="read_committed",
+)
 
 while True:
     greeting = f"kafka-python-{time.time_ns()}"

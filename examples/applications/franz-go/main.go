@@ -39,6 +39,7 @@ func main() {
 		kgo.SASL(mechanism),
 		// The default is snappy, which KafkaJS can't read.
 		kgo.ProducerBatchCompression(kgo.NoCompression()),
+		kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.ConsumerGroup("greeter-franz-go"),
 		kgo.ConsumeTopics("greetings"),
 	)
