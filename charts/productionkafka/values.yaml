@@ -120,7 +120,8 @@ admissionPolicies:
 
 networkPolicy:
   enabled: true
-  # NetworkPolicy peers that may connect to port 8080 (probes and metrics). Empty: all.
+  # NetworkPolicy peers that may read the metrics of the operator, and of all clusters without `monitoring.allowedPeers`,
+  # besides the pods of the same namespace. Empty: the namespace `monitoring`.
   metricsFrom: []
   # NetworkPolicy peers and ports of the Kubernetes API. Without peers, any address is allowed on these ports. The
   # default ports are that of the Service (443) and the usual ports of API servers (8443 on minikube, 16443 on

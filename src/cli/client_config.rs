@@ -9,8 +9,9 @@ use kube::api::{Api, ListParams};
 use productionkafka_api::{
     AuthenticationType, ExposureType, KafkaUser, ListenerStatus, ProductionKafka, TeamResource, UserAuthenticationType,
 };
-use productionkafka_decisions::planner::users::credentials::credential_rotation::Rotation;
-use productionkafka_decisions::render::{ClientCredentials, SYSTEM_TRUST, client_files};
+use productionkafka_decisions::model::settings::client_tuning::Partitioner;
+use productionkafka_decisions::planner::users::credentials::stored_credentials::stored_rotation;
+use productionkafka_decisions::render::{ClientCredentials, LIBRDKAFKA_FILE, SYSTEM_TRUST, client_files};
 use productionkafka_runtime::telemetry::print_error;
 use std::collections::BTreeMap;
 use std::process::ExitCode;
@@ -168,7 +169,8 @@ fn client_file_text(
     bootstrap: &str,
 ) -> Result<String, ConfigError> {
     let text = |key: &str| own.get(key).map(String::as_str);
-    let rotation = text("rotation.json").and_then(|text| serde_json::from_str::<Rotation>(text).ok());
+    let rotation = stored_rotation(own)
+        .map_err(|unreadable| ConfigError::Unusable(format!("the Secret of KafkaUser {}: {unreadable}", args.user)))?;
     let scram = text("username").zip(text("password"));
     let mtls = text("user.crt").zip(text("user.key"));
     let credentials = match (mtls, scram) {
@@ -184,7 +186,8 @@ fn client_file_text(
         }
     };
 
-    let mut files = client_files(bootstrap, ca, credentials, cluster.spec.tuning.profile);
+    let partitioner = text(LIBRDKAFKA_FILE).map(Partitioner::of_file).unwrap_or_default();
+    let mut files = client_files(bootstrap, ca, credentials, cluster.spec.tuning.profile, partitioner);
     Ok(files.remove(args.format.file()).unwrap_or_default())
 }
 

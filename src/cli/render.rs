@@ -68,6 +68,7 @@ fn rendered_objects(cluster: &Cluster, operator_image: &str, zones: &[String]) -
         state: &state,
         operator_image,
         operator_namespace: None,
+        metrics_from: &[],
         certificates: &BTreeMap::new(),
         withhold_voters: &BTreeSet::new(),
         addresses: &ObservedListeners {

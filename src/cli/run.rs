@@ -15,6 +15,7 @@ use crate::overview::details::FullOverview;
 use crate::overview::runbook::Manual;
 use crate::overview::server::{Access, PageServer};
 use kube::runtime::events::{Recorder, Reporter};
+use productionkafka_api::NetworkPeer;
 use productionkafka_api::Quantity;
 use productionkafka_decisions::model::quantities;
 use productionkafka_decisions::render::DEFAULT_OPERATOR_IMAGE;
@@ -45,6 +46,9 @@ pub struct Args {
     /// is in `default`, and operators of every namespace are let in.
     #[arg(long, env = "POD_NAMESPACE")]
     operator_namespace: Option<String>,
+    /// Who may read the metrics of all clusters, as a JSON list of NetworkPolicy peers. Default: the namespace `monitoring`.
+    #[arg(long, env = "METRICS_FROM", value_parser = peers)]
+    metrics_from: Option<Peers>,
     /// Name of the Lease. Operators with the same Lease are replicas of each other: one works, and the others wait.
     #[arg(long, env = "LEASE", default_value = MANAGER)]
     lease: String,
@@ -88,6 +92,14 @@ pub struct Args {
     /// Lead only while holding the Lease. Off is for one process alone.
     #[arg(long, env = "LEADER_ELECT", default_value_t = true, action = clap::ArgAction::Set)]
     leader_elect: bool,
+}
+
+/// One value for clap, which would take a `Vec` as a repeated flag.
+#[derive(Clone, Debug)]
+struct Peers(Vec<NetworkPeer>);
+
+fn peers(text: &str) -> Result<Peers, serde_json::Error> {
+    serde_json::from_str(text).map(Peers)
 }
 
 fn bytes(text: &str) -> Result<usize, &'static str> {
@@ -309,6 +321,7 @@ fn reconciler_context(
         settings: Settings {
             operator_image: args.image.clone(),
             operator_namespace: args.operator_namespace.clone().filter(|name| !name.is_empty()),
+            metrics_from: args.metrics_from.clone().map(|Peers(peers)| peers).unwrap_or_default(),
             cluster_domain: args.cluster_domain.clone(),
             may_delete_volumes: args.delete_volumes,
             protects: args.deletion_protection,

@@ -18,6 +18,8 @@ pub struct Settings {
     pub operator_image: String,
     /// Namespace of the operator's pod; `None` if somebody started the operator by hand.
     pub operator_namespace: Option<String>,
+    /// Who may read the metrics of clusters that name no peers themselves. Empty: the namespace `monitoring`.
+    pub metrics_from: Vec<productionkafka_api::NetworkPeer>,
     /// DNS domain of the Kubernetes cluster, for certificates.
     pub cluster_domain: String,
     /// The operator may delete the volumes of resources that ask for it.

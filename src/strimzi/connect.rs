@@ -5,7 +5,8 @@ use super::output::Draft;
 use super::pods;
 use super::weight::Weight;
 use productionkafka_decisions::model::connect::SecretReference;
-use serde_json::{Value, json};
+use productionkafka_decisions::model::validate::literal_secrets::is_literal_secret;
+use serde_json::{Map, Value, json};
 use std::collections::BTreeSet;
 
 /// `acls`: those of the user with which the old workers log in.
@@ -44,9 +45,13 @@ pub fn workers(source: &mut Source, cluster: &str, connectors: &[Draft], acls: O
         "the workers can connect to Kafka only: allow your databases and downloads in egress (docs/connect.md)",
     );
 
+    let mut own_config = source.settings("/spec/config");
+    replace_passwords(source, &mut own_config);
+
     let settings = connectors
         .iter()
         .filter_map(|connector| connector.spec.get("config")?.as_object())
+        .chain([&own_config])
         .flat_map(|config| config.values().filter_map(Value::as_str));
     let secrets: BTreeSet<&str> = settings
         .flat_map(SecretReference::all)
@@ -58,7 +63,7 @@ pub fn workers(source: &mut Source, cluster: &str, connectors: &[Draft], acls: O
     let converter = "org.apache.kafka.connect.json.JsonConverter";
     let config = merged(
         json!({"key.converter": converter, "value.converter": converter}),
-        source.settings("/spec/config").into(),
+        own_config.clone().into(),
     );
 
     let spec = json!({
@@ -72,6 +77,25 @@ pub fn workers(source: &mut Source, cluster: &str, connectors: &[Draft], acls: O
     });
     let spec = merged(spec, pods::settings(source, "/spec", None));
     Draft::new("KafkaConnect", &source.name.replace('.', "-"), spec)
+}
+
+/// Replaces passwords by references to a Secret, because the API server would reject them.
+fn replace_passwords(source: &mut Source, config: &mut Map<String, Value>) {
+    let secret = format!("{}-passwords", source.name);
+    for (key, value) in config {
+        let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+        // A reference for another config provider is reported as such.
+        if text.starts_with("${") || !is_literal_secret(key, &text) {
+            continue;
+        }
+
+        *value = SecretReference { secret: &secret, key }.text().into();
+        source.note(
+            Weight::Breaks,
+            &format!("/spec/config/{key}"),
+            format!("has a password, so it's left out: create the Secret {secret} with the value under the key {key}"),
+        );
+    }
 }
 
 fn convert_plugins(source: &mut Source) -> Vec<Value> {
@@ -177,6 +201,7 @@ pub fn connector(source: &mut Source, connect: &str, namespace: &str) -> Draft {
 
         *value = text.into();
     }
+    replace_passwords(source, &mut config);
 
     let spec = json!({
         "connect": connect.replace('.', "-"),

@@ -319,6 +319,14 @@ fn the_entity_operator_decides_where_users_and_their_secrets_are() {
 }
 
 #[test]
+fn a_password_of_a_connector_becomes_a_reference_and_is_not_printed() {
+    let mut all = documents(LEGACY);
+    all[6]["spec"]["config"]["database.password"] = json!("made-up");
+    let wanted = ["-passwords:database.password}", "has a password, so it's left out"];
+    assert_prints(&printed(all), &wanted, &["made-up"]);
+}
+
+#[test]
 fn a_sink_gets_a_note_about_offsets() {
     let note = "copied records have other offsets";
     let mut all = documents(LEGACY);

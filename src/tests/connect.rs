@@ -229,6 +229,51 @@ fn a_rejected_spec_leaves_the_workers_and_their_connectors_alone() {
 }
 
 #[test]
+fn egress_acls_and_replicas_follow_a_spec_with_a_mistake() {
+    with_connector(async |simulation| {
+        let template = simulation.get("statefulsets", "connect-pipes").unwrap()["spec"]["template"].take();
+        let role = json!({"type": "Producer", "topic": {"name": "invoices"}});
+        let spec = json!({"cluster": "orders", "version": "4.0.0", "replicas": 1, "egress": [{"ports": [5432]}], "roles": [role]});
+        simulation.put_spec("KafkaConnect", "pipes", &spec);
+        says(simulation, "kafkaconnects", "pipes", "InvalidSpec").await;
+
+        let set = simulation.get("statefulsets", "connect-pipes").unwrap();
+        assert_eq!(
+            (&set["spec"]["replicas"], &set["spec"]["template"]),
+            (&json!(1), &template)
+        );
+        let policy = simulation.get("networkpolicies", "connect-pipes").unwrap();
+        assert!(policy["spec"]["egress"].to_string().contains("5432"));
+        let may_write = |simulation: &Simulation| {
+            let kafka = simulation.kafka.state();
+            kafka.acls.iter().any(|acl| acl.resource_name == "invoices")
+        };
+        assert!(simulation.until(may_write).await);
+    });
+}
+
+#[test]
+fn workers_that_mount_the_key_of_a_ca_already_are_rejected_too() {
+    with_connector(async |simulation| {
+        simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
+            cluster["spec"]["security"]["tls"]["clientsAuthority"] = json!({"secretName": "db"});
+        });
+        let message = says(simulation, "kafkaconnects", "pipes", "InvalidSpec").await;
+        assert!(message.contains("Secret db has keys of the operator"), "{message}");
+    });
+}
+
+#[test]
+fn a_stored_password_does_not_stop_the_management_of_its_connector() {
+    with_connector(async |simulation| {
+        for state in ["Running", "Paused", "Running"] {
+            put(simulation, "one", state, &json!({"database.password": "made-up"}));
+            says(simulation, CONNECTORS, "one", "Ready").await;
+        }
+    });
+}
+
+#[test]
 fn somebody_elses_user_is_not_taken_over() {
     with_connector(async |simulation| {
         let spec = json!({"cluster": "orders", "authentication": {"type": "Mtls"}});

@@ -131,6 +131,20 @@ spec:
         # Empty: all namespaces.
         - name: WATCH_NAMESPACES
           value: {{ join "," (sortAlpha .Values.watchNamespaces) | quote }}
+        {{- with .Values.networkPolicy.metricsFrom }}
+        {{- /* In a cluster's policy, a peer without a namespace would mean the namespace of that cluster. */}}
+        {{- $ownNamespace := dict "namespaceSelector" (dict "matchLabels" (dict "kubernetes.io/metadata.name" $.Release.Namespace)) }}
+        {{- $peers := list }}
+        {{- range . }}
+        {{- if or (hasKey . "ipBlock") (hasKey . "namespaceSelector") }}
+        {{- $peers = append $peers . }}
+        {{- else }}
+        {{- $peers = append $peers (set (deepCopy $ownNamespace) "podSelector" .podSelector) }}
+        {{- end }}
+        {{- end }}
+        - name: METRICS_FROM
+          value: {{ toJson $peers | quote }}
+        {{- end }}
         - name: LOG_FORMAT
           value: {{ .Values.log.format }}
         {{- with .Values.extraEnv }}

@@ -11,12 +11,18 @@ spec:
     matchLabels: {{- include "productionkafka.selector" . | nindent 6 }}
   policyTypes: [Ingress, Egress]
   ingress:
-  # Probes and metrics. In an ambient mesh, they arrive at port 15008.
+  # Metrics, which have the names of topics and groups. In an ambient mesh, they arrive at port 15008. Probes need no rule,
+  # because a pod's own Kubernetes node may always connect.
   - ports:
     - {port: 8080, protocol: TCP}
     - {port: 15008, protocol: TCP}
+    from:
+    - podSelector: {}
     {{- with .Values.networkPolicy.metricsFrom }}
-    from: {{- toYaml . | nindent 4 }}
+    {{- toYaml . | nindent 4 }}
+    {{- else }}
+    - namespaceSelector:
+        matchLabels: {kubernetes.io/metadata.name: monitoring}
     {{- end }}
   {{- if and (.Values.statusPage).enabled .Values.statusPage.from }}
   - ports:

@@ -77,7 +77,43 @@ spec:
       dyn(object).spec.?config.orValue({}).all(key, size(key) <= 255 ||
       (oldObject != null && key in dyn(oldObject).spec.?config.orValue({})))
     message: "spec.config: the name of a setting can have at most 255 characters"
-{{- range list $name (printf "%s-of-topics" $name) }}
+---
+# Rejects a password in the settings of a connector or of workers before it's stored, where the role `view` can read it. A
+# value that is stored already stays valid, so that its resource can be edited and deleted.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ $name }}-of-connect
+  labels: {{- include "productionkafka.labels" . | nindent 4 }}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    - {apiGroups: [productionkafka.dev], apiVersions: [v1alpha1], resources: [kafkaconnects, kafkaconnectors], operations: [CREATE, UPDATE]}
+  variables:
+  - name: config
+    expression: dyn(object).spec.?config.orValue({})
+  - name: former
+    expression: 'oldObject == null ? {} : dyn(oldObject).spec.?config.orValue({})'
+  # The keys that this request changes. Only the values of a few are searched, which keeps the cost low.
+  - name: keys
+    expression: >-
+      variables.config.filter(key, !(key in variables.former) || variables.former[key] != variables.config[key])
+      .filter(key, type(variables.config[key]) != list && type(variables.config[key]) != map)
+  - name: literal
+    expression: >-
+      variables.keys.map(key, string(key)).filter(key,
+      key.lowerAscii().matches(r"(jaas.config|url|uri|connection.string)$") ?
+      string(variables.config[key]).lowerAscii().matches(r"(password|secret|pwd) *= *[\x22\x27]?([^$\x22\x27 ;&]|[$][^{])|://[^/@:$ ]*:([^$/@ ]|[$][^{])[^/@;? ]*@") :
+      key.lowerAscii().matches(r"(password|passphrase|secret|(secret|secret.?access|private|keystore|api).?key|(access|auth|api|hec|session).?token|auth.user.info)$") &&
+      !key.lowerAscii().matches(r"truststore.password$") &&
+      !string(variables.config[key]).lowerAscii().matches(r"^(true|false|)$|[$][{]secret:|^/etc/connect/secrets/"))
+  validations:
+  - expression: size(variables.literal) == 0
+    messageExpression: >-
+      "spec.config[" + variables.literal[0] +
+      "]: has a password that every viewer of this resource could read: put it into a Secret, list that in spec.secrets of the KafkaConnect, and write ${secret:NAME:KEY}"
+{{- range list $name (printf "%s-of-topics" $name) (printf "%s-of-connect" $name) }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -232,7 +232,8 @@ pub enum RoleType {
     Consumer,
     /// Manages topics, groups and transactions. It can't read or write records, or change ACLs or brokers.
     Admin,
-    /// Internal topics and group of a Streams application. Add roles for the topics that it reads and writes.
+    /// Internal topics and group of a Streams application. Add roles for the topics that it reads and writes, even if their
+    /// names begin with the `applicationId`.
     Streams,
     /// A Connect worker: its internal topics `<group>-…`, its group, and the groups of its sinks (`connect-…`).
     Connect,
@@ -341,8 +342,8 @@ pub struct KafkaUserStatus {
     /// Secret with the credentials.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub secret: Option<String>,
-    /// ACLs of `acls` and `roles`, such as `Allow Read Topic payments from *`. At most 50 are listed. While the spec is
-    /// invalid, these are the last valid ones.
+    /// ACLs of `acls` and `roles`, such as `Allow Read Topic payments from *`. At most 50 are listed. While a rule is
+    /// invalid, these are the ones that the user gets instead.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub acls: Vec<String>,
     /// `spec.secretAlias`, while a Secret of somebody else still has this name.
@@ -371,10 +372,6 @@ pub struct KafkaUserStatus {
     /// Another text requests a new password.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub known_request: Option<String>,
-    /// A reference in `spec.authentication.passwordFrom` that still works although its Secret has no annotation for this user,
-    /// because it is older than this rule.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub password_from: Option<PasswordFrom>,
     /// Conditions: `Ready` and others.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub conditions: Vec<Condition>,

@@ -225,6 +225,7 @@ async fn preview_cluster(args: &Args, client: &kube::Client, resource: &Producti
     let settings = Settings {
         operator_image: DEFAULT_OPERATOR_IMAGE.to_owned(),
         operator_namespace: None,
+        metrics_from: Vec::new(),
         cluster_domain: cluster_domain.to_owned(),
         may_delete_volumes: args.delete_volumes || flags.has("--delete-volumes"),
         protects: args.deletion_protection || flags.has("--deletion-protection"),

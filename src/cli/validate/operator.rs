@@ -11,6 +11,7 @@ use productionkafka_api::{
 };
 use productionkafka_decisions::model::connect::SecretReference;
 use productionkafka_decisions::model::settings::{broker_keys, setting_bounds};
+use productionkafka_decisions::model::validate::literal_secrets;
 use productionkafka_decisions::model::validate::{backup, warnings, workers};
 use productionkafka_decisions::model::version::{CATALOGUE, default_image};
 use productionkafka_decisions::model::{Cluster, ValidationFacts};
@@ -293,6 +294,7 @@ impl<'a> Check<'a> {
                 let spec = &connect.spec;
                 self.problems
                     .add_findings(id, workers::connect(spec, &ValidationFacts::default()));
+                self.problems.add_findings(id, literal_secrets::of_config(&spec.config));
 
                 let of_acls = user_of(spec).and_then(|user| validation::own_rejection(&user, &[]));
                 self.problems.add_rejection(id, "spec.acls", of_acls);
@@ -321,6 +323,8 @@ impl<'a> Check<'a> {
                 self.problems
                     .add_findings(*id, workers::connector(spec, &connect, &ValidationFacts::default()));
             }
+            self.problems
+                .add_findings(*id, literal_secrets::of_config(&spec.config));
             for mistake in settings::mistakes(&spec.config, &KafkaFacts::default()) {
                 self.problems.add_rejection(*id, "spec.config", Some(mistake.state));
             }

@@ -154,6 +154,16 @@ fn the_operators_rules_apply_to_each_kind_also_without_its_cluster() {
             "connect: a, class: B, config: {name: a, b: '${secret:c:d}'}",
             "spec.config[name]",
         ),
+        (
+            "KafkaConnector",
+            "connect: a, class: B, config: {database.password: made-up}",
+            "spec.config[database.password]",
+        ),
+        (
+            "KafkaConnect",
+            "cluster: dev, config: {registry.secret: 1234}",
+            "spec.config[registry.secret]",
+        ),
         ("KafkaBackup", &format!("{storage}, retention: 6m"), "spec.retention"),
         (
             "KafkaRestore",

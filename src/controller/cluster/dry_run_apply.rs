@@ -32,6 +32,7 @@ pub async fn findings(
         state: &state,
         operator_image: &context.settings.operator_image,
         operator_namespace: context.settings.operator_namespace.as_deref(),
+        metrics_from: &context.settings.metrics_from,
         certificates: &BTreeMap::new(),
         withhold_voters: &BTreeSet::new(),
         addresses,

@@ -1,5 +1,5 @@
-//! Applies the workers of a `KafkaConnect`, and reads their connectors. If its spec is rejected, the workers run on as
-//! they are, and their connectors are still managed.
+//! Applies the workers of a `KafkaConnect`, and reads their connectors. If its spec is rejected, the workers keep their
+//! pod template. Their ACLs, egress and number still follow the spec, and their connectors are still managed.
 
 use super::cache::{ConnectCache, WorkersCache};
 use super::connectors::{self, Observation};
@@ -20,7 +20,7 @@ use productionkafka_decisions::planner::connect::access::WorkerAccess;
 use productionkafka_decisions::planner::connect::settings::KafkaFacts;
 use productionkafka_decisions::planner::ready_state::{self, ReadyState};
 use productionkafka_decisions::planner::reasons::{ConnectReason, ConnectorReason};
-use productionkafka_decisions::render::workers::{Group, connect as render};
+use productionkafka_decisions::render::workers::{Group, Workers, connect as render};
 use productionkafka_transfer::connect::{Config, ConnectError, Worker};
 use std::sync::Arc;
 use std::time::Duration;
@@ -192,8 +192,13 @@ impl Reconciliation<'_> {
             return Err(state);
         }
         let user = user::apply(context, self.connect, cluster, group, &mut cache.user).await?;
-        secrets_read?;
-        ReadyState::check(&validate::connect(spec, &cache.secrets.facts))?;
+        let checked = secrets_read
+            .map_err(ReadyState::from)
+            .and_then(|()| ReadyState::check(&validate::connect(spec, &cache.secrets.facts)));
+        if let Err(state) = checked {
+            self.apply_beside_template(cluster, cache).await?;
+            return Err(state);
+        }
 
         // A worker that starts without its ACLs ends, and is then delayed by Kubernetes.
         if !user.is_ready() && self.pods.all.is_empty() {
@@ -213,7 +218,7 @@ impl Reconciliation<'_> {
             ));
         }
 
-        let desired = render::workers(self.connect, cluster, context.settings.operator_namespace.as_deref());
+        let desired = self.desired_workers(cluster);
         let revision = workers::apply(context, &desired, &certificate, &cache.secrets.hash).await?;
         if !user.is_ready() {
             return Err(user);
@@ -226,6 +231,37 @@ impl Reconciliation<'_> {
             )
         };
         self.pods.check(group, desired.replicas, &revision).map_err(redacted)
+    }
+
+    fn desired_workers<'w>(&'w self, cluster: &'w Cluster) -> Workers<'w> {
+        let settings = &self.context.settings;
+        render::workers(
+            self.connect,
+            cluster,
+            settings.operator_namespace.as_deref(),
+            &settings.metrics_from,
+        )
+    }
+
+    /// Applies those fields of a rejected spec that aren't part of the pod template, if the workers exist.
+    async fn apply_beside_template(&self, cluster: &Cluster, cache: &WorkersCache) -> Result<(), ReconcileError> {
+        let context = self.context;
+        if !workers::exists(context, &self.group) {
+            return Ok(());
+        }
+
+        let desired = self.desired_workers(cluster);
+        if validate::egress(&self.connect.spec).0.is_empty() {
+            workers::apply_network_policy(context, &desired).await?;
+        }
+
+        // The present template may mount a Secret that workers must not have. It gets no further pods.
+        let count = i32::try_from(self.pods.all.len()).unwrap_or(i32::MAX);
+        let may_grow = cache.secrets.facts.own_secrets.is_empty();
+        if desired.replicas < count || (desired.replicas > count && may_grow) {
+            workers::scale(context, &self.group.namespace, &self.group.name, desired.replicas).await?;
+        }
+        Ok(())
     }
 
     fn kafka_facts<'k>(&self, handle: &'k ClusterHandle) -> KafkaFacts<'k> {

@@ -16,7 +16,7 @@ use kube::{Resource, ResourceExt};
 use productionkafka_api::{ProductionKafka, Team};
 use productionkafka_decisions::model::names::ClusterKey;
 use productionkafka_decisions::render::labels::{CLUSTER as CLUSTER_LABEL, MANAGED_BY, OPERATOR};
-use productionkafka_decisions::render::{self, ObjectKind, PREPARE};
+use productionkafka_decisions::render::{ObjectKind, PREPARE};
 use serde::de::DeserializeOwned;
 use std::collections::BTreeSet;
 use std::fmt::Debug;
@@ -140,9 +140,9 @@ pub async fn operator_image(context: &Context, key: &ClusterKey) -> Result<Strin
     Ok(found.unwrap_or_else(|| context.settings.operator_image.clone()))
 }
 
-/// The operator's namespace according to the cluster's network policies; `None` if there are none.
-pub async fn operator_namespace(context: &Context, key: &ClusterKey) -> Result<Option<String>, ReconcileError> {
+/// The cluster's network policies. They show some settings of the operator.
+pub async fn network_policies(context: &Context, key: &ClusterKey) -> Result<Vec<NetworkPolicy>, ReconcileError> {
     let api: Api<NetworkPolicy> = Api::namespaced(context.client.clone(), &key.namespace);
     let listed = bounded("list", "NetworkPolicy", &key.namespace, "", api.list(&objects_of(key))).await?;
-    Ok(listed.items.iter().find_map(render::operator_namespace))
+    Ok(listed.items)
 }

@@ -42,6 +42,7 @@ use productionkafka_decisions::planner::cluster::input::ClusterInput;
 use productionkafka_decisions::planner::cluster::snapshot::live::Read;
 use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
 use productionkafka_decisions::planner::cluster::spec::zones_of;
+use productionkafka_decisions::render;
 use std::sync::Arc;
 pub use value::{
     CapacityChange, Hold, LevelChange, LoadChange, NodeChange, ObjectAction, ObjectChange, PodRestart, Preview,
@@ -150,7 +151,9 @@ pub async fn draft_with_request(
     }
 
     let mut settings = context.settings.clone();
-    settings.operator_namespace = live::operator_namespace(context, &key).await?;
+    let policies = live::network_policies(context, &key).await?;
+    settings.operator_namespace = policies.iter().find_map(render::operator_namespace);
+    settings.metrics_from = policies.iter().find_map(render::metrics_from).unwrap_or_default();
     settings.operator_image = match operator_image {
         Some(image) => image.to_owned(),
         None => live::operator_image(context, &key).await?,

@@ -77,13 +77,19 @@ impl SizedCache for UsersCache {
                 + acls.sum::<usize>()
         });
 
-        excess.sum::<usize>() + snapshot
+        let partial_acls = self.users.values().filter_map(|user| user.access.partial_acls());
+        let partial: usize = partial_acls.map(|acls| acls.len() * ENTRY_BYTES).sum();
+
+        excess.sum::<usize>() + snapshot + partial
     }
 
     /// The credentials stay, because reading thousands of Secrets again takes many reconciliations. Their length has a
     /// limit.
     fn forget(&mut self) {
         self.snapshot = None;
+        for partial in self.users.values_mut().filter_map(|user| user.access.partial.as_mut()) {
+            partial.acls = None;
+        }
     }
 }
 

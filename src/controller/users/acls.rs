@@ -14,19 +14,21 @@ use crate::controller::mirror::read_only_topics;
 use crate::error::ReconcileError;
 use crate::k8s::apply;
 use crate::k8s::apply::applied_cache::ObjectKey;
+use crate::k8s::resource_cache::Completeness;
 use kube::ResourceExt;
-use productionkafka_api::TeamResource;
+use productionkafka_api::{TeamResource, UserRole};
 use productionkafka_decisions::model::listeners::ports;
 use productionkafka_decisions::model::names::ClusterKey;
 use productionkafka_decisions::planner::ready_state::ReadyState;
-use productionkafka_decisions::planner::users::acl::AclDocument;
+use productionkafka_decisions::planner::topics;
 use productionkafka_decisions::planner::users::acl::batches::PrincipalAcls;
 use productionkafka_decisions::planner::users::acl::user_acls::{
     OutdatedPrincipals, can_wait_for_more_users, grants_of, is_prunable, missing_acls, orphaned_acls,
 };
+use productionkafka_decisions::planner::users::acl::{AclDocument, declared_topics, partial};
 use productionkafka_decisions::planner::users::known::RunningJob;
 use productionkafka_decisions::render::{self, ObjectKind};
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::time::Duration;
 
 /// Wait before the next check of a running Job. Normally an event reports its end; this is for a missed event.
@@ -50,18 +52,91 @@ pub(super) fn close_topics(reconciliation: &mut Reconciliation<'_>, key: &Cluste
     }
 }
 
+/// Notes which `KafkaTopic`s have the prefix of a role's internal topics.
+pub(super) fn note_declared_topics(reconciliation: &mut Reconciliation<'_>, handle: &ClusterHandle) {
+    let users = reconciliation.staying.iter().chain(&reconciliation.leaving);
+    let anonymous_roles = handle
+        .cluster
+        .security
+        .anonymous
+        .iter()
+        .flat_map(|access| &access.roles);
+    let roles = users.flat_map(|user| &user.spec.roles).chain(anonymous_roles);
+    let prefixes: HashSet<String> = roles.filter_map(declared_topics::internal_prefix).collect();
+
+    let cache = &mut *reconciliation.cache;
+    let mut declared = BTreeSet::new();
+    if !prefixes.is_empty() {
+        let selection = reconciliation.context.stores.select_topics(&handle.cluster);
+        // Each prefix ends with a dash.
+        let has_prefix = |name: &String| {
+            let mut starts = name.match_indices('-').filter_map(|(dash, _)| name.get(..=dash));
+            starts.any(|start| prefixes.contains(start))
+        };
+        declared.extend(
+            selection
+                .objects
+                .iter()
+                .map(|topic| topics::name_of(topic))
+                .filter(has_prefix),
+        );
+
+        // A topic whose resource can't be read still belongs to somebody.
+        if selection.completeness != Completeness::Complete {
+            declared.extend(cache.acls.declared_topics.iter().cloned());
+        }
+    }
+    if declared == cache.acls.declared_topics {
+        return;
+    }
+
+    cache.acls.declared_topics = declared;
+    let has_prefix = |role: &UserRole| declared_topics::internal_prefix(role).is_some();
+    for user in reconciliation
+        .staying
+        .iter()
+        .filter(|user| user.spec.roles.iter().any(has_prefix))
+    {
+        if let Some(cached) = cache.users.get_mut(&user.full_name()) {
+            cached.status.is_settled = false;
+        }
+    }
+}
+
 /// Determines the ACLs of each user, under each of its names in Kafka.
-pub(super) fn compute_grants(reconciliation: &mut Reconciliation<'_>, refused: &HashMap<String, ReadyState>) {
+pub(super) fn compute_grants(
+    reconciliation: &mut Reconciliation<'_>,
+    handle: &ClusterHandle,
+    refused: &HashMap<String, ReadyState>,
+) {
+    let cache = &mut *reconciliation.cache;
+    let snapshot = cache.snapshot.as_ref();
     for user in &reconciliation.staying {
         let name = user.full_name();
-        let Some(cached) = reconciliation.cache.users.get_mut(&name) else {
+        let Some(cached) = cache.users.get_mut(&name) else {
             continue;
         };
         if cached.status.is_settled || refused.contains_key(&name) {
             continue;
         }
 
-        cached.access.grants = grants_of(user, cached, &reconciliation.cache.acls.closed_topics);
+        if let Some(part) = &mut cached.access.partial {
+            let present = snapshot.and_then(|snapshot| partial::present_acls(user, snapshot, &cache.acls));
+            let reservation = cached.succession.reservation.as_ref();
+            part.acls =
+                present.map(|present| partial::applicable_acls(user, &cluster_facts(handle), reservation, &present));
+        }
+        cached.access.grants = grants_of(user, cached, &cache.acls, snapshot);
+    }
+}
+
+/// Drops the observation of Kafka if a user needs a newer one. While a Job runs, that would prove nothing.
+pub(super) fn request_observation(reconciliation: &mut Reconciliation<'_>) {
+    let users = reconciliation.users();
+    let mut staying = users.staying.iter().filter_map(|user| users.get(user));
+    if staying.any(|known| known.access.needs_observation()) && users.acls.jobs.is_empty() {
+        reconciliation.cache.snapshot = None;
+        reconciliation.requeue.wait(JOB_POLL_INTERVAL);
     }
 }
 

@@ -7,7 +7,7 @@ use crate::controller::internal_acls;
 use crate::error::ReconcileError;
 use kube::ResourceExt;
 use productionkafka_decisions::model::principals::ANONYMOUS;
-use productionkafka_decisions::planner::users::acl::anonymous;
+use productionkafka_decisions::planner::users::acl::{anonymous, declared_topics};
 use productionkafka_kafka_client::{AclBinding, KafkaAdmin};
 use std::collections::BTreeSet;
 
@@ -17,7 +17,12 @@ pub async fn reconcile(context: &Context, handle: &ClusterHandle, cache: &mut Us
     let access = handle.cluster.security.anonymous.as_ref();
     let wanted = access.map(|access| anonymous::bindings(access, &cache.acls.closed_topics));
     let mut wanted = wanted.unwrap_or_default();
-    if access.is_some() {
+    if let Some(access) = access {
+        wanted.extend(declared_topics::of_roles(
+            ANONYMOUS,
+            &access.roles,
+            &cache.acls.declared_topics,
+        ));
         let connects = context
             .stores
             .connects

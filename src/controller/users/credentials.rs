@@ -11,7 +11,7 @@ use crate::error::ReconcileError;
 use crate::k8s::secrets;
 use kube::ResourceExt;
 use productionkafka_api::KafkaUser;
-use productionkafka_decisions::model::ClusterNames;
+use productionkafka_decisions::model::{ClusterNames, names};
 use productionkafka_decisions::pki::issue;
 use productionkafka_decisions::planner::users::credentials::credentials_input::{
     CredentialsInput, Endpoint, ExistingCredentials, ObservedUser, Supplies, Undecided,
@@ -37,7 +37,7 @@ pub async fn gather(
     user: &KafkaUser,
     known: &mut KnownSecret,
 ) -> Result<ExistingCredentials, ReconcileError> {
-    let source = password_from::read(context, user, known).await?;
+    let source = password_from::read(context, user).await?;
     if known.credentials.is_none() {
         let stored = stored(context, user).await?;
         known.is_absent = stored.is_none();
@@ -149,5 +149,11 @@ pub async fn keep(
 /// it has no usable credentials.
 pub async fn stored(context: &Context, user: &KafkaUser) -> Result<Option<Option<StoredCredentials>>, ReconcileError> {
     let data = secrets::of_user(context, user).await?;
-    Ok(data.map(|data| usable_credentials(data, context.now())))
+    let credentials = data.map(|data| usable_credentials(data, context.now()));
+    credentials.transpose().map_err(|unreadable| ReconcileError::Content {
+        kind: "Secret",
+        namespace: user.namespace().unwrap_or_default(),
+        name: names::credentials(&user.name_any()),
+        problem: unreadable.to_string(),
+    })
 }

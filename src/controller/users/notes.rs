@@ -7,9 +7,8 @@ use productionkafka_api::TeamResource;
 use productionkafka_decisions::planner::ready_state::ReadyState;
 use productionkafka_decisions::planner::teams;
 use productionkafka_decisions::planner::users::admission::{self, AdmissionInput};
-use productionkafka_decisions::planner::users::credentials::password_from::tolerated_reference;
 use productionkafka_decisions::planner::users::foreign_access::Others;
-use productionkafka_decisions::planner::users::known::KnownUser;
+use productionkafka_decisions::planner::users::known::{KnownUser, PartialSpec};
 use productionkafka_decisions::planner::users::{ownership, succession};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -25,7 +24,6 @@ pub(super) fn note_applied(reconciliation: &mut Reconciliation<'_>) {
 
         cached.ownership.others = Others::recorded(user);
         cached.ownership.first_seen = Some(ownership::first_seen(user, cached.ownership.first_seen, now));
-        cached.secret.tolerated_reference = tolerated_reference(user);
     }
 }
 
@@ -75,10 +73,39 @@ pub(super) fn note_findings(
         unrevoked,
     });
 
-    for (name, cached) in &mut reconciliation.cache.users {
-        cached.status.warning = findings.tolerated.remove(name);
+    for user in &reconciliation.staying {
+        let name = user.full_name();
+        let Some(cached) = reconciliation.cache.users.get_mut(&name) else {
+            continue;
+        };
+
+        cached.status.warning = findings.tolerated.remove(&name);
+        cached.access.is_withheld = findings.refused.contains_key(&name);
+        cached.access.partial = findings
+            .partial
+            .remove(&name)
+            .map(|state| PartialSpec { state, acls: None });
     }
     findings.refused
+}
+
+/// Adds the states of the users whose spec is applied in part. A user that isn't managed yet reports what keeps it from
+/// that.
+pub(super) fn report_partial_specs(
+    reconciliation: &mut Reconciliation<'_>,
+    ready_states: &mut BTreeMap<String, ReadyState>,
+) {
+    for user in &reconciliation.staying {
+        let name = user.full_name();
+        if let Some(cached) = reconciliation.cache.users.get_mut(&name)
+            && let Some(partial) = &cached.access.partial
+        {
+            cached.status.is_settled = false;
+            if cached.ownership.others.is_some() {
+                ready_states.insert(name, partial.state.clone());
+            }
+        }
+    }
 }
 
 /// Of the ACLs that a team's user had before its resource, it keeps only those that the team may grant.

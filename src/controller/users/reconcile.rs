@@ -122,6 +122,7 @@ async fn run_steps(reconciliation: &mut Reconciliation<'_>, key: &ClusterKey) ->
     };
     reconciliation.cache.cluster_missing.ended();
     acls::close_topics(reconciliation, key);
+    acls::note_declared_topics(reconciliation, handle);
     // Before Kafka is observed, because the ACLs that a running Job changes prove nothing.
     acl_job_state::follow(context, handle, reconciliation.cache).await?;
     // This writes to Kafka. It comes before the observation, so that no new user inherits from a deleted one.
@@ -130,9 +131,9 @@ async fn run_steps(reconciliation: &mut Reconciliation<'_>, key: &ClusterKey) ->
     // This writes to Kafka, too. It needs no plan, and no failure of a later step holds it up.
     anonymous::reconcile(context, handle, reconciliation.cache, is_full).await;
 
-    // Plan. Certificates of deleted users block names, a blocked user is no successor, and the findings need both.
+    // Plan. Deleted users block names, a blocked user is no successor, and the findings need both.
     notes::note_foreign_access(reconciliation, handle, is_full);
-    revoked_certificates::follow_certificates(reconciliation, handle).await?;
+    revoked_certificates::follow_deleted_users(reconciliation, handle).await?;
     notes::note_predecessors(reconciliation);
     let refused = notes::note_findings(reconciliation, handle, &unrevoked);
     notes::note_limits_of_teams(reconciliation, handle);
@@ -141,16 +142,18 @@ async fn run_steps(reconciliation: &mut Reconciliation<'_>, key: &ClusterKey) ->
     revocation::revoke(reconciliation, handle).await?;
     // Kafka is changed to match the Secrets, and only for users whose status records that they are applied.
     let mut ready_states = secret_updates::prepare(reconciliation, handle, &refused, is_full).await?;
+    notes::report_partial_specs(reconciliation, &mut ready_states);
     notes::note_rejections(&mut reconciliation.cache.users, &ready_states);
     reconciliation.cache.report.secrets = secret_updates::secrets_report(reconciliation, handle);
     // A user's Secret says which names it has in Kafka, and each name gets quotas and ACLs.
-    acls::compute_grants(reconciliation, &refused);
+    acls::compute_grants(reconciliation, handle, &refused);
     change::change_kafka(reconciliation, handle, &refused, is_full, &mut ready_states).await?;
     acls::write_acls(reconciliation, handle, &refused, is_full).await?;
     // After the steps that need the observation, because a correction drops it.
     teams::correct_acls(reconciliation, handle, key).await?;
     // Last, so that it sees what was revoked, which Jobs were started, and which successors have taken over.
     deletion::remove_finalizers(reconciliation).await?;
+    acls::request_observation(reconciliation);
 
     Ok(Progress { ready_states, is_full })
 }
@@ -236,6 +239,7 @@ fn report_missing_cluster(reconciliation: &mut Reconciliation<'_>, key: &Cluster
     for cached in reconciliation.cache.users.values_mut() {
         cached.status.is_settled = false;
         cached.secret.inputs_hash = None;
+        cached.retries.stuck_at = None;
     }
     ready_states
 }

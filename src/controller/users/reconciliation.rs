@@ -55,6 +55,7 @@ pub fn cluster_facts(handle: &ClusterHandle) -> ClusterFacts<'_> {
         listeners: &observed.listeners,
         metadata_version: handle.metadata_version,
         principals: handle.state.principals,
+        partitioner: handle.state.partitioner,
         throttle: observed
             .throttled_writes
             .as_ref()

@@ -1,7 +1,7 @@
-//! Keeps the record of certificates that outlive their users (`planner::users::credentials`) in a ConfigMap of the
+//! Keeps the record of certificates and connections that outlive their users (`planner::users::credentials`) in a ConfigMap of the
 //! cluster. The ConfigMap outlives the cluster's resource, like the CA that signed these certificates.
 //!
-//! A user that has had certificates must not be released before the record lists them.
+//! A user that has had credentials must not be released before the record lists them.
 
 use super::cache::Record;
 use super::credentials;
@@ -16,9 +16,10 @@ use kube::ResourceExt;
 use productionkafka_api::{KafkaUser, TeamResource, UserAuthenticationType};
 use productionkafka_decisions::model::ClusterNames;
 use productionkafka_decisions::pki;
+use productionkafka_decisions::planner::users::credentials::open_connections;
 use productionkafka_decisions::planner::users::credentials::revoked_certificates::{Certificates, Former};
 use productionkafka_decisions::planner::users::credentials::stored_credentials::CERTIFICATE;
-use productionkafka_decisions::planner::users::deletion::{EXPIRY_MARGIN, certificates_to_revoke};
+use productionkafka_decisions::planner::users::deletion::{EXPIRY_MARGIN, certificates_to_revoke, reservation_of};
 use productionkafka_decisions::planner::users::foreign_access::was_applied;
 use productionkafka_decisions::planner::users::principals::{name_of, reported_generation};
 use productionkafka_decisions::render::{self, ObjectKind};
@@ -27,9 +28,9 @@ use std::time::Duration;
 /// How long a certificate counts as valid if neither it nor the cluster's spec can be read.
 const UNKNOWN_LIFETIME: Duration = Duration::from_hours(366 * 24);
 
-/// Records the certificates of users that are being deleted. For the other users, notes whether a deleted user's
-/// certificate has their name.
-pub(crate) async fn follow_certificates(
+/// Records the certificates and connections of users that are being deleted. For the other users, notes whether those of
+/// a deleted user have their name.
+pub(crate) async fn follow_deleted_users(
     reconciliation: &mut Reconciliation<'_>,
     handle: &ClusterHandle,
 ) -> Result<(), ReconcileError> {
@@ -44,10 +45,17 @@ pub(crate) async fn follow_certificates(
 
     let leaf_lifetime = handle.cluster.security.leaf_lifetime;
     let mut wanted = reconciliation.cache.deleted_certificates.known();
+    let connection_lifetime = open_connections::lifetime(&handle.cluster);
+    let snapshot = reconciliation.cache.snapshot.as_ref();
     for user in &reconciliation.leaving {
-        let cached = reconciliation.cache.users.get(&user.full_name());
-        if let Some(certificates) = cached.and_then(|cached| certificates_to_revoke(user, cached, leaf_lifetime, now)) {
+        let Some(cached) = reconciliation.cache.users.get(&user.full_name()) else {
+            continue;
+        };
+        if let Some(certificates) = certificates_to_revoke(user, cached, leaf_lifetime, now) {
             wanted.add(&user.name_any(), certificates);
+        }
+        if let Some(reservation) = reservation_of(user, cached, snapshot, connection_lifetime, now) {
+            wanted.reserve(&name_of(user), reservation, now);
         }
     }
     wanted.expire(now);
@@ -56,18 +64,31 @@ pub(crate) async fn follow_certificates(
         let Some(cached) = reconciliation.cache.users.get_mut(&user.full_name()) else {
             continue;
         };
+
+        let name = name_of(user);
+        let is_new = cached.ownership.others.is_none();
+        cached.succession.unreadable_entry = wanted.unreadable_of(&name).filter(|_| is_new).cloned();
+        cached.succession.reservation = wanted
+            .reservation(&name)
+            .filter(|reservation| reservation.until > now)
+            .cloned();
         if user.spec.authentication.kind == UserAuthenticationType::Mtls {
             cached.succession.deleted_generation =
                 wanted.of(&user.name_any()).map(|certificates| certificates.generation);
             cached.succession.name_blocked_until = None;
         } else {
             cached.succession.deleted_generation = None;
-            cached.succession.name_blocked_until = wanted
-                .holder(&name_of(user))
-                .map(|(_, certificates)| certificates.until);
+            cached.succession.name_blocked_until = wanted.holder(&name).map(|(_, certificates)| certificates.until);
         }
     }
 
+    reconciliation.cache.report.unreadable_record = wanted.unreadable().next().map(|key| {
+        format!(
+            "the entry {key} of ConfigMap {} can't be read, so no new user gets the name of that deleted user; correct or \
+             remove it",
+            handle.cluster.names.former_users()
+        )
+    });
     reconciliation.cache.deleted_certificates.wanted = wanted;
     // A failure blocks only the deletion of the users that the record is about.
     if let Err(error) = write(
@@ -79,7 +100,7 @@ pub(crate) async fn follow_certificates(
     {
         tracing::warn!(
             error = %error.chain(),
-            "can't record the certificates of deleted users; these users stay until it works"
+            "can't record the credentials of deleted users; these users stay until it works"
         );
     }
     Ok(())
@@ -88,7 +109,9 @@ pub(crate) async fn follow_certificates(
 /// Whether the record is up to date for this user, so that the user may be released.
 pub fn is_recorded(user: &KafkaUser, record: &Record) -> bool {
     let name = user.name_any();
+    let name_in_kafka = name_of(user);
     record.wanted.of(&name) == record.stored.of(&name)
+        && record.wanted.reservation(&name_in_kafka) == record.stored.reservation(&name_in_kafka)
 }
 
 /// Records the certificates of users that are deleted while their cluster has no resource. A later resource adopts the
@@ -111,7 +134,11 @@ pub async fn record_without_cluster(
     record.wanted = record.stored.clone();
 
     for user in holders {
-        let own = credentials::stored(context, user).await?.flatten();
+        let own = match credentials::stored(context, user).await {
+            // The status has the number of the last certificate, too.
+            Err(ReconcileError::Content { .. }) => None,
+            stored => stored?.flatten(),
+        };
         let facts = own.as_ref().and_then(|own| pki::inspect(own.text(CERTIFICATE)?).ok());
         let now = context.now();
         let until = match facts {

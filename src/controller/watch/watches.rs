@@ -125,9 +125,13 @@ pub fn start(
             |stores| &stores.users,
             |user| vec![WorkItem::Users(ClusterKey::named_by(user))],
         );
+        // A topic is also denied to users whose internal topics have the same prefix.
         watches.watch_resources::<KafkaTopic>(
             |stores| &stores.topics,
-            |topic| vec![WorkItem::Topics(ClusterKey::named_by(topic))],
+            |topic| {
+                let cluster = ClusterKey::named_by(topic);
+                vec![WorkItem::Topics(cluster.clone()), WorkItem::Users(cluster)]
+            },
         );
     }
 }

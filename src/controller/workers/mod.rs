@@ -7,6 +7,6 @@ mod pods;
 mod secrets;
 
 pub use certificate::{Certificate, certificate};
-pub use objects::{apply, delete, hibernate};
+pub use objects::{apply, apply_network_policy, delete, exists, hibernate, scale};
 pub use pods::Pods;
 pub use secrets::Secrets;

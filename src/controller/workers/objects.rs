@@ -33,6 +33,32 @@ pub async fn apply(
     Ok(rendered.revision)
 }
 
+/// Whether the group has a StatefulSet.
+pub fn exists(context: &Context, group: &Group) -> bool {
+    let key = ObjectKey::new(ObjectKind::StatefulSet, &group.namespace, &group.name);
+    let seen = context.objects.child(&key);
+    seen.is_some_and(|set| set.owner_uid.as_ref() == Some(&group.owner.uid))
+}
+
+/// Applies only the group's NetworkPolicy.
+pub async fn apply_network_policy(context: &Context, workers: &Workers<'_>) -> Result<(), ReconcileError> {
+    let policies: Vec<HashedObject> = workers::network_policy(workers)
+        .into_iter()
+        .map(HashedObject::from)
+        .collect();
+    objects::all(context, &workers.group.namespace, &policies).await
+}
+
+/// Changes only the number of pods of a StatefulSet.
+pub async fn scale(context: &Context, namespace: &str, name: &str, replicas: i32) -> Result<(), ReconcileError> {
+    let key = ObjectKey::new(ObjectKind::StatefulSet, namespace, name);
+    let live = request::get(context, &key).await?;
+    match live.filter(|live| live.data.pointer("/spec/replicas") != Some(&json!(replicas))) {
+        Some(live) => objects::correct(context, &key, &live, json!({"spec": {"replicas": replicas}})).await,
+        None => Ok(()),
+    }
+}
+
 /// Stops the pods of a StatefulSet that belongs to the resource with this uid. Applying it starts them again.
 pub async fn hibernate(context: &Context, namespace: &str, name: &str, owner: &str) -> Result<(), ReconcileError> {
     let key = ObjectKey::new(ObjectKind::StatefulSet, namespace, name);
@@ -49,11 +75,7 @@ pub async fn hibernate(context: &Context, namespace: &str, name: &str, owner: &s
         return Ok(());
     }
 
-    let live = request::get(context, &key).await?;
-    match live.filter(|live| live.data.pointer("/spec/replicas") != Some(&json!(0))) {
-        Some(live) => objects::correct(context, &key, &live, json!({"spec": {"replicas": 0}})).await,
-        None => Ok(()),
-    }
+    scale(context, namespace, name, 0).await
 }
 
 /// Deletes a group whose resource stays, with these Secrets. The ConfigMap goes last, so that it shows whether anything

@@ -3,20 +3,19 @@
 use crate::controller::context::Context;
 use crate::controller::resource::is_older;
 use crate::error::ReconcileError;
-use crate::k8s::apply::applied_cache::ObjectKey;
 use crate::k8s::request;
 use crate::k8s::secrets::secret_key;
 use jiff::Timestamp;
 use kube::ResourceExt;
 use kube::core::DynamicObject;
+use productionkafka_api::ProductionKafka;
 use productionkafka_decisions::model::connect::{SECRETS, SecretReference};
 use productionkafka_decisions::model::validate::facts::ValidationFacts;
+use productionkafka_decisions::render::hash_of;
 use productionkafka_decisions::render::labels::{COMPONENT, Component, MANAGED_BY, OPERATOR};
 use productionkafka_decisions::render::workers::Group;
-use productionkafka_decisions::render::{ObjectKind, hash_of};
 use productionkafka_kafka_client::secret::{Redacted, SecretData};
 use productionkafka_transfer::connect::Config;
-use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -65,7 +64,7 @@ impl Secrets {
         };
         new.facts.secrets = Some(BTreeMap::new());
         for name in names {
-            let has_ca = self.is_forbidden_ca(context, group, name).await?;
+            let has_ca = is_of_ca(context, group, name);
             match request::get(context, &secret_key(&group.namespace, name)).await? {
                 Some(secret) if has_ca || is_privileged(&secret) => drop(new.facts.own_secrets.insert(name.clone())),
                 Some(secret) => new.remember_secret(&secret)?,
@@ -81,33 +80,6 @@ impl Secrets {
         new.former = std::mem::take(former);
         *self = new;
         Ok(())
-    }
-
-    /// Version 0.3.0 allowed the Secret of an external CA, so pods that mount one already keep it.
-    async fn is_forbidden_ca(&self, context: &Context, group: &Group, name: &str) -> Result<bool, ReconcileError> {
-        let clusters = context
-            .stores
-            .clusters
-            .select(&group.namespace, |cluster| cluster.spec.security.tls.has_ca_in(name));
-        if clusters.objects.is_empty() {
-            return Ok(false);
-        }
-
-        let key = ObjectKey {
-            kind: ObjectKind::StatefulSet,
-            namespace: group.namespace.clone(),
-            name: group.name.clone(),
-        };
-        let is_mounted = request::get(context, &key).await?.is_some_and(|set| mounts(&set, name));
-        if is_mounted && !self.values.contains_key(name) {
-            tracing::warn!(
-                namespace = group.namespace,
-                stateful_set = group.name,
-                secret = name,
-                "the pods mount the key of a CA: give them a Secret with only its certificate"
-            );
-        }
-        Ok(!is_mounted)
     }
 
     fn remember_secret(&mut self, secret: &DynamicObject) -> Result<(), ReconcileError> {
@@ -173,15 +145,15 @@ impl Secrets {
     }
 }
 
-fn mounts(stateful_set: &DynamicObject, secret: &str) -> bool {
-    let volumes = stateful_set
-        .data
-        .pointer("/spec/template/spec/volumes")
-        .and_then(Value::as_array);
-    volumes
-        .into_iter()
-        .flatten()
-        .any(|volume| volume.pointer("/secret/secretName").is_some_and(|name| name == secret))
+/// Whether a cluster has the key of its CA in this Secret. With it, a connector could sign any certificate.
+fn is_of_ca(context: &Context, group: &Group, name: &str) -> bool {
+    let has_ca = |cluster: &ProductionKafka| cluster.spec.security.tls.has_ca_in(name);
+    !context
+        .stores
+        .clusters
+        .select(&group.namespace, has_ca)
+        .objects
+        .is_empty()
 }
 
 fn replace(text: &str, values: &[(&str, SecretReference<'_>)]) -> String {

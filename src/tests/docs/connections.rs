@@ -51,8 +51,12 @@ const ROWS: [(&str, &[&str]); 11] = [
         &["brokers from namespace metadata.name=operators name=productionkafka: 9093"],
     ),
     (
-        "| `monitoring.allowedPeers` and the operator. Without such peers, every pod | port 9404, for metrics |",
-        &["nodes from namespace *: 9404"],
+        "| `monitoring.allowedPeers` and the operator. Without such peers, the cluster's namespace and the chart's `networkPolicy.metricsFrom`, by default the namespace `monitoring` | port 9404, for metrics |",
+        &[
+            "nodes from *: 9404",
+            "nodes from namespace metadata.name=monitoring: 9404",
+            "nodes from namespace metadata.name=operators name=productionkafka: 9404",
+        ],
     ),
     (
         "| the nodes and ACL Jobs | DNS: ports 53 and 5353, at any address |",

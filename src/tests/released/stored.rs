@@ -12,7 +12,7 @@ use std::path::PathBuf;
 
 /// Keys of a user's Secret with client settings that a release may improve. The credentials also have their own keys, which
 /// must not change.
-const CLIENT_SETTINGS: [&str; 2] = ["librdkafka.conf", "kcat.conf"];
+const CLIENT_SETTINGS: [&str; 3] = ["client.properties", "librdkafka.conf", "kcat.conf"];
 
 fn folder() -> PathBuf {
     root().join("src/tests/released/clusters")

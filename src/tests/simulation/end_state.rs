@@ -67,6 +67,16 @@ fn masked(key: &Key, object: &Value) -> Value {
         let keys: Vec<String> = secrets::texts(&object).into_keys().collect();
         object["data"] = json!(keys);
     }
+    if key.name.ends_with("-former-users") {
+        // The entries have times.
+        let keys: Vec<String> = object["data"]
+            .as_object()
+            .into_iter()
+            .flatten()
+            .map(|(key, _)| key.clone())
+            .collect();
+        object["data"] = json!(keys);
+    }
     if let Some(observed) = object.pointer_mut("/data/observed.json") {
         *observed = serde_json::from_str(observed.as_str().unwrap()).unwrap();
         observed.as_object_mut().unwrap().remove("electionsCheckedUntil");

@@ -71,6 +71,7 @@ impl Operator {
             settings: Settings {
                 operator_image: "docker.io/productionkafka/operator:0.1.0".into(),
                 operator_namespace: Some("operators".into()),
+                metrics_from: Vec::new(),
                 cluster_domain: "cluster.local".into(),
                 may_delete_volumes: true,
                 protects: true,
@@ -250,7 +251,8 @@ fn resource_event(stores: &WatchCache, plural: &str, event: Event<Value>) -> Vec
         }
         "kafkatopics" => {
             let keys = named(&event, |topic: KafkaTopic| {
-                vec![WorkItem::Topics(ClusterKey::named_by(&topic))]
+                let cluster = ClusterKey::named_by(&topic);
+                vec![WorkItem::Topics(cluster.clone()), WorkItem::Users(cluster)]
             });
             stores.topics.event(&None, guarded::event(typed(event)));
             keys

@@ -181,7 +181,7 @@ fn acls_and_quotas_are_applied_and_removed_with_the_user() {
     });
 }
 
-/// A rejected change leaves the user's ACLs as they are. A resource that claims the name of another user gets nothing.
+/// A rule with a wrong host keeps its ACLs. A resource that claims the name of another user gets nothing.
 #[test]
 fn a_rejected_user_keeps_its_acls() {
     on_one_thread(async {
@@ -192,7 +192,7 @@ fn a_rejected_user_keeps_its_acls() {
 
         simulation.edit("kafkausers", "app", |user| {
             user["spec"]["acls"][0] = json!({"resource": {"type": "Topic", "name": "payments"},
-                "operations": ["Write"], "hosts": ["10.0.0.0/8"]});
+                "operations": ["Read"], "hosts": ["10.0.0.0/8"]});
         });
         put(
             &simulation,

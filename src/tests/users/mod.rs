@@ -4,12 +4,16 @@
 mod accepted;
 mod acls;
 mod application;
+mod client_settings;
 mod credential_rotation;
+mod declared_topics;
 mod deleted_users;
 mod incidents;
 mod key_stores;
 mod many_users;
+mod open_connections;
 mod ownership;
+mod partial_specs;
 mod password_from;
 mod revoked_certificates;
 pub(super) mod teams;

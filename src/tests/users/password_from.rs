@@ -1,7 +1,7 @@
 //! Passwords from Secrets of users. An annotation on the Secret names the users that may have the password.
 
 use super::application::Application;
-use super::{is_ready, password_of, put, told, topic, until_ready, until_rejected};
+use super::{password_of, put, told, until_ready, until_rejected};
 use crate::tests::simulation::{Simulation, on_one_thread};
 use serde_json::{Value, json};
 
@@ -72,7 +72,7 @@ fn a_secret_for_another_user_is_not_used_and_its_content_is_not_revealed() {
 
 /// Version 0.1.0 accepted Secrets without the annotation.
 #[test]
-fn a_reference_to_a_secret_without_the_annotation_works_until_it_is_edited() {
+fn a_secret_without_the_annotation_is_not_read_for_an_existing_user_either() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         simulation.put("secrets", "payroll", password_of("team-a", PASSWORD));
@@ -89,51 +89,15 @@ fn a_reference_to_a_secret_without_the_annotation_works_until_it_is_edited() {
             secret["metadata"] = json!({});
             secret
         };
-        simulation.put("secrets", "payroll", unnamed(PASSWORD));
-
         let application = Application::start(&simulation, "team-a").unwrap();
-        let warns =
-            |simulation: &Simulation| told(simulation, "team-a").contains("productionkafka.dev/password-of: team-a");
-        assert!(
-            simulation
-                .until(|simulation| warns(simulation) && is_ready(simulation, "team-a"))
-                .await
-        );
-        assert_eq!(Application::start(&simulation, "team-a"), Some(application));
-        simulation.settle().await.unwrap();
-        simulation.stay_quiet().await.unwrap();
-
         simulation.put("secrets", "payroll", unnamed("another-password-of-the-payroll"));
-        simulation.edit("kafkausers", "team-a", |user| {
-            user["spec"]["acls"] = json!([topic("payments", &["Read"])]);
-        });
-        let follows = |simulation: &Simulation| password(simulation, "team-a") == "another-password-of-the-payroll";
-        assert!(simulation.until(follows).await);
+
+        until_rejected(&mut simulation, "team-a", "PasswordUnusable").await;
+        assert_eq!(password(&simulation, "team-a"), PASSWORD);
+        assert!(application.principal(&simulation).is_some(), "it keeps its password");
+
+        simulation.put("secrets", "payroll", password_of("team-a", PASSWORD));
         until_ready(&mut simulation, "team-a").await;
-
-        simulation.put("secrets", "vault", unnamed("a-password-out-of-the-vault"));
-        simulation.edit("kafkausers", "team-a", |user| {
-            user["spec"]["authentication"]["passwordFrom"]["secretName"] = json!("vault");
-        });
-        until_rejected(&mut simulation, "team-a", "PasswordUnusable").await;
-
-        simulation.edit("kafkausers", "team-a", |user| {
-            user["spec"]["authentication"]["passwordFrom"]["secretName"] = json!("payroll");
-        });
-        until_rejected(&mut simulation, "team-a", "PasswordUnusable").await;
-        assert!(follows(&simulation), "it keeps its password");
-
-        // The owner of the Secret can add the annotation, and remove it again.
-        simulation.put(
-            "secrets",
-            "payroll",
-            password_of("team-a", "another-password-of-the-payroll"),
-        );
-        until_ready(&mut simulation, "team-a").await;
-        assert!(!warns(&simulation));
-
-        simulation.put("secrets", "payroll", unnamed("a-third-password-of-the-payroll"));
-        until_rejected(&mut simulation, "team-a", "PasswordUnusable").await;
         simulation.assert_no_violations();
     });
 }

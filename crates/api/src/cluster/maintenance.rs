@@ -116,7 +116,8 @@ pub struct Monitoring {
     /// Runs the JMX exporter in each node, at port 9404.
     #[serde(default = "yes")]
     pub jmx_exporter: bool,
-    /// Who may read the metrics at port 9404, as NetworkPolicy peers. Empty: all pods of the Kubernetes cluster.
+    /// Who may read the metrics at port 9404, as NetworkPolicy peers. Empty: the cluster's namespace, and the chart's
+    /// `networkPolicy.metricsFrom`, which is the namespace `monitoring` by default.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 32))]
     pub allowed_peers: Vec<NetworkPeer>,

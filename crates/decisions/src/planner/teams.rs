@@ -121,7 +121,11 @@ pub fn grant_rejection(user: &KafkaUser, team: &Team, limits: Option<&Quotas>) -
         );
         return Some(rejection(user, &problem));
     }
+    quota_rejection(user, limits)
+}
 
+/// Why the quotas of a team's user can't be applied. `limits`: the cluster's default quotas.
+pub fn quota_rejection(user: &KafkaUser, limits: Option<&Quotas>) -> Option<ReadyState> {
     let values = |quotas: &Quotas| {
         [
             quotas.producer_byte_rate,

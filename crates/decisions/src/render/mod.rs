@@ -38,7 +38,7 @@ pub(crate) use input::Input;
 pub use listeners::listener_properties::CONTROLLER as CONTROLLER_LISTENER;
 pub use listeners::services::{bootstrap_servers, client_address, client_addresses};
 pub use listeners::tls_routes::routes;
-pub use network_policies::operator_namespace;
+pub use network_policies::{metrics_from, operator_namespace};
 pub use origin::{origin, template_of};
 pub use pods::containers::{CONFIG_HASH, DEFAULT_OPERATOR_IMAGE, PREPARE};
 pub use pods::environment::{CLUSTER_ID, INITIAL_VOTERS, SOLE_VOTER};
@@ -50,7 +50,9 @@ pub use secrets::{
     cluster_ca_secret, credentials_secret, credentials_secret_named, credentials_secret_with, delegation_secret,
     listener_files_secret, node_tls_secret, operator_tls_secret,
 };
-pub use settings::client_properties::{CA_LOCATION, ClientCredentials, MOUNT, SYSTEM_TRUST, client_files};
+pub use settings::client_properties::{
+    CA_LOCATION, ClientCredentials, LIBRDKAFKA_FILE, MOUNT, SYSTEM_TRUST, client_files,
+};
 pub use settings::server_properties::log_dir;
 pub use settings::startup_config::is_known as is_starting_key;
 pub use volumes::{CERTIFICATE_KEYS, KERBEROS_KEYS, LISTENERS, OAUTH_KEYS};
@@ -79,6 +81,7 @@ pub fn desired_objects(input: &Input<'_>) -> Vec<DesiredObject> {
     children.extend(network_policies::network_policies(
         input.cluster,
         input.operator_namespace,
+        input.metrics_from,
     ));
     children.extend(nodes.iter().flat_map(|node| volumes::claims(input, node)));
     children.extend(stateful_sets);

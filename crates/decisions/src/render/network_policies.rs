@@ -5,7 +5,7 @@
 //! | controllers | 9090 | this cluster's nodes, the operator |
 //! | brokers | 9091 | this cluster's nodes, the operator, its ACL Jobs, the pods of its mirrors |
 //! | brokers | client ports | see below |
-//! | nodes | 9404 | `monitoring.allowedPeers` and the operator; by default every pod of the Kubernetes cluster |
+//! | nodes | 9404 | the operator, and `monitoring.allowedPeers`; without those, the own namespace and `metrics_from` |
 //! | DNS, ports 9090 and 9091 of own nodes | | nodes; ACL Jobs (9091 only) |
 //! | JWKS endpoints of OAuth listeners at any address, or the proxy to them | | brokers |
 //! | `tieredStorage.egress`, and what a cloud's workload identity needs | | brokers |
@@ -34,15 +34,22 @@ use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use productionkafka_api::{EgressRule, NetworkPeer, OAuth, ObjectStorage};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// `operator_namespace` is the namespace of the operator, if it's known.
-pub(super) fn network_policies(cluster: &Cluster, operator_namespace: Option<&str>) -> Vec<DesiredObject> {
+/// The namespace that may read metrics unless the operator is told of others. The chart has the same default.
+const MONITORING_NAMESPACE: &str = "monitoring";
+
+/// `operator_namespace` is the namespace of the operator, if it's known. `metrics_from`: see [`super::Input`].
+pub(super) fn network_policies(
+    cluster: &Cluster,
+    operator_namespace: Option<&str>,
+    metrics_from: &[NetworkPeer],
+) -> Vec<DesiredObject> {
     if !cluster.security.network_policy {
         return Vec::new();
     }
 
     let operator = operator(operator_namespace);
     vec![
-        nodes(cluster, &operator),
+        nodes(cluster, &operator, metrics_from),
         controllers(cluster, &operator),
         broker_policy(cluster, &operator),
         acl_sync(cluster),
@@ -50,9 +57,9 @@ pub(super) fn network_policies(cluster: &Cluster, operator_namespace: Option<&st
 }
 
 /// Selects all nodes for both directions. Traffic that no policy allows is then denied.
-fn nodes(cluster: &Cluster, operator: &NetworkPolicyPeer) -> DesiredObject {
+fn nodes(cluster: &Cluster, operator: &NetworkPolicyPeer, metrics_from: &[NetworkPeer]) -> DesiredObject {
     let names = &cluster.names;
-    let readers = metrics_readers(cluster, operator);
+    let readers = metrics_readers(cluster, operator, metrics_from);
     let metrics = cluster.jmx_exporter.then(|| from(ports::METRICS, readers));
 
     let spec = NetworkPolicySpec {
@@ -68,12 +75,36 @@ fn nodes(cluster: &Cluster, operator: &NetworkPolicyPeer) -> DesiredObject {
     policy(cluster, "nodes", spec)
 }
 
-/// The operator reads metrics, too.
-fn metrics_readers(cluster: &Cluster, operator: &NetworkPolicyPeer) -> Vec<NetworkPolicyPeer> {
-    match cluster.metrics_peers.as_slice() {
-        [] => vec![any_namespace()],
-        peers => peers.iter().map(peer).chain([operator.clone()]).collect(),
-    }
+/// Metrics have the names and the traffic of all topics and groups, so other tenants must not read them.
+fn metrics_readers(
+    cluster: &Cluster,
+    operator: &NetworkPolicyPeer,
+    metrics_from: &[NetworkPeer],
+) -> Vec<NetworkPolicyPeer> {
+    let mut readers: Vec<NetworkPolicyPeer> = match (cluster.metrics_peers.as_slice(), metrics_from) {
+        ([], []) => vec![own_namespace(), whole_namespace(MONITORING_NAMESPACE)],
+        ([], scrapers) => [own_namespace()].into_iter().chain(scrapers.iter().map(peer)).collect(),
+        (allowed, _) => allowed.iter().map(peer).collect(),
+    };
+    readers.push(operator.clone());
+    readers
+}
+
+/// The `metrics_from` with which this policy was rendered, if it shows them.
+pub fn metrics_from(policy: &NetworkPolicy) -> Option<Vec<NetworkPeer>> {
+    let metrics_ports = Some(with_mesh([ports::METRICS]));
+    let mut rules = policy.spec.as_ref()?.ingress.iter().flatten();
+    let readers = rules.find(|rule| rule.ports == metrics_ports)?.from.as_deref()?;
+    let [first, scrapers @ .., _operator] = readers else {
+        return None;
+    };
+
+    let as_given = |scraper: &NetworkPolicyPeer| NetworkPeer {
+        pod_selector: scraper.pod_selector.clone(),
+        namespace_selector: scraper.namespace_selector.clone(),
+        ip_block: scraper.ip_block.clone(),
+    };
+    (*first == own_namespace()).then(|| scrapers.iter().map(as_given).collect())
 }
 
 fn controllers(cluster: &Cluster, operator: &NetworkPolicyPeer) -> DesiredObject {
@@ -152,8 +183,11 @@ pub(super) fn mirror(
 
 /// Who manages the connectors of a group of workers.
 pub enum Manager<'a> {
-    /// The operator, in this namespace. The workers use a client listener.
-    Operator(Option<&'a str>),
+    /// The operator. The workers use a client listener.
+    Operator {
+        namespace: Option<&'a str>,
+        metrics_from: &'a [NetworkPeer],
+    },
     /// The pod of the mirror with this name. The workers log in as it does.
     Mirror(&'a str),
 }
@@ -167,9 +201,15 @@ pub(super) fn workers(
     rules: &[EgressRule],
 ) -> DesiredObject {
     let group = pods(metadata.labels.clone().unwrap_or_default());
-    let exports_metrics = cluster.jmx_exporter && matches!(manager, Manager::Operator(_));
+    let readers = match manager {
+        Manager::Operator {
+            namespace,
+            metrics_from,
+        } if cluster.jmx_exporter => Some(metrics_readers(cluster, &operator(*namespace), metrics_from)),
+        _ => None,
+    };
     let (manager, listeners) = match manager {
-        Manager::Operator(namespace) => (
+        Manager::Operator { namespace, .. } => (
             operator(*namespace),
             // Without a login, a connector would get past the ACLs of its workers.
             by_name(cluster)
@@ -184,10 +224,8 @@ pub(super) fn workers(
         ),
     };
 
-    let mut ingress = vec![from(ports::CONNECT, vec![group.clone(), manager.clone()])];
-    if exports_metrics {
-        ingress.push(from(ports::METRICS, metrics_readers(cluster, &manager)));
-    }
+    let mut ingress = vec![from(ports::CONNECT, vec![group.clone(), manager])];
+    ingress.extend(readers.map(|readers| from(ports::METRICS, readers)));
 
     let mut egress = vec![
         to(&listeners, behind_service(&cluster.names, labels::BROKER)),
@@ -275,10 +313,7 @@ fn oauth_provider_rules(oauth: &OAuth) -> Vec<NetworkPolicyEgressRule> {
 
     let inside = match host.split('.').collect::<Vec<_>>().as_slice() {
         [_, namespace, "svc", ..] => Some(NetworkPolicyEgressRule {
-            to: Some(vec![NetworkPolicyPeer {
-                namespace_selector: Some(labels::matching(labels::namespace(namespace))),
-                ..NetworkPolicyPeer::default()
-            }]),
+            to: Some(vec![whole_namespace(namespace)]),
             ports: None,
         }),
         _ => None,
@@ -358,11 +393,7 @@ fn client_ingress_rule(
     }
 
     if peers.is_empty() {
-        let whole_namespace = NetworkPolicyPeer {
-            pod_selector: Some(LabelSelector::default()),
-            ..NetworkPolicyPeer::default()
-        };
-        peers.push(whole_namespace);
+        peers.push(own_namespace());
     }
 
     let teams = cluster
@@ -370,10 +401,7 @@ fn client_ingress_rule(
         .iter()
         .filter(|team| team.listeners.is_empty() || team.listeners.contains(&listener.name));
     if listener.is_hardened() {
-        peers.extend(teams.map(|team| NetworkPolicyPeer {
-            namespace_selector: Some(labels::matching(labels::namespace(&team.namespace))),
-            ..NetworkPolicyPeer::default()
-        }));
+        peers.extend(teams.map(|team| whole_namespace(&team.namespace)));
     }
     if listener.authentication.has_tls() {
         peers.push(operator.clone());
@@ -452,9 +480,16 @@ pub fn operator_namespace(policy: &NetworkPolicy) -> Option<String> {
     })
 }
 
-fn any_namespace() -> NetworkPolicyPeer {
+fn own_namespace() -> NetworkPolicyPeer {
     NetworkPolicyPeer {
-        namespace_selector: Some(LabelSelector::default()),
+        pod_selector: Some(LabelSelector::default()),
+        ..NetworkPolicyPeer::default()
+    }
+}
+
+fn whole_namespace(name: &str) -> NetworkPolicyPeer {
+    NetworkPolicyPeer {
+        namespace_selector: Some(labels::matching(labels::namespace(name))),
         ..NetworkPolicyPeer::default()
     }
 }

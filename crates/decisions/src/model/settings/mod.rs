@@ -2,7 +2,7 @@
 
 pub mod broker_keys;
 pub mod broker_tuning;
-pub(crate) mod client_tuning;
+pub mod client_tuning;
 pub mod config_values;
 pub mod dynamic_config;
 pub mod log_levels;

@@ -5,6 +5,7 @@
 use super::observed_state::ObservedState;
 use crate::model::pool::BLOCK;
 use crate::model::principals::Principals;
+use crate::model::settings::client_tuning::Partitioner;
 use crate::model::{KafkaUuid, KafkaVersion, NodeVolumes, Pool};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -76,14 +77,16 @@ pub struct ClusterState {
     /// Which principal names of nodes and of the operator Kafka accepts.
     #[serde(default, skip_serializing_if = "is_default")]
     pub principals: Principals,
+    /// The partitioner in new Secrets of users. It's chosen when the cluster is created.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub partitioner: Partitioner,
     /// Stored under its own key.
     #[serde(skip)]
     pub observed: ObservedState,
 }
 
-#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
-fn is_default(principals: &Principals) -> bool {
-    *principals == Principals::default()
+fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
 }
 
 /// The decision to continue with one controller after the volumes of the others were lost for good.

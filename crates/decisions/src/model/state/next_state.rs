@@ -5,6 +5,7 @@ use super::observed_state::ObservedState;
 use crate::model::listeners::ports;
 use crate::model::pool::BLOCK;
 use crate::model::principals::Principals;
+use crate::model::settings::client_tuning::Partitioner;
 use crate::model::{ClusterNames, KafkaUuid, Pool, Zones};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -70,6 +71,7 @@ impl StateInput<'_> {
             disks: BTreeMap::new(),
             formatted_by: BTreeMap::new(),
             principals: Principals::Reserved,
+            partitioner: Partitioner::Murmur2,
             observed: ObservedState::default(),
         }
     }

@@ -6,6 +6,7 @@ use super::observed_state::ObservedState;
 use crate::model::listeners::ports;
 use crate::model::pool::BLOCK;
 use crate::model::principals::Principals;
+use crate::model::settings::client_tuning::Partitioner;
 use crate::model::{ClusterNames, ClusterState, KafkaUuid, NodeNames, NodeVolume, NodeVolumes};
 use productionkafka_api::{NodePool, ProductionKafkaStatus};
 use std::collections::{BTreeMap, BTreeSet};
@@ -111,6 +112,8 @@ impl RemainingObjects<'_> {
             disks: self.disks(),
             formatted_by: BTreeMap::new(),
             principals: self.nodes.iter().map(|node| node.principals).min().unwrap_or_default(),
+            // No object of a node has it. Existing Secrets of users keep their own.
+            partitioner: Partitioner::default(),
             observed: ObservedState::default(),
         })
     }

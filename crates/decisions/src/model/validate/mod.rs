@@ -11,6 +11,7 @@ pub mod facts;
 pub mod findings;
 mod later_rules;
 pub mod listeners;
+pub mod literal_secrets;
 mod maintenance;
 pub mod metadata;
 mod names;

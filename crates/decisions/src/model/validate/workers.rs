@@ -117,7 +117,7 @@ pub fn connect(spec: &KafkaConnectSpec, facts: &ValidationFacts) -> Findings {
     for name in &spec.secrets {
         mounted_secret(name, "spec.secrets", facts, &mut findings);
     }
-    objects::selectors(&spec.egress, "spec.egress", &mut findings);
+    findings.0.extend(egress(spec).0);
 
     for key in spec.config.keys().filter(|key| is_own(key)) {
         findings.add(format!("spec.config[{key}]"), "is set by the operator: remove it");
@@ -127,6 +127,12 @@ pub fn connect(spec: &KafkaConnectSpec, facts: &ValidationFacts) -> Findings {
     }
 
     check_secret_references(&spec.config, spec, facts, &mut findings);
+    findings
+}
+
+pub fn egress(spec: &KafkaConnectSpec) -> Findings {
+    let mut findings = Findings::default();
+    objects::selectors(&spec.egress, "spec.egress", &mut findings);
     findings
 }
 

@@ -1,8 +1,9 @@
-//! Decides whose spec is applied. Any other user keeps what it has.
+//! Decides whose spec is applied, as a whole or in part. Any other user keeps what it has.
 
+use super::credentials::open_connections;
 use super::input::{ClusterFacts, Users};
 use super::ownership;
-use super::principals::name_of;
+use super::principals::{bindings_of, name_of};
 use super::snapshot::UsersSnapshot;
 use super::teams::team_rejection;
 use super::validation::{self, UserFindings};
@@ -30,6 +31,7 @@ pub fn findings(input: &AdmissionInput<'_>) -> UserFindings {
     for user in users.staying {
         let name = user.full_name();
         if let Some(unrevoked) = input.unrevoked.get(&name_of(user)) {
+            findings.partial.remove(&name);
             findings.refused.insert(name, waiting_for_revocation(unrevoked));
             continue;
         }
@@ -38,8 +40,15 @@ pub fn findings(input: &AdmissionInput<'_>) -> UserFindings {
         }
 
         let of_team = team_rejection(users, user, &input.facts, input.snapshot);
-        if let Some(state) = of_team.or_else(|| postponed_adoption(input, user)) {
-            findings.refused.insert(name, state);
+        match of_team.or_else(|| postponed_adoption(input, user)) {
+            Some(state) if !users.is_applied(user) => {
+                findings.refused.insert(name, state);
+            }
+            of_team => {
+                if let Some(state) = of_team.or_else(|| of_open_connections(input, user)) {
+                    findings.partial.entry(name).or_insert(state);
+                }
+            }
         }
     }
 
@@ -51,6 +60,25 @@ pub fn findings(input: &AdmissionInput<'_>) -> UserFindings {
 fn postponed_adoption(input: &AdmissionInput<'_>, user: &KafkaUser) -> Option<ReadyState> {
     let is_postponed = input.has_unread_resource && ownership::is_adoption(input.users, user, input.snapshot?);
     is_postponed.then(ready_state::owner_unknown)
+}
+
+/// The state of a user that asks for more than a deleted one of its name has had, whose connections may still be open.
+fn of_open_connections(input: &AdmissionInput<'_>, user: &KafkaUser) -> Option<ReadyState> {
+    let reservation = input.users.get(user)?.succession.reservation.as_ref()?;
+    let name = name_of(user);
+    if reservation.covers(&bindings_of(user, &name)) {
+        return None;
+    }
+
+    let message = format!(
+        "connections of a deleted KafkaUser with the name {name} may be open until {}, so this user gets no further ACLs \
+         before: choose another name, or wait until then; if that user's applications have stopped, remove {} from \
+         ConfigMap {}",
+        reservation.until.strftime("%Y-%m-%d %H:%M UTC"),
+        open_connections::key_of(&name),
+        input.facts.cluster.names.former_users()
+    );
+    Some(ReadyState::refused(UserReason::NameTaken, &message))
 }
 
 /// The state of a new user whose name isn't free yet.

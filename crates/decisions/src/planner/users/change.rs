@@ -6,6 +6,7 @@ use super::known::KnownUser;
 use super::snapshot::UsersSnapshot;
 use crate::model::principals::{BACKUP, NODE, RESTORE};
 use crate::planner::ready_state::ReadyState;
+use crate::planner::teams;
 use crate::planner::users::acl::batches::PrincipalAcls;
 use crate::planner::users::quotas as quota;
 use productionkafka_api::{KafkaUser, TeamResource};
@@ -38,7 +39,7 @@ pub fn next_changes(
     refused: &HashMap<String, ReadyState>,
     is_full: bool,
 ) -> ChangeBatch {
-    let mut batch = changes_of_users(users, snapshot, refused, is_full);
+    let mut batch = changes_of_users(users, facts, snapshot, refused, is_full);
     batch.change.quotas.extend(default_quota_changes(facts, snapshot));
 
     if let Some(bytes_per_second) = facts.throttle {
@@ -75,6 +76,7 @@ fn default_quota_changes(facts: &ClusterFacts<'_>, snapshot: &UsersSnapshot) -> 
 /// included.
 fn changes_of_users(
     users: Users<'_>,
+    facts: &ClusterFacts<'_>,
     snapshot: &UsersSnapshot,
     refused: &HashMap<String, ReadyState>,
     is_full: bool,
@@ -85,15 +87,22 @@ fn changes_of_users(
         let Some(known) = users.known.get(&name) else {
             continue;
         };
-        let needs_comparison = known.secret.inputs_hash.is_some() && (is_full || !known.status.is_settled);
+        let needs_comparison = known.gets_access() && (is_full || !known.status.is_settled);
         if !needs_comparison || refused.contains_key(&name) {
             continue;
         }
 
-        let of_user = scram_change(user, &known.secret, snapshot);
-        change.scram.writes.extend(of_user.writes);
-        change.scram.deletions.extend(of_user.deletions);
-        change.quotas.extend(quota_changes(user, known, snapshot));
+        // Kafka must not get a password that the Secret may not have.
+        if known.secret.inputs_hash.is_some() {
+            let of_user = scram_change(user, &known.secret, snapshot);
+            change.scram.writes.extend(of_user.writes);
+            change.scram.deletions.extend(of_user.deletions);
+        }
+
+        let limits = facts.cluster.default_user_quotas.as_ref();
+        if user.team().is_none() || teams::quota_rejection(user, limits).is_none() {
+            change.quotas.extend(quota_changes(user, known, snapshot));
+        }
 
         if change.scram.writes.len() >= SCRAM_BATCH {
             return ChangeBatch {
@@ -154,7 +163,7 @@ mod tests {
 
             let refusal = ("app".to_owned(), ReadyState::refused("Invalid", ""));
             let refused = is_refused.then_some(refusal).into_iter().collect();
-            let change = changes_of_users(world.users(), &world.snapshot, &refused, is_full).change;
+            let change = changes_of_users(world.users(), &world.facts(), &world.snapshot, &refused, is_full).change;
             assert_eq!(
                 [change.scram.writes.len(), change.quotas.len()],
                 [expected; 2],

@@ -3,12 +3,15 @@
 
 use super::acl::user_acls::wanted_acls;
 use super::change::{AccessChange, QUOTA_BATCH};
+use super::credentials::open_connections::Reservation;
 use super::credentials::scram::scram_removal;
 use super::foreign_access::Others;
 use super::input::Users;
 use super::known::{KnownAcls, KnownUser, RunningJob};
 use super::ownership::lasting_acls;
-use super::principals::{has_finalizer, mtls_names, name_of, reported_generation};
+use super::principals::{
+    bindings_of, has_finalizer, mtls_names, name_of, names_in_kafka, principal_of, reported_generation,
+};
 use super::snapshot::UsersSnapshot;
 use super::validation;
 use crate::planner::users::acl::batches::PrincipalAcls;
@@ -51,7 +54,7 @@ pub fn next_revocations(users: Users<'_>, snapshot: &UsersSnapshot) -> Revocatio
             break;
         }
 
-        let Some(others) = users.others_of(user) else {
+        let Some((known, others)) = users.get(user).zip(users.others_of(user)) else {
             continue;
         };
 
@@ -60,14 +63,20 @@ pub fn next_revocations(users: Users<'_>, snapshot: &UsersSnapshot) -> Revocatio
         batch.change.quotas.extend(of_user.quotas);
         batch
             .revocations
-            .extend(revocations_of(user, others, users.acls, snapshot));
+            .extend(revocations_of(user, known, others, users.acls, snapshot));
     }
 
     batch
 }
 
 /// The ACLs of a user that is being deleted, under each of its names.
-fn revocations_of(user: &KafkaUser, others: &Others, known: &KnownAcls, snapshot: &UsersSnapshot) -> Vec<Revocation> {
+fn revocations_of(
+    user: &KafkaUser,
+    known_user: &KnownUser,
+    others: &Others,
+    known: &KnownAcls,
+    snapshot: &UsersSnapshot,
+) -> Vec<Revocation> {
     let is_certain = known.has_listed_jobs && known.jobs.iter().all(|job| job.grants.is_some());
     if !is_certain {
         return Vec::new();
@@ -75,7 +84,7 @@ fn revocations_of(user: &KafkaUser, others: &Others, known: &KnownAcls, snapshot
 
     let revocation = |name: String| {
         let principal = format!("User:{name}");
-        let all = wanted_acls(user, Some(others), &known.closed_topics, &name);
+        let all = wanted_acls(user, known_user, known, &name);
         let left = lasting_acls(user, others, &name);
         let acls: BTreeSet<AclBinding> = all.difference(&left).cloned().collect();
 
@@ -92,28 +101,6 @@ fn revocations_of(user: &KafkaUser, others: &Others, known: &KnownAcls, snapshot
         .into_iter()
         .filter_map(revocation)
         .collect()
-}
-
-/// Names under which a user may have credentials, quotas or ACLs in Kafka.
-pub fn names_in_kafka(user: &KafkaUser, snapshot: &UsersSnapshot) -> Vec<String> {
-    let own = name_of(user);
-    if user.spec.authentication.kind != UserAuthenticationType::Mtls {
-        return vec![own];
-    }
-    names_with_certificates(&own, snapshot)
-}
-
-/// The name of the first certificate, and those of later ones that have ACLs.
-pub fn names_with_certificates(own: &str, snapshot: &UsersSnapshot) -> Vec<String> {
-    let prefix = format!("User:{own}~");
-    let later_names = snapshot
-        .principals
-        .range(prefix.clone()..)
-        .take_while(|principal| principal.starts_with(&prefix))
-        .filter_map(|principal| principal.strip_prefix("User:"))
-        .filter(|name| mtls_names(name, own))
-        .map(str::to_owned);
-    std::iter::once(own.to_owned()).chain(later_names).collect()
 }
 
 /// What still has to be deleted from Kafka: the user's credentials and quotas. `revocations_of` has the ACLs.
@@ -192,6 +179,26 @@ pub fn certificates_to_revoke(
         generation: own.unwrap_or_else(|| reported_generation(user)),
         until: deleted.checked_add(lifetime).unwrap_or(deleted),
     })
+}
+
+/// What the connections of a SCRAM user that is being deleted may do, and how long if its password is deleted now.
+pub fn reservation_of(
+    user: &KafkaUser,
+    known: &KnownUser,
+    snapshot: Option<&UsersSnapshot>,
+    lifetime: Duration,
+    now: jiff::Timestamp,
+) -> Option<Reservation> {
+    let has_password = user.spec.authentication.kind == UserAuthenticationType::ScramSha512;
+    if !has_password || known.ownership.others.is_none() || !has_finalizer(user) {
+        return None;
+    }
+
+    let listed = known.access.partial_acls().cloned();
+    let listed = listed.unwrap_or_else(|| bindings_of(user, &name_of(user)));
+    let observed = snapshot.and_then(|snapshot| snapshot.acls.get(&principal_of(user)));
+    let until = now.checked_add(lifetime).ok()?;
+    Some(Reservation::new(known.uid.clone(), &listed, observed, until))
 }
 
 #[cfg(test)]

@@ -5,6 +5,7 @@ use super::known::{KnownAcls, KnownUser};
 use crate::model::Cluster;
 use crate::model::listeners::listener_changes::ListenerRecords;
 use crate::model::principals::Principals;
+use crate::model::settings::client_tuning::Partitioner;
 use productionkafka_api::{KafkaUser, TeamResource};
 use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -45,6 +46,7 @@ pub struct ClusterFacts<'a> {
     pub listeners: &'a ListenerRecords,
     pub metadata_version: Option<i32>,
     pub principals: Principals,
+    pub partitioner: Partitioner,
     /// The limit of `protectDisks` in bytes per second, while it throttles writes.
     pub throttle: Option<u32>,
     /// `protectDisks` denies writes.

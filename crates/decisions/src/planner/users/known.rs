@@ -1,15 +1,18 @@
 //! What earlier steps and reconciliations have found out about users and their ACLs. The controller keeps it, and the
 //! decisions only read it.
 
+use super::credentials::open_connections::Reservation;
 use super::credentials::stored_credentials::StoredCredentials;
 use super::foreign_access::Others;
 use crate::model::time::age::is_recent;
 use crate::model::time::backoff::backoff;
+use crate::planner::ready_state::ReadyState;
 use crate::planner::users::acl::batches::{AclState, PrincipalAcls};
 use crate::planner::users::credentials::credential_rotation::Phase;
 use jiff::Timestamp;
-use productionkafka_api::{PasswordFrom, Pattern};
-use std::collections::HashMap;
+use productionkafka_api::Pattern;
+use productionkafka_kafka_client::AclBinding;
+use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
 
 /// What is known of one user, by the step that writes it.
@@ -22,6 +25,14 @@ pub struct KnownUser {
     pub access: Access,
     pub retries: Retries,
     pub status: KnownStatus,
+}
+
+impl KnownUser {
+    /// Whether the user gets its ACLs and quotas, unless its whole spec is rejected. They don't wait for the Secret of a
+    /// user that exists in Kafka: a removed role must take effect although a password is missing.
+    pub const fn gets_access(&self) -> bool {
+        self.secret.inputs_hash.is_some() || (self.ownership.others.is_some() && self.retries.stuck_at.is_some())
+    }
 }
 
 /// Whether the operator manages the user in Kafka, and what it leaves alone there.
@@ -48,10 +59,21 @@ pub struct Succession {
     /// The name that this user asks for in Kafka is in a certificate of a deleted user. The certificate may be valid
     /// until then.
     pub name_blocked_until: Option<Timestamp>,
+    /// The key of an entry about a deleted user of this name that can't be read. It blocks the name for a new user.
+    pub unreadable_entry: Option<String>,
+    /// Connections of a deleted user with the same name in Kafka may still be open.
+    pub reservation: Option<Reservation>,
     /// A deleted user with the same name in Kafka that this one can't take over from.
     pub predecessor: Option<String>,
     /// Why the last reconciliation has rejected the resource.
     pub rejection: Option<&'static str>,
+}
+
+impl Succession {
+    /// Whether a certificate of a deleted user has the name, or may have it.
+    pub const fn is_blocked(&self) -> bool {
+        self.name_blocked_until.is_some() || self.unreadable_entry.is_some()
+    }
 }
 
 /// The user's Secret, as it was last read or written.
@@ -66,9 +88,6 @@ pub struct KnownSecret {
     pub was_rescued: bool,
     /// `spec.secretAlias`, if a Secret of somebody else has this name.
     pub pending_alias: Option<String>,
-    /// A reference to a password in a Secret that doesn't name the user. It's accepted because it's older than this
-    /// rule.
-    pub tolerated_reference: Option<PasswordFrom>,
 }
 
 impl KnownSecret {
@@ -86,6 +105,30 @@ pub struct Access {
     pub grants: Vec<PrincipalAcls>,
     /// Since when Kafka has been observed to have everything that the current phase of the rotation needs.
     pub in_place_since: Option<Timestamp>,
+    /// Nothing of the spec is applied.
+    pub is_withheld: bool,
+    pub partial: Option<PartialSpec>,
+}
+
+impl Access {
+    /// The ACLs that replace those of the spec.
+    pub fn partial_acls(&self) -> Option<&BTreeSet<AclBinding>> {
+        self.partial.as_ref()?.acls.as_ref()
+    }
+
+    /// Whether the ACLs can't be determined before Kafka is observed again.
+    pub fn needs_observation(&self) -> bool {
+        self.partial.as_ref().is_some_and(|partial| partial.acls.is_none())
+    }
+}
+
+/// A spec of which only a part can be applied.
+#[derive(Clone, Debug)]
+pub struct PartialSpec {
+    /// Why the rest isn't.
+    pub state: ReadyState,
+    /// The ACLs that the user gets. They depend on those that Kafka has, and are `None` while those aren't known.
+    pub acls: Option<BTreeSet<AclBinding>>,
 }
 
 /// Failures that concern only this user.
@@ -131,6 +174,8 @@ pub struct KnownAcls {
     pub has_listed_jobs: bool,
     /// Topics that are copied from another cluster. Users can't write to them.
     pub closed_topics: Vec<Pattern>,
+    /// Names of the `KafkaTopic`s that have the prefix of a role's internal topics.
+    pub declared_topics: BTreeSet<String>,
 }
 
 impl KnownAcls {

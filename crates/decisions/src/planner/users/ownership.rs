@@ -2,10 +2,11 @@
 //! resource, and that the resource doesn't list, stay in Kafka, even when the resource is deleted. The status records
 //! them before anything of the user is changed in Kafka.
 
+use super::acl::declared_topics;
 use super::foreign_access::Others;
 use super::input::Users;
 use super::known::{FirstSeen, Ownership};
-use super::principals::{has_finalizer, name_of, principal_of};
+use super::principals::{bindings_of, has_finalizer, name_of, principal_of};
 use super::snapshot::UsersSnapshot;
 use crate::planner::users::quotas;
 use jiff::Timestamp;
@@ -78,6 +79,9 @@ pub fn endangered(users: Users<'_>) -> BTreeSet<String> {
         // A team's user whose spec isn't applied may have ACLs that the team has lost.
         known.is_none_or(|known| {
             (user.team().is_some() && !known.status.is_settled)
+                // What it gets, or what a deleted user has had, depends on what Kafka has.
+                || known.access.partial.is_some()
+                || (user.metadata.deletion_timestamp.is_some() && !known.status.is_settled)
                 || known
                     .ownership
                     .others
@@ -149,6 +153,17 @@ pub fn access_before(
     let mut before = Before::of(user, snapshot?, former);
     if prunes {
         before.others = Others::default();
+    }
+
+    // The operator has written these denials for an earlier resource. As ACLs of others, no role could lift them.
+    for resource in [user].into_iter().chain(former.map(|(former, _)| former)) {
+        let generated = declared_topics::of_user(
+            &resource.spec,
+            &principal_of(user),
+            bindings_of(resource, &name_of(user)),
+            &users.acls.declared_topics,
+        );
+        before.others.acls.retain(|acl| !generated.contains(acl));
     }
     Some(before)
 }

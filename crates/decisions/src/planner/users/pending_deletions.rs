@@ -2,10 +2,9 @@
 
 use super::change::AccessChange;
 use super::credentials::scram::scram_removal;
-use super::deletion::names_with_certificates;
 use super::foreign_access::Others;
 use super::ownership::lasting_acls;
-use super::principals::name_of;
+use super::principals::{name_of, names_with_certificates};
 use super::snapshot::UsersSnapshot;
 use super::validation;
 use crate::model::principals;
@@ -146,6 +145,15 @@ mod tests {
             let left = leftovers(&[deleted], &[replaced.to_owned()].into(), &world.snapshot);
             assert_eq!(topics(&left.acls), ["carts"]);
             assert_eq!(left.change.scram.deletions.len(), passwords, "{kind} {replaced}");
+        }
+    }
+
+    #[test]
+    fn an_entry_of_version_0_5_0_loses_no_key() {
+        for kind in ["ScramSha512", "Mtls", "External"] {
+            let sample = json!({"name": "app", "type": kind, "otherAcls": ["Allow Read on Literal Topic by-hand from *"],
+                "otherQuotas": ["producer_byte_rate"]});
+            assert_eq!(json!(DeletedUser::parse(&sample.to_string()).unwrap()), sample);
         }
     }
 }

@@ -2,6 +2,7 @@
 
 use crate::planner::users::acl::bindings;
 use crate::planner::users::credentials::credential_rotation::principal_name;
+use crate::planner::users::snapshot::UsersSnapshot;
 use kube::ResourceExt;
 use productionkafka_api::{KafkaUser, RotationPhase, UserAuthenticationType};
 use productionkafka_kafka_client::AclBinding;
@@ -36,6 +37,28 @@ pub fn name_in_generation(user: &KafkaUser, generation: u32) -> String {
 pub fn mtls_names(name: &str, user: &str) -> bool {
     let generation = name.strip_prefix(user).and_then(|rest| rest.strip_prefix('~'));
     generation.is_some_and(|generation| generation.parse::<u32>().is_ok())
+}
+
+/// Names under which a user may have credentials, quotas or ACLs in Kafka.
+pub fn names_in_kafka(user: &KafkaUser, snapshot: &UsersSnapshot) -> Vec<String> {
+    let own = name_of(user);
+    if user.spec.authentication.kind != UserAuthenticationType::Mtls {
+        return vec![own];
+    }
+    names_with_certificates(&own, snapshot)
+}
+
+/// The name of the first certificate, and those of later ones that have ACLs.
+pub fn names_with_certificates(own: &str, snapshot: &UsersSnapshot) -> Vec<String> {
+    let prefix = format!("User:{own}~");
+    let later_names = snapshot
+        .principals
+        .range(prefix.clone()..)
+        .take_while(|principal| principal.starts_with(&prefix))
+        .filter_map(|principal| principal.strip_prefix("User:"))
+        .filter(|name| mtls_names(name, own))
+        .map(str::to_owned);
+    std::iter::once(own.to_owned()).chain(later_names).collect()
 }
 
 pub fn bindings_of(user: &KafkaUser, name: &str) -> BTreeSet<AclBinding> {

@@ -1,7 +1,6 @@
 //! The status of a `KafkaUser`: its state, the ACLs that follow from its spec, and the progress of a rotation.
 
 use super::credentials::credentials_input::{rotation_overlap, rotation_request};
-use super::credentials::password_from::reference_warning;
 use super::foreign_access::was_applied;
 use super::known::{KnownAcls, KnownSecret, KnownUser};
 use super::principals::{bindings_of, mtls_names, name_in_generation, name_of};
@@ -9,12 +8,14 @@ use crate::model::names;
 use crate::planner::ready_state::ReadyState;
 use crate::planner::reasons::{CommonReason, UserReason};
 use crate::planner::users::acl::batches::PrincipalAcls;
+use crate::planner::users::acl::user_acls::declared_denials;
 use crate::planner::users::acl::{bindings, line};
 use crate::planner::users::credentials::credential_rotation::Phase;
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::ResourceExt;
 use productionkafka_api::{KafkaUser, KafkaUserStatus, RotationPhase, RotationStatus, UserAuthenticationType};
+use productionkafka_kafka_client::AclOperation;
 
 /// Most ACLs that the status lists.
 const MAX_LISTED_ACLS: usize = 50;
@@ -23,12 +24,15 @@ const MAX_LISTED_ACLS: usize = 50;
 pub fn state_of_grants(acls: &KnownAcls, user: &KafkaUser, known: &KnownUser) -> ReadyState {
     let missing = known.access.grants.iter().find(|grant| !acls.in_kafka.has(grant));
     let Some(missing) = missing else {
-        let warnings = reference_warning(user, &known.secret)
+        let warnings = known
+            .status
+            .warning
+            .clone()
             .into_iter()
-            .chain(known.status.warning.clone())
             .chain(bindings::warning(&user.spec));
         let warnings: String = warnings.map(|text| format!("; warning: {text}")).collect();
-        return ReadyState::ready(&format!("credentials and ACLs are in place{warnings}"));
+        let denied = denied_topics(acls, user, known).unwrap_or_default();
+        return ReadyState::ready(&format!("credentials and ACLs are in place{denied}{warnings}"));
     };
 
     match acls.in_kafka.failure(missing) {
@@ -38,6 +42,21 @@ pub fn state_of_grants(acls: &KnownAcls, user: &KafkaUser, known: &KnownUser) ->
         ),
         None => awaited(acls, missing),
     }
+}
+
+/// Names a few of the topics that have the prefix of a role, and that the user can't use at all.
+fn denied_topics(acls: &KnownAcls, user: &KafkaUser, known: &KnownUser) -> Option<String> {
+    const MAX_NAMES: usize = 5;
+
+    let denials = declared_denials(user, known, &acls.declared_topics);
+    let unusable = denials.iter().filter(|acl| acl.operation == AclOperation::All);
+    let names: Vec<&str> = unusable.map(|acl| acl.resource_name.as_str()).take(MAX_NAMES).collect();
+    (!names.is_empty()).then(|| {
+        format!(
+            "; declared topics such as {} are denied, unless the user gets a role for them",
+            names.join(", ")
+        )
+    })
 }
 
 /// State of a user while its ACLs are being written to Kafka.
@@ -95,11 +114,16 @@ pub fn user_status(
     let name = name.or_else(reported).unwrap_or_else(|| name_of(user));
 
     let others = known.ownership.others.as_ref();
-    let (acls, acl_count) = if was_applied(user) && (known.secret.inputs_hash.is_none() || ready_state.is_refused()) {
+    let is_unchanged = !known.gets_access() || known.access.is_withheld || known.access.needs_observation();
+    let (acls, acl_count) = if was_applied(user) && is_unchanged {
         // The spec wasn't applied, so the user still has its previous ACLs.
         (old.acls.clone(), old.acl_count)
     } else {
-        let bindings = bindings_of(user, &name);
+        let bindings = known
+            .access
+            .partial_acls()
+            .cloned()
+            .unwrap_or_else(|| bindings_of(user, &name));
         (
             bindings::lines(&bindings, MAX_LISTED_ACLS),
             i32::try_from(bindings.len()).ok(),
@@ -107,10 +131,11 @@ pub fn user_status(
     };
 
     let has_secret = user.spec.authentication.kind != UserAuthenticationType::External;
+    let is_partial = known.access.partial.is_some() && known.secret.inputs_hash.is_some() && ready_state.is_refused();
     KafkaUserStatus {
         observed_generation: user.metadata.generation,
         principal: Some(format!("User:{name}")),
-        secret: if ready_state.is_ready() && has_secret {
+        secret: if (ready_state.is_ready() || is_partial) && has_secret {
             Some(names::credentials(&user.name_any()))
         } else {
             old.secret.clone()
@@ -135,7 +160,6 @@ pub fn user_status(
             .map(line::write)
             .collect(),
         other_quotas: others.into_iter().flat_map(|others| others.quotas.clone()).collect(),
-        password_from: known.secret.tolerated_reference.clone(),
         known_request: known_request(
             user,
             others.is_some() && known.secret.credentials.is_some(),
@@ -218,13 +242,15 @@ mod tests {
         let mut world = World::empty();
         world.add_applied(user("app", &patch));
         let app = &world.staying[0];
+        let mut known = world.known["app"].clone();
 
         for (state, acl_count, has_secret) in [
             (ReadyState::ready(""), 1, true),
             (acls_pending(), 1, false),
             (ReadyState::refused(UserReason::Invalid, ""), 7, false),
         ] {
-            let status = user_status(app, &world.known["app"], app.status.as_ref().unwrap(), &state, at(0));
+            known.access.is_withheld = state.is_refused();
+            let status = user_status(app, &known, app.status.as_ref().unwrap(), &state, at(0));
             assert_eq!(status.acl_count, Some(acl_count), "{state:?}");
             assert_eq!(status.secret.is_some(), has_secret, "{state:?}");
         }

@@ -42,7 +42,7 @@ pub fn awaited_predecessors(users: Users<'_>) -> HashMap<String, String> {
         let name = name_of(user);
         if let Some(former) = deleted.get(&name)
             && let Some(known) = users.get(user)
-            && known.succession.name_blocked_until.is_none()
+            && !known.succession.is_blocked()
         {
             must_wait.entry(name).or_insert_with(|| {
                 known.succession.predecessor.is_some() || !can_take_over(user, known, former.spec.authentication.kind)

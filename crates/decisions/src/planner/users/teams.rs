@@ -6,7 +6,7 @@ use super::principals::{FINALIZER, has_finalizer, principal_of};
 use super::snapshot::UsersSnapshot;
 use crate::planner::ready_state::ReadyState;
 use crate::planner::teams;
-use crate::planner::users::acl::{bindings, fence};
+use crate::planner::users::acl::{bindings, declared_topics, fence};
 use jiff::Timestamp;
 use kube::ResourceExt;
 use productionkafka_api::{KafkaUser, KafkaUserStatus, Pattern, Team, TeamResource};
@@ -170,7 +170,11 @@ pub fn corrections(
                 let own = bindings::bindings(&user.spec, name);
                 let lifted = acls
                     .difference(&own)
-                    .filter(|acl| fence::is_denial(acl, mirrored) && !fence::is_denial(acl, &users.acls.closed_topics));
+                    .filter(|acl| fence::is_denial(acl, mirrored) && !fence::is_denial(acl, &users.acls.closed_topics))
+                    .filter(|acl| {
+                        !(users.acls.declared_topics.contains(&acl.resource_name)
+                            && declared_topics::is_denial(&user.spec, acl))
+                    });
                 corrections.deleted.extend(lifted.cloned());
                 corrections.created.extend(
                     fence::denials(name, acls, &users.acls.closed_topics)

@@ -11,6 +11,7 @@ use super::snapshot::UsersSnapshot;
 use crate::model::Cluster;
 use crate::model::listeners::listener_changes::ListenerRecords;
 use crate::model::principals::Principals;
+use crate::model::settings::client_tuning::Partitioner;
 use crate::planner::users::acl::batches;
 use crate::planner::users::credentials::credential_rotation::{Phase, Rotation};
 use crate::test_support::resource::valid_cluster;
@@ -76,6 +77,7 @@ pub fn stored_password(phase: Phase, generation: u32) -> StoredCredentials {
             ..Rotation::first(None, at(0))
         },
         until: None,
+        partitioner: None,
     }
 }
 
@@ -196,6 +198,7 @@ impl World {
             listeners: &self.listeners,
             metadata_version: Some(i32::MAX),
             principals: Principals::default(),
+            partitioner: Partitioner::Murmur2,
             throttle: None,
             denies_writes: false,
             inputs_hash: 0,

@@ -1,10 +1,11 @@
 //! Finds users whose spec can't be applied.
 //!
-//! A rejected user keeps what it had: neither more nor less.
+//! A user that may not have its name is rejected, and keeps what it had. So is a new user with a mistake. Of a user that
+//! exists in Kafka, all that is valid is applied.
 
 use super::credentials::scram::GUARD;
 use super::input::ClusterFacts;
-use super::known::KnownUser;
+use super::known::{KnownUser, Succession};
 use super::principals::{mtls_names, name_of, reported_generation};
 use super::snapshot::UsersSnapshot;
 use crate::model::names::is_reserved_secret;
@@ -35,6 +36,8 @@ pub fn impostors(snapshot: &UsersSnapshot) -> Vec<String> {
 /// A problem with a user.
 enum Finding {
     Refused(ReadyState),
+    /// The rest of the spec is applied.
+    Partial(ReadyState),
     /// It breaks a rule that version 0.1.0 didn't have: the user keeps what it had before.
     Tolerated(String),
 }
@@ -44,13 +47,23 @@ enum Finding {
 pub struct UserFindings {
     /// Users whose spec can't be applied.
     pub refused: HashMap<String, ReadyState>,
+    /// Users whose spec is applied in part.
+    pub partial: HashMap<String, ReadyState>,
     /// Users that keep something which a new user wouldn't get.
     pub tolerated: HashMap<String, String>,
 }
 
-/// If a deleted user's certificate has the name that this user asks for in Kafka: until when nobody may have that name.
-fn blocked_until(user: &KafkaUser, users: &HashMap<String, KnownUser>) -> Option<Timestamp> {
-    users.get(&user.full_name())?.succession.name_blocked_until
+/// Whether a deleted user's certificate has, or may have, the name that this user asks for in Kafka.
+fn is_blocked(user: &KafkaUser, users: &HashMap<String, KnownUser>) -> bool {
+    users
+        .get(&user.full_name())
+        .is_some_and(|known| known.succession.is_blocked())
+}
+
+fn is_applied(user: &KafkaUser, users: &HashMap<String, KnownUser>) -> bool {
+    users
+        .get(&user.full_name())
+        .is_some_and(|known| known.ownership.others.is_some())
 }
 
 /// The deleted user whose access has to be revoked before this one gets its name.
@@ -62,7 +75,7 @@ fn predecessor<'a>(user: &KafkaUser, users: &'a HashMap<String, KnownUser>) -> O
 pub fn allowed_names(staying: &[Arc<KafkaUser>], users: &HashMap<String, KnownUser>) -> HashSet<String> {
     let unblocked = staying
         .iter()
-        .filter(|user| blocked_until(user, users).is_none() && predecessor(user, users).is_none());
+        .filter(|user| !is_blocked(user, users) && predecessor(user, users).is_none());
     unblocked.map(|user| name_of(user)).collect()
 }
 
@@ -78,7 +91,7 @@ pub fn of(staying: &[Arc<KafkaUser>], facts: &ClusterFacts<'_>, users: &HashMap<
     };
     let age = |user: &KafkaUser| (is_newcomer(user), user.creation_timestamp(), user.full_name());
 
-    for user in staying.iter().filter(|user| blocked_until(user, users).is_none()) {
+    for user in staying.iter().filter(|user| !is_blocked(user, users)) {
         let first = oldest.entry(name_of(user)).or_insert(user);
         if age(user) < age(first) {
             *first = user;
@@ -89,8 +102,11 @@ pub fn of(staying: &[Arc<KafkaUser>], facts: &ClusterFacts<'_>, users: &HashMap<
     for user in staying {
         let name = user.full_name();
         let other = oldest.get(&name_of(user)).filter(|first| first.full_name() != name);
-        let finding = match (blocked_until(user, users), other) {
-            (Some(until), _) => Some(Finding::Refused(of_certificate(user, until, facts))),
+        let blocked = users
+            .get(&name)
+            .and_then(|known| of_deleted_user(user, &known.succession, facts));
+        let finding = match (blocked, other) {
+            (Some(state), _) => Some(Finding::Refused(state)),
             (None, Some(other)) => Some(Finding::Refused(taken(user, other))),
             (None, None) => user_finding(user, staying, facts, users),
         };
@@ -98,6 +114,9 @@ pub fn of(staying: &[Arc<KafkaUser>], facts: &ClusterFacts<'_>, users: &HashMap<
         match finding {
             Some(Finding::Refused(ready_state)) => {
                 findings.refused.insert(name, ready_state);
+            }
+            Some(Finding::Partial(ready_state)) => {
+                findings.partial.insert(name, ready_state);
             }
             Some(Finding::Tolerated(problem)) => {
                 findings.tolerated.insert(name, problem);
@@ -142,7 +161,9 @@ fn user_finding(
 
     let finding = bindings::finding(&user.spec, facts.metadata_version);
     let finding = finding.or_else(|| invalid_overlap(user));
-    finding.map(|problem| invalid(&problem)).or(newer)
+    finding
+        .map(|problem| invalid_field(&problem, is_applied(user, users)))
+        .or(newer)
 }
 
 /// Why a new user would be rejected by any version of Kafka. `all`: the users of its cluster.
@@ -160,6 +181,15 @@ fn invalid(problem: &str) -> Finding {
     Finding::Refused(ReadyState::refused(UserReason::Invalid, problem))
 }
 
+/// A mistake that concerns only one field.
+fn invalid_field(problem: &str, is_applied: bool) -> Finding {
+    if is_applied {
+        Finding::Partial(ReadyState::refused(UserReason::Invalid, problem))
+    } else {
+        invalid(problem)
+    }
+}
+
 /// Rejects a user because an older resource manages the same user in Kafka.
 pub fn taken(user: &KafkaUser, other: &KafkaUser) -> ReadyState {
     let message = format!(
@@ -168,6 +198,21 @@ pub fn taken(user: &KafkaUser, other: &KafkaUser) -> ReadyState {
         name_of(user)
     );
     ReadyState::refused(UserReason::NameTaken, &message)
+}
+
+/// The state of a user whose name is blocked.
+fn of_deleted_user(user: &KafkaUser, succession: &Succession, facts: &ClusterFacts<'_>) -> Option<ReadyState> {
+    let Some(key) = &succession.unreadable_entry else {
+        return Some(of_certificate(user, succession.name_blocked_until?, facts));
+    };
+
+    let message = format!(
+        "the entry {key} of ConfigMap {} can't be read, so a deleted user may still have the name {}: correct the entry, \
+         or remove it if nobody can have that user's credentials",
+        facts.cluster.names.former_users(),
+        name_of(user)
+    );
+    Some(ReadyState::refused(UserReason::NameTaken, &message))
 }
 
 /// Rejects a user because a deleted user's certificate has its name: Kafka would give the user's ACLs to that
@@ -191,9 +236,7 @@ fn check_newer_rules(
     staying: &[Arc<KafkaUser>],
     users: &HashMap<String, KnownUser>,
 ) -> Option<Finding> {
-    let is_applied = users
-        .get(&user.full_name())
-        .is_some_and(|known| known.ownership.others.is_some());
+    let is_applied = is_applied(user, users);
     let name = name_of(user);
 
     if let Some(problem) = reserved(&name, staying) {
@@ -224,7 +267,7 @@ fn check_newer_rules(
     Some(if is_applied && has_as_many {
         Finding::Tolerated(problem)
     } else {
-        invalid(&problem)
+        invalid_field(&problem, is_applied)
     })
 }
 
@@ -323,7 +366,8 @@ mod tests {
             (&json!({}), false, "accepted"),
             (&alias, false, "refused"),
             (&alias, true, "tolerated"),
-            (&overlap, true, "refused"),
+            (&overlap, false, "refused"),
+            (&overlap, true, "partial"),
             (&node, true, "refused"),
         ] {
             let mut world = World::empty();
@@ -331,6 +375,7 @@ mod tests {
 
             let findings = of(&world.staying, &world.facts(), &world.known);
             let actual = match (findings.refused.len(), findings.tolerated.len()) {
+                (0, 0) if !findings.partial.is_empty() => "partial",
                 (0, 0) => "accepted",
                 (0, _) => "tolerated",
                 _ => "refused",

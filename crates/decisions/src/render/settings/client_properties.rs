@@ -4,8 +4,10 @@
 //!
 //! `client.properties` and `librdkafka.conf` also have the client settings of the cluster's tuning profile. The other
 //! files have only the connection: share consumers reject some of those settings, and not every library reads lz4.
+//! All files for librdkafka have the same partitioner.
 
-use crate::model::settings::{client_tuning, properties};
+use crate::model::settings::client_tuning::{self, Partitioner};
+use crate::model::settings::properties;
 use productionkafka_api::Profile;
 use std::collections::BTreeMap;
 
@@ -21,6 +23,8 @@ pub const MOUNT: &str = "/etc/kafka-credentials";
 pub const SYSTEM_TRUST: &str = "";
 /// The setting of librdkafka that names the trust store.
 pub const CA_LOCATION: &str = "ssl.ca.location";
+/// The file for librdkafka that every release has written.
+pub const LIBRDKAFKA_FILE: &str = "librdkafka.conf";
 /// Settings that are also keys of their own, for frameworks and charts that take variables.
 const SINGLE_SETTINGS: [&str; 3] = ["security.protocol", "sasl.mechanism", "sasl.jaas.config"];
 
@@ -43,8 +47,10 @@ pub fn client_files(
     ca: &str,
     credentials: ClientCredentials<'_>,
     profile: Profile,
+    partitioner: Partitioner,
 ) -> BTreeMap<String, String> {
-    let connection = librdkafka_settings(bootstrap_servers, ca, credentials);
+    let mut connection = librdkafka_settings(bootstrap_servers, ca, credentials);
+    connection.extend(partitioner.setting().map(owned));
     let mut tuned = connection.clone();
     tuned.extend(
         client_tuning::client_settings(profile)
@@ -63,7 +69,7 @@ pub fn client_files(
     let mut files = BTreeMap::from([
         ("client.properties".to_owned(), properties::text(&java_tuned)),
         ("connection.properties".to_owned(), properties::text(&java_connection)),
-        ("librdkafka.conf".to_owned(), lines(&tuned)),
+        (LIBRDKAFKA_FILE.to_owned(), lines(&tuned)),
         ("connection.conf".to_owned(), lines(&connection)),
         ("kcat.conf".to_owned(), lines(&connection)),
     ]);

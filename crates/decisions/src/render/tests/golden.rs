@@ -3,6 +3,7 @@
 
 use super::*;
 use crate::model::Cluster;
+use crate::model::settings::client_tuning::Partitioner;
 use productionkafka_api::Profile;
 use serde_json::json;
 
@@ -131,8 +132,20 @@ fn properties_of_clients() {
     insta::assert_snapshot!(
         "client_properties",
         [
-            client_files("orders-scram-bootstrap.kafka.svc:9094", CA, scram, Profile::Balanced),
-            client_files("orders-mtls-bootstrap.kafka.svc:9095", CA, mtls, Profile::Balanced),
+            client_files(
+                "orders-scram-bootstrap.kafka.svc:9094",
+                CA,
+                scram,
+                Profile::Balanced,
+                Partitioner::Murmur2
+            ),
+            client_files(
+                "orders-mtls-bootstrap.kafka.svc:9095",
+                CA,
+                mtls,
+                Profile::Balanced,
+                Partitioner::Crc32
+            ),
         ]
         .iter()
         .flatten()

@@ -160,13 +160,9 @@ const INTERNAL: &[(&str, &str, i64)] = &[
     ("job", "broker", 9091),
     ("operator", "broker", 9091),
     ("neighbour", "controller", 9404),
-    ("stranger", "controller", 9404),
     ("operator", "controller", 9404),
-    ("impostor", "controller", 9404),
     ("neighbour", "broker", 9404),
-    ("stranger", "broker", 9404),
     ("operator", "broker", 9404),
-    ("impostor", "broker", 9404),
 ];
 
 fn client_ports(world: &World) -> Vec<i64> {
@@ -235,11 +231,36 @@ fn metrics_are_open_to_the_allowed_peers_of_monitoring_and_the_operator_only() {
 }
 
 #[test]
+fn metrics_are_open_to_the_namespace_monitoring_or_to_the_scrapers_of_the_chart() {
+    let observers = json!([{"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": "observers"}}}]);
+    for (metrics_from, reader) in [(json!([]), "prometheus"), (observers, "agent")] {
+        let mut world = World::of(valid_cluster());
+        world.metrics_from = serde_json::from_value(metrics_from).unwrap();
+
+        let mut needed = INTERNAL.to_vec();
+        for port in client_ports(&world) {
+            needed.extend([("neighbour", "broker", port), ("operator", "broker", port)]);
+        }
+        needed.extend([(reader, "broker", 9404), (reader, "controller", 9404)]);
+        let scrapers = [peer("prometheus", "monitoring", &[]), peer("agent", "observers", &[])];
+        judge(&world, &scrapers, &needed);
+
+        // `plan` renders the same policies from what it reads.
+        let before = world.children();
+        let policies = before.iter().filter(|child| child.kind == ObjectKind::NetworkPolicy);
+        let mut read = policies.map(|child| serde_json::from_value(child.body.clone()).unwrap());
+        world.metrics_from = read.find_map(|policy| crate::render::metrics_from(&policy)).unwrap();
+        judge(&world, &scrapers, &needed);
+    }
+}
+
+#[test]
 fn operators_in_any_namespace_are_allowed_if_its_own_is_unknown() {
     let mut world = World::of(valid_cluster());
     world.operator_namespace = None;
     let mut needed = INTERNAL.to_vec();
     needed.extend([("impostor", "controller", 9090), ("impostor", "broker", 9091)]);
+    needed.extend([("impostor", "controller", 9404), ("impostor", "broker", 9404)]);
     for port in client_ports(&world) {
         needed.extend([
             ("neighbour", "broker", port),

@@ -16,7 +16,7 @@ pub fn rendered(secrets: &str, change: impl FnOnce(&mut KafkaConnect)) -> Worker
     change(&mut resource);
 
     objects(
-        &connect::workers(&resource, &demo().cluster, Some("operators")),
+        &connect::workers(&resource, &demo().cluster, Some("operators"), &[]),
         "operator:1",
         secrets,
     )

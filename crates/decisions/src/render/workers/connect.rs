@@ -8,7 +8,9 @@ use crate::render::network_policies::Manager;
 use crate::render::pods::cloud_identity;
 use kube::ResourceExt;
 use productionkafka_api::AclOperation::{self, Create, Delete, DescribeConfigs, Read, Write};
-use productionkafka_api::{AclPermission, AclResource, AclResourceType, AclRule, KafkaConnect, PatternType};
+use productionkafka_api::{
+    AclPermission, AclResource, AclResourceType, AclRule, KafkaConnect, NetworkPeer, PatternType,
+};
 
 pub fn group(connect: &KafkaConnect) -> Group {
     let name = connect.name_any();
@@ -24,6 +26,7 @@ pub fn workers<'a>(
     connect: &'a KafkaConnect,
     cluster: &'a Cluster,
     operator_namespace: Option<&'a str>,
+    metrics_from: &'a [NetworkPeer],
 ) -> Workers<'a> {
     let spec = &connect.spec;
     let name = connect.name_any();
@@ -43,7 +46,10 @@ pub fn workers<'a>(
         pods: &spec.pods,
         plugins: &spec.plugins,
         service_account: spec.service_account_name.clone(),
-        manager: Manager::Operator(operator_namespace),
+        manager: Manager::Operator {
+            namespace: operator_namespace,
+            metrics_from,
+        },
         egress: cloud_identity::egress(&spec.egress, spec.service_account_name.as_ref()),
         credentials: names::credentials(&connect_names.objects()),
         secrets: spec.secrets.clone(),

@@ -56,7 +56,7 @@ pub struct Workers<'a> {
 impl Workers<'_> {
     /// A mirror has metrics of its own.
     pub(super) const fn exports_metrics(&self) -> bool {
-        self.cluster.jmx_exporter && matches!(self.manager, Manager::Operator(_))
+        self.cluster.jmx_exporter && matches!(self.manager, Manager::Operator { .. })
     }
 }
 

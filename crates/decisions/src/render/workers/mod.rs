@@ -10,4 +10,4 @@ mod pod;
 mod properties;
 
 pub use group::{Group, STORE, STORE_PASSWORD, Workers};
-pub use objects::{WorkerObjects, objects};
+pub use objects::{WorkerObjects, network_policy, objects};

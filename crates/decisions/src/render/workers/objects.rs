@@ -53,20 +53,20 @@ pub fn objects(workers: &Workers<'_>, operator_image: &str, secrets: &str) -> Wo
         DesiredObject::new(ObjectKind::Service, &group.name, &service(workers)),
         disruption_budgets::for_pods(group.metadata(), true, group.labels.clone()),
     ];
-    if cluster.security.network_policy {
-        prerequisites.push(network_policies::workers(
-            cluster,
-            group.metadata(),
-            &workers.manager,
-            &workers.egress,
-        ));
-    }
+    prerequisites.extend(network_policy(workers));
 
     WorkerObjects {
         prerequisites,
         stateful_set: group.stateful_set(workers.replicas, template),
         revision,
     }
+}
+
+/// `None` if the cluster has no NetworkPolicies.
+pub fn network_policy(workers: &Workers<'_>) -> Option<DesiredObject> {
+    let cluster = workers.cluster;
+    let policy = || network_policies::workers(cluster, workers.group.metadata(), &workers.manager, &workers.egress);
+    cluster.security.network_policy.then(policy)
 }
 
 fn service(workers: &Workers<'_>) -> Service {

@@ -8,6 +8,8 @@ pub struct UsersReport {
     pub anonymous_problem: Option<String>,
     /// Why a user that was deleted with the cluster still has access.
     pub revocation_problem: Option<String>,
+    /// Which entry about a deleted user's credentials can't be read.
+    pub unreadable_record: Option<String>,
     /// Users with a password in Kafka whose name is reserved for the operator or for nodes. `None`: not checked since
     /// this process started.
     pub impostors: Option<Vec<String>>,

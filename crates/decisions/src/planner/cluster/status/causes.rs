@@ -88,7 +88,8 @@ pub(super) fn of_health(input: &ClusterInput, status: &ProductionKafkaStatus) ->
     let acls = users.trouble.as_ref().or(users.anonymous_problem.as_ref());
     let acls = acls
         .map(|why| format!("ACLs: {why}"))
-        .or_else(|| users.revocation_problem.clone());
+        .or_else(|| users.revocation_problem.clone())
+        .or_else(|| users.unreadable_record.clone());
 
     let others = present([
         (Cause::AuthorityLost, cas),

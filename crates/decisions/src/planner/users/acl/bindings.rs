@@ -11,7 +11,7 @@ use std::net::IpAddr;
 pub const NETWORKS: i32 = 32;
 
 /// Maximum number of ACLs of one user. Kafka compares each request with all ACLs for its topic.
-const MOST: usize = 5_000;
+pub(super) const MOST: usize = 5_000;
 
 /// The ACLs of a user whose name in Kafka is `principal`.
 pub fn bindings(spec: &KafkaUserSpec, principal: &str) -> BTreeSet<AclBinding> {

@@ -5,10 +5,12 @@
 pub mod anonymous;
 pub mod batches;
 pub mod bindings;
+pub mod declared_topics;
 mod diff;
 mod document;
 pub mod fence;
 pub mod line;
+pub mod partial;
 mod report;
 mod roles;
 mod rule;

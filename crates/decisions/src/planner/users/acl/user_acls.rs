@@ -4,12 +4,14 @@ use crate::model::principals::{self, ACL_JOB, ANONYMOUS, EVERYONE, MIRROR, Princ
 use crate::planner::ready_state::ReadyState;
 use crate::planner::teams;
 use crate::planner::users::acl::batches::PrincipalAcls;
-use crate::planner::users::acl::fence;
+use crate::planner::users::acl::{bindings, declared_topics, fence};
 use crate::planner::users::foreign_access::Others;
 use crate::planner::users::input::{ClusterFacts, Users};
-use crate::planner::users::known::KnownUser;
+use crate::planner::users::known::{KnownAcls, KnownUser};
 use crate::planner::users::ownership::lasting_acls;
-use crate::planner::users::principals::{bindings_of, has_finalizer, mtls_names, name_in_generation, name_of};
+use crate::planner::users::principals::{
+    has_finalizer, mtls_names, name_in_generation, name_of, names_in_kafka, principal_of,
+};
 use crate::planner::users::snapshot::UsersSnapshot;
 use crate::planner::users::validation::allowed_names;
 use productionkafka_api::{KafkaUser, Pattern, TeamResource, UserAuthenticationType};
@@ -27,52 +29,129 @@ pub struct OutdatedPrincipals {
     pub kept: AclsByPrincipal,
     /// Topics to which users can't write.
     closed: Vec<Pattern>,
+    declared: BTreeSet<String>,
 }
 
 /// The user that a principal belongs to.
 struct Owner {
     user: Arc<KafkaUser>,
     others: Option<Others>,
+    partial_acls: Option<BTreeSet<AclBinding>>,
 }
 
 impl OutdatedPrincipals {
     pub fn bindings(&self, grant: &PrincipalAcls) -> BTreeSet<AclBinding> {
         match self.owners.get(&grant.principal) {
-            Some(Owner { user, others }) if grant.size > 0 => {
-                let name = grant.principal.strip_prefix("User:").unwrap_or_default();
-                wanted_acls(user, others.as_ref(), &self.closed, name)
+            Some(owner) if grant.size > 0 => {
+                let sources = AclSources {
+                    user: &owner.user,
+                    others: owner.others.as_ref(),
+                    partial_acls: owner.partial_acls.as_ref(),
+                };
+                sources.all(&grant.principal, &self.closed, &self.declared)
             }
             _ => self.kept.get(&grant.principal).cloned().unwrap_or_default(),
         }
     }
 }
 
-/// All ACLs that Kafka should have under this name: those that the resource lists, and those that were there before it.
-/// Writes to `closed` topics are denied.
-pub fn wanted_acls(user: &KafkaUser, others: Option<&Others>, closed: &[Pattern], name: &str) -> BTreeSet<AclBinding> {
-    let mut all = bindings_of(user, name);
-    let others = others.into_iter().flat_map(|others| &others.acls);
-    all.extend(others.map(|acl| AclBinding {
-        principal: format!("User:{name}"),
-        ..acl.clone()
-    }));
+/// What the ACLs of a user follow from.
+#[derive(Clone, Copy)]
+struct AclSources<'a> {
+    user: &'a KafkaUser,
+    others: Option<&'a Others>,
+    /// They replace those of the spec.
+    partial_acls: Option<&'a BTreeSet<AclBinding>>,
+}
 
-    all.extend(fence::denials(&format!("User:{name}"), &all, closed));
-    all
+impl<'a> AclSources<'a> {
+    fn of(user: &'a KafkaUser, known: &'a KnownUser) -> Self {
+        Self {
+            user,
+            others: known.ownership.others.as_ref(),
+            partial_acls: known.access.partial_acls(),
+        }
+    }
+
+    /// Those that the resource lists, and those that were there before it.
+    fn listed(self, principal: &str) -> BTreeSet<AclBinding> {
+        let mut all = match self.partial_acls {
+            Some(_) => BTreeSet::new(),
+            None => bindings::bindings(&self.user.spec, principal),
+        };
+        let others = self.others.map(|others| &others.acls);
+        all.extend(
+            self.partial_acls
+                .into_iter()
+                .chain(others)
+                .flatten()
+                .map(|acl| AclBinding {
+                    principal: principal.to_owned(),
+                    ..acl.clone()
+                }),
+        );
+        all
+    }
+
+    fn declared_denials(self, principal: &str, declared: &BTreeSet<String>) -> BTreeSet<AclBinding> {
+        let spec = &self.user.spec;
+        if spec
+            .roles
+            .iter()
+            .all(|role| declared_topics::internal_prefix(role).is_none())
+        {
+            return BTreeSet::new();
+        }
+        declared_topics::of_user(spec, principal, self.listed(principal), declared)
+    }
+
+    fn all(self, principal: &str, closed: &[Pattern], declared: &BTreeSet<String>) -> BTreeSet<AclBinding> {
+        let mut all = self.listed(principal);
+        all.extend(self.declared_denials(principal, declared));
+        all.extend(fence::denials(principal, &all, closed));
+        all
+    }
+}
+
+/// All ACLs that Kafka should have under this name: those that the resource lists, those that were there before it, and
+/// the denials for topics that are closed or belong to others.
+pub fn wanted_acls(user: &KafkaUser, known: &KnownUser, acls: &KnownAcls, name: &str) -> BTreeSet<AclBinding> {
+    AclSources::of(user, known).all(&format!("User:{name}"), &acls.closed_topics, &acls.declared_topics)
+}
+
+/// The ACLs that keep the prefixes of the user's roles away from `declared` topics.
+pub fn declared_denials(user: &KafkaUser, known: &KnownUser, declared: &BTreeSet<String>) -> BTreeSet<AclBinding> {
+    AclSources::of(user, known).declared_denials(&principal_of(user), declared)
 }
 
 /// The user's ACLs under each of its names. A user with certificates has two names during a rotation.
-pub fn grants_of(user: &KafkaUser, known: &KnownUser, closed: &[Pattern]) -> Vec<PrincipalAcls> {
+pub fn grants_of(
+    user: &KafkaUser,
+    known: &KnownUser,
+    acls: &KnownAcls,
+    snapshot: Option<&UsersSnapshot>,
+) -> Vec<PrincipalAcls> {
+    let grant = |name: String| PrincipalAcls::of(&format!("User:{name}"), &wanted_acls(user, known, acls, &name));
+
+    // While the Secret can't be written, a rotation must not go on: no name gains or loses all its ACLs.
+    if user.spec.authentication.kind == UserAuthenticationType::Mtls && known.secret.inputs_hash.is_none() {
+        let Some(snapshot) = snapshot else { return Vec::new() };
+        let has_acls = |name: &String| snapshot.principals.contains(&format!("User:{name}"));
+        return names_in_kafka(user, snapshot)
+            .into_iter()
+            .filter(has_acls)
+            .map(grant)
+            .collect();
+    }
+
     let (with_acls, without_acls) = match &known.secret.credentials {
         Some(own) if user.spec.authentication.kind == UserAuthenticationType::Mtls => own.rotation.generations(),
         _ => (vec![1], Vec::new()),
     };
 
-    let full = with_acls.into_iter().map(|generation| {
-        let name = name_in_generation(user, generation);
-        let wanted = wanted_acls(user, known.ownership.others.as_ref(), closed, &name);
-        PrincipalAcls::of(&format!("User:{name}"), &wanted)
-    });
+    let full = with_acls
+        .into_iter()
+        .map(|generation| grant(name_in_generation(user, generation)));
     let empty = without_acls
         .into_iter()
         .map(|generation| PrincipalAcls::none(&format!("User:{}", name_in_generation(user, generation))));
@@ -87,6 +166,7 @@ pub fn missing_acls(users: Users<'_>, refused: &HashMap<String, ReadyState>, is_
         owners: HashMap::new(),
         kept: kept_acls(users),
         closed: users.acls.closed_topics.clone(),
+        declared: users.acls.declared_topics.clone(),
     };
 
     for user in users.staying {
@@ -94,7 +174,7 @@ pub fn missing_acls(users: Users<'_>, refused: &HashMap<String, ReadyState>, is_
         let Some(known) = users
             .known
             .get(&name)
-            .filter(|known| known.secret.inputs_hash.is_some())
+            .filter(|known| known.gets_access() && !known.access.needs_observation())
         else {
             continue;
         };
@@ -111,6 +191,7 @@ pub fn missing_acls(users: Users<'_>, refused: &HashMap<String, ReadyState>, is_
             let owner = Owner {
                 user: Arc::clone(user),
                 others: known.ownership.others.clone(),
+                partial_acls: known.access.partial_acls().cloned(),
             };
             missing.owners.insert(grant.principal.clone(), owner);
             missing.principals.push(grant.clone());

@@ -47,6 +47,7 @@ pub fn next_certificate(
             texts: SecretTexts::of([(CERTIFICATE, leaf.certificate.to_owned()), (KEY, leaf.key.to_owned())]),
             rotation,
             until: Some(leaf.until),
+            partitioner: None,
         },
         entered_phase,
     }))

@@ -87,13 +87,16 @@ impl ObservedUser {
     }
 }
 
-/// How long old credentials stay valid during a rotation; a day unless the spec says otherwise.
+/// How long old credentials stay valid during a rotation; a day unless the spec says otherwise. A mistake in that field
+/// must not end an overlap early.
 pub fn rotation_overlap(user: &KafkaUser) -> Duration {
+    const DAY: Duration = Duration::from_hours(24);
+    const UNTIL_CORRECTED: Duration = Duration::from_hours(366 * 24);
+
     let given = user.spec.authentication.rotation.as_ref();
-    let day = Duration::from_hours(24);
-    given
-        .and_then(|rotation| quantities::duration(&rotation.overlap))
-        .unwrap_or(day)
+    given.map_or(DAY, |rotation| {
+        quantities::duration(&rotation.overlap).unwrap_or(UNTIL_CORRECTED)
+    })
 }
 
 /// `spec.authentication.rotation.request`.

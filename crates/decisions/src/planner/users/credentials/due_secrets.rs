@@ -117,7 +117,7 @@ pub fn in_place_since(
     let snapshot = snapshot?;
     let is_in_place = match user.spec.authentication.kind {
         UserAuthenticationType::ScramSha512 => scram_change(user, &known.secret, snapshot).is_empty(),
-        _ => known.access.grants.iter().all(|grant| acls.in_kafka.has(grant)),
+        _ => known.secret.inputs_hash.is_some() && known.access.grants.iter().all(|grant| acls.in_kafka.has(grant)),
     };
 
     let began = known.secret.credentials.as_ref()?.rotation.since;

@@ -6,6 +6,7 @@ mod certificate;
 pub mod credential_rotation;
 pub mod credentials_input;
 pub mod due_secrets;
+pub mod open_connections;
 mod password;
 pub mod password_from;
 pub mod revoked_certificates;
@@ -68,10 +69,15 @@ pub fn decide(input: &CredentialsInput<'_>, supplies: &Supplies) -> Result<Crede
         ClientAuth::Mtls => next_certificate(input, supplies)?,
         _ => Some(next_password(input, given, supplies)?),
     };
-    let (Some(next), Some(authority)) = (next, &endpoint.authority) else {
+    let (Some(mut next), Some(authority)) = (next, &endpoint.authority) else {
         let state = ReadyState::waiting(UserReason::AuthorityLost, &input.ca_problems.join("; "));
         return Ok(CredentialsAction::Report(state));
     };
+
+    // A Secret keeps its partitioner, also if it's restored into a new cluster together with the records.
+    let stored = input.existing.stored.as_ref();
+    let partitioner = stored.and_then(|stored| stored.partitioner);
+    next.credentials.partitioner = partitioner.or(Some(input.facts.partitioner));
 
     let pinned = if endpoint.is_public {
         render::SYSTEM_TRUST
@@ -158,7 +164,8 @@ fn secret_contents(
         },
     };
 
-    let mut files = render::client_files(&bootstrap, authority, credentials, cluster.profile);
+    let partitioner = own.partitioner.unwrap_or_default();
+    let mut files = render::client_files(&bootstrap, authority, credentials, cluster.profile, partitioner);
     files.extend(own.texts.iter().map(|(key, text)| (key.to_owned(), text.to_owned())));
     if user.spec.authentication.kind == UserAuthenticationType::Mtls {
         files.insert("user.pem".into(), format!("{}{}", text(KEY), text(CERTIFICATE)));

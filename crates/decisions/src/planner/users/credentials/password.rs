@@ -100,6 +100,7 @@ fn first_password(
         texts: SecretTexts::of([(PASSWORD, given_or_random(given, supplies)?)]),
         rotation,
         until: None,
+        partitioner: None,
     })
 }
 

@@ -1,17 +1,26 @@
 //! Certificates that are still valid after their user was deleted. Kafka can't revoke a certificate: if a new user
 //! got the name of a deleted one, the old certificate would have access again. So the names of such certificates are
-//! recorded, and no new user gets them.
+//! recorded, and no new user gets them. The same record has the [`Reservation`]s for open connections.
 //!
 //! Pure: the time is a parameter, and the caller reads and writes the record.
 
 use super::credential_rotation::principal_name;
+use super::open_connections::{KEY_PREFIX, Reservation, key_of};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 /// Maximum number of deleted users in one record. Each takes at most 250 bytes, including metadata of the API server,
 /// and an object can have 1.5 MB.
 const MAX_USERS: usize = 5_000;
+
+/// Maximum number of reservations, and of those that list single ACLs. Together they take at most 400 KB.
+const MAX_RESERVATIONS: usize = 1_500;
+const MAX_DETAILED_RESERVATIONS: usize = 100;
+
+/// Added to a reservation, so that it isn't written again in each reconciliation until the password is deleted.
+const RESERVATION_MARGIN: Duration = Duration::from_mins(1);
 
 /// The certificates of one deleted user.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -22,47 +31,104 @@ pub struct Certificates {
     pub until: Timestamp,
 }
 
-/// Certificates by the name of the deleted `KafkaUser`.
+/// What deleted users may still have.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Former(BTreeMap<String, Certificates>);
+pub struct Former {
+    /// By the name of the deleted `KafkaUser`.
+    certificates: BTreeMap<String, Certificates>,
+    /// By their key.
+    reservations: BTreeMap<String, Reservation>,
+    /// They stay as they are, and block their names.
+    unreadable: BTreeMap<String, String>,
+}
 
 impl Former {
-    /// Reads the record. Entries that can't be parsed are ignored.
     pub fn read<'a>(texts: impl Iterator<Item = (&'a str, &'a str)>) -> Self {
-        let parse_entry = |(user, text): (&str, &str)| Some((user.to_owned(), serde_json::from_str(text).ok()?));
-        Self(texts.filter_map(parse_entry).collect())
+        let mut former = Self::default();
+        for (key, text) in texts {
+            let parsed = if key.starts_with(KEY_PREFIX) {
+                serde_json::from_str(text).map(|entry| drop(former.reservations.insert(key.to_owned(), entry)))
+            } else {
+                serde_json::from_str(text).map(|entry| {
+                    former.certificates.insert(key.to_owned(), entry);
+                })
+            };
+            if parsed.is_err() {
+                former.unreadable.insert(key.to_owned(), text.to_owned());
+            }
+        }
+        former
     }
 
     pub fn texts(&self) -> BTreeMap<String, String> {
-        let text = |certificates: &Certificates| serde_json::to_string(certificates).unwrap_or_default();
-        self.0
+        fn entry<T: Serialize>((key, value): (&String, &T)) -> (String, String) {
+            (key.clone(), serde_json::to_string(value).unwrap_or_default())
+        }
+
+        let readable = self
+            .certificates
             .iter()
-            .map(|(user, certificates)| (user.clone(), text(certificates)))
-            .collect()
+            .map(entry)
+            .chain(self.reservations.iter().map(entry));
+        readable.chain(self.unreadable.clone()).collect()
     }
 
     /// Adds the certificates of a user that is being deleted. If there are too many users, removes the one whose
     /// certificates expire first.
     pub fn add(&mut self, user: &str, new: Certificates) {
-        let known = self.0.entry(user.to_owned()).or_insert(new);
+        if self.unreadable.contains_key(user) {
+            return;
+        }
+
+        let known = self.certificates.entry(user.to_owned()).or_insert(new);
         known.generation = known.generation.max(new.generation);
         known.until = known.until.max(new.until);
+        limit(&mut self.certificates, MAX_USERS, |certificates| certificates.until);
+    }
 
-        if self.0.len() > MAX_USERS {
-            let first_to_expire = self.0.iter().min_by_key(|(_, certificates)| certificates.until);
-            if let Some(first_to_expire) = first_to_expire.map(|(user, _)| user.clone()) {
-                self.0.remove(&first_to_expire);
+    /// Reserves the name in Kafka of a user that is being deleted. Reservations that have ended are only removed here,
+    /// so that an idle cluster causes no write.
+    pub fn reserve(&mut self, name: &str, mut new: Reservation, now: Timestamp) {
+        let key = key_of(name);
+        let known = self.reservations.get(&key);
+        if self.unreadable.contains_key(&key)
+            || known.is_some_and(|known| known.uid == new.uid && known.until >= new.until)
+        {
+            return;
+        }
+
+        self.reservations.retain(|_, reservation| reservation.until > now);
+        new.until = new.until.checked_add(RESERVATION_MARGIN).unwrap_or(new.until);
+        let is_crowded = self.reservations.len() >= MAX_DETAILED_RESERVATIONS;
+        match self.reservations.get_mut(&key) {
+            // Some of the user's ACLs may be deleted by now.
+            Some(known) if known.uid == new.uid => known.until = new.until,
+            Some(known) => known.merge(new),
+            None => {
+                self.reservations
+                    .insert(key, if is_crowded { new.without_lists() } else { new });
             }
         }
+        limit(&mut self.reservations, MAX_RESERVATIONS, |reservation| {
+            reservation.until
+        });
     }
 
     /// Removes certificates that have expired.
     pub fn expire(&mut self, now: Timestamp) {
-        self.0.retain(|_, certificates| certificates.until > now);
+        self.certificates.retain(|_, certificates| certificates.until > now);
     }
 
     pub fn of(&self, user: &str) -> Option<&Certificates> {
-        self.0.get(user)
+        self.certificates.get(user)
+    }
+
+    /// The reservation of this name in Kafka, which may have ended.
+    pub fn reservation(&self, name: &str) -> Option<&Reservation> {
+        if self.reservations.is_empty() {
+            return None;
+        }
+        self.reservations.get(&key_of(name))
     }
 
     /// The deleted user whose certificate has this name in Kafka.
@@ -72,15 +138,40 @@ impl Former {
             None => (name, 1),
         };
 
-        let (user, certificates) = self.0.get_key_value(base)?;
+        let (user, certificates) = self.certificates.get_key_value(base)?;
         let was_issued = generation <= certificates.generation && principal_name(user, generation) == name;
         was_issued.then_some((user.as_str(), certificates))
+    }
+
+    /// The keys of the entries that can't be read.
+    pub fn unreadable(&self) -> impl Iterator<Item = &String> {
+        self.unreadable.keys()
+    }
+
+    /// The key of such an entry that may be about this name in Kafka.
+    pub fn unreadable_of(&self, name: &str) -> Option<&String> {
+        let base = name.split_once('~').map_or(name, |(base, _)| base);
+        self.unreadable().find(|key| *key == base || **key == key_of(name))
+    }
+}
+
+/// Removes the entry that ends first if there are more than `most`.
+fn limit<T>(entries: &mut BTreeMap<String, T>, most: usize, end: impl Fn(&T) -> Timestamp) {
+    if entries.len() <= most {
+        return;
+    }
+
+    let first_to_end = entries.iter().min_by_key(|(_, entry)| end(entry));
+    if let Some(key) = first_to_end.map(|(key, _)| key.clone()) {
+        entries.remove(&key);
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::planner::users::tests::acl;
+    use productionkafka_kafka_client::{AclBinding, AclPermission};
 
     fn at(second: i64) -> Timestamp {
         Timestamp::from_second(second).unwrap()
@@ -118,7 +209,6 @@ mod tests {
         let texts = former.texts();
         let again = Former::read(texts.iter().map(|(user, text)| (user.as_str(), text.as_str())));
         assert_eq!(again, former);
-        assert_eq!(Former::read([("app", "yes")].into_iter()), Former::default());
     }
 
     #[test]
@@ -129,9 +219,39 @@ mod tests {
             former.add(&format!("{number:060}"), certificates(1, until));
         }
 
-        assert_eq!(former.0.len(), MAX_USERS);
+        let acls = (0..100).map(|number| AclBinding {
+            permission: [AclPermission::Allow, AclPermission::Deny][number % 2],
+            ..acl("app", &number.to_string())
+        });
+        let full = Reservation::new("0".repeat(36), &acls.collect(), None, at(10_000));
+        for number in 0..=MAX_RESERVATIONS {
+            former.reserve(&number.to_string(), full.clone(), at(0));
+        }
+
+        assert_eq!(former.reservations.len(), MAX_RESERVATIONS);
+        assert_eq!(former.certificates.len(), MAX_USERS);
         assert_eq!(former.of(&format!("{:060}", 0)), None, "it ends first");
         let bytes: usize = former.texts().iter().map(|(user, text)| user.len() + text.len()).sum();
         assert!(bytes < 1024 * 1024, "{bytes}");
+    }
+
+    #[test]
+    fn reading_and_writing_the_record_loses_nothing() {
+        let of_0_5_0 = r#"{"generation":3,"until":"2027-02-01T10:20:30Z"}"#;
+        let of_0_6_0 = r#"{"until":"2027-02-01T10:20:30Z","uid":"a","all":"0123456789","allowed":["1111111111"],"denied":["2222222222"]}"#;
+        let key = key_of("reports");
+        let sample = [("billing", of_0_5_0), (key.as_str(), of_0_6_0), ("edited", "{")];
+
+        let mut former = Former::read(sample.into_iter());
+        assert_eq!(former.of("billing").map(|billing| billing.generation), Some(3));
+        assert!(former.reservation("reports").is_some());
+        assert_eq!(former.unreadable().collect::<Vec<_>>(), ["edited"]);
+        assert_eq!(former.unreadable_of("edited~2").map(String::as_str), Some("edited"));
+
+        former.add("edited", certificates(1, 100));
+        assert_eq!(
+            former.texts(),
+            sample.map(|(key, text)| (key.to_owned(), text.to_owned())).into()
+        );
     }
 }

@@ -1,9 +1,13 @@
 //! The credentials in a user's Secret.
 
+use crate::model::settings::client_tuning::Partitioner;
+use crate::pki;
 use crate::planner::users::credentials::credential_rotation::Rotation;
 use crate::planner::users::credentials::scram_password::derived_iterations;
+use crate::render::LIBRDKAFKA_FILE;
 use jiff::Timestamp;
 use productionkafka_kafka_client::secret::{Redacted, SecretData};
+use std::collections::BTreeMap;
 
 /// Keys of the certificate in a user's Secret.
 pub const CERTIFICATE: &str = "user.crt";
@@ -59,6 +63,8 @@ pub struct StoredCredentials {
     pub rotation: Rotation,
     /// When the certificate must be checked again.
     pub until: Option<Timestamp>,
+    /// `None` if the Secret has no client settings yet.
+    pub partitioner: Option<Partitioner>,
 }
 
 impl StoredCredentials {
@@ -84,9 +90,27 @@ impl StoredCredentials {
     }
 }
 
+/// The state of the rotation in a Secret can't be read. The message leaves out the parser's, which may quote the text.
+#[derive(Debug, thiserror::Error)]
+#[error(
+    "the key {ROTATION} can't be read, so it's unknown which credentials are in use: restore the Secret, or remove that \
+     key and restart the user's applications"
+)]
+pub struct UnreadableRotation;
+
+/// The state of the rotation in the data of a user's Secret, if it has one.
+pub fn stored_rotation(data: &BTreeMap<String, String>) -> Result<Option<Rotation>, UnreadableRotation> {
+    let parsed = data.get(ROTATION).map(|text| serde_json::from_str(text));
+    parsed.transpose().map_err(|_| UnreadableRotation)
+}
+
 /// The credentials in the data of a user's Secret, if it has a password, or a certificate with its key.
-pub fn usable_credentials(SecretData(mut data): SecretData, now: Timestamp) -> Option<StoredCredentials> {
-    let mut state: Option<Rotation> = data.get(ROTATION).and_then(|text| serde_json::from_str(text).ok());
+pub fn usable_credentials(
+    SecretData(mut data): SecretData,
+    now: Timestamp,
+) -> Result<Option<StoredCredentials>, UnreadableRotation> {
+    let partitioner = data.get(LIBRDKAFKA_FILE).map(|text| Partitioner::of_file(text));
+    let mut state = stored_rotation(&data)?;
     // Others can edit the Secret. A count that Kafka doesn't take would fail the request for all users.
     for count in state
         .iter_mut()
@@ -97,11 +121,22 @@ pub fn usable_credentials(SecretData(mut data): SecretData, now: Timestamp) -> O
 
     data.retain(|_, text| (1..=MAX_TEXT_LENGTH).contains(&text.len()));
     let is_usable = data.contains_key(PASSWORD) || (data.contains_key(CERTIFICATE) && data.contains_key(KEY));
-    is_usable.then(|| StoredCredentials {
+    Ok(is_usable.then(|| StoredCredentials {
+        rotation: state.unwrap_or_else(|| Rotation {
+            // Starting at 1 again would give a replaced certificate its ACLs back.
+            generation: data.get(CERTIFICATE).and_then(|pem| generation_of(pem)).unwrap_or(1),
+            ..Rotation::first(None, now)
+        }),
         texts: SecretTexts::of(STORED_KEYS.into_iter().filter_map(|key| Some((key, data.remove(key)?)))),
-        rotation: state.unwrap_or_else(|| Rotation::first(None, now)),
         until: None,
-    })
+        partitioner,
+    }))
+}
+
+/// The number in the name of a later certificate.
+fn generation_of(certificate: &str) -> Option<u32> {
+    let name = pki::inspect(certificate).ok()?.subject_cn;
+    name.rsplit_once('~')?.1.parse().ok()
 }
 
 #[cfg(test)]
@@ -125,7 +160,34 @@ mod tests {
                     .map(|(key, text)| (key.into(), text.into()))
                     .collect(),
             );
-            assert_eq!(usable_credentials(data, at(0)).is_some(), expected);
+            assert_eq!(usable_credentials(data, at(0)).unwrap().is_some(), expected);
+        }
+    }
+
+    fn with_rotation(text: &str) -> Result<Option<StoredCredentials>, UnreadableRotation> {
+        let data = [(PASSWORD.into(), "text".into()), (ROTATION.into(), text.into())];
+        usable_credentials(SecretData(data.into()), at(0))
+    }
+
+    #[test]
+    fn a_rotation_of_version_0_5_0_loses_no_key() {
+        for phase in ["Steady", "Preparing", "Overlapping", "Ending"] {
+            let sample = r#"{"request":"2026-11","phase":"PHASE","since":"2026-11-02T08:15:30.123456789Z","generation":4,"iterations":4711,"nextIterations":5003}"#;
+            let sample = sample.replace("PHASE", phase);
+
+            let rotation = with_rotation(&sample).unwrap().unwrap().rotation;
+            assert_eq!(serde_json::to_string(&rotation).unwrap(), sample);
+        }
+    }
+
+    #[test]
+    fn an_unreadable_rotation_is_not_taken_as_absent() {
+        for text in [
+            "",
+            "{",
+            r#"{"phase":"Later","since":"2026-11-02T08:15:30Z","generation":4}"#,
+        ] {
+            assert!(with_rotation(text).is_err(), "{text}");
         }
     }
 }
