@@ -10,7 +10,7 @@ use super::samples::{self, State, TopicPartition};
 use crate::{Context, resources};
 use anyhow::{Context as _, Result, bail, ensure};
 use local_cluster::build::test_programs::ledger as client;
-use local_cluster::{exec, paths};
+use local_cluster::{digest, exec, paths};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -47,6 +47,7 @@ impl<'a> Ledger<'a> {
         };
 
         ledger.remove_pod()?;
+        ledger.release_name(cluster)?;
         ledger.create_topics_and_user(cluster)?;
         ledger.create_config_map()?;
         context.apply(&manifest::pod(namespace, &ledger.load))?;
@@ -300,6 +301,23 @@ impl<'a> Ledger<'a> {
 
         self.kubectl(&["delete", "pku", &self.load.name, "--ignore-not-found", DELETION_TIMEOUT])?;
         Ok(())
+    }
+
+    /// An earlier load of this name had other topics, which the user would get only after an hour. Its pod is gone.
+    fn release_name(&self, cluster: &str) -> Result<()> {
+        let record = format!("configmap/{cluster}-former-users");
+        if self
+            .kubectl(&["get", &record, "--ignore-not-found", "-o", "name"])?
+            .trim()
+            .is_empty()
+        {
+            return Ok(());
+        }
+
+        let key = format!("connections_{:.10}", digest::hex(self.load.name.as_bytes()));
+        let patch = serde_json::json!({"data": {key: null}}).to_string();
+        self.kubectl(&["patch", &record, "--type=merge", "-p", &patch])
+            .map(drop)
     }
 
     fn remove_pod(&self) -> Result<()> {

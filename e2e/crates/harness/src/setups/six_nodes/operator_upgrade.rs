@@ -40,9 +40,9 @@ fn kept(context: &Context) -> Result<Kept> {
         let data = secret.data.into_iter();
         // Client settings may change between versions. The credentials are in other keys. The certificate of client
         // listeners is issued again with more names.
-        for (key, value) in
-            data.filter(|(key, _)| !["librdkafka.conf", "kcat.conf", "server.pem"].contains(&key.as_str()))
-        {
+        for (key, value) in data.filter(|(key, _)| {
+            !["client.properties", "librdkafka.conf", "kcat.conf", "server.pem"].contains(&key.as_str())
+        }) {
             kept.insert(format!("key {key} of Secret {}", secret.metadata.name), value);
         }
     }

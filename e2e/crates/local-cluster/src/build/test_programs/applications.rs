@@ -14,6 +14,8 @@ use crate::{digest, exec, paths};
 
 /// Has Python and Node.js in `/opt/conda`, the program `/app/franz-go`, and libraries in `/app`.
 pub const CLIENTS: &str = "localhost/clients:1";
+/// Has only Python with librdkafka in `/opt/conda`, and is built much faster.
+pub const LIBRDKAFKA: &str = "localhost/librdkafka:1";
 /// Has the server in `/opt/conda`, and the jars of two Connect plugins in `/mysql` and `/file`.
 pub const MYSQL: &str = "localhost/mysql:1";
 
@@ -34,6 +36,11 @@ pub fn clients_image() -> Result<PathBuf> {
         (franz_go()?, "app/franz-go"),
     ];
     image(CLIENTS, &parts)
+}
+
+pub fn librdkafka_image() -> Result<PathBuf> {
+    let [python, library, ..] = versions::CLIENT_PACKAGES;
+    image(LIBRDKAFKA, &[(environment(&[python, library])?, "opt/conda")])
 }
 
 pub fn mysql_image() -> Result<PathBuf> {

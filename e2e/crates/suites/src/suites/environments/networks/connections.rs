@@ -5,6 +5,7 @@ use e2e_harness::client_pod::Client;
 use e2e_harness::setups::identity_providers;
 use e2e_harness::setups::six_nodes::NAMESPACE;
 use e2e_harness::{Context, install};
+use std::time::Duration;
 
 /// Namespace and name.
 type Pod<'a> = (&'a str, &'a str);
@@ -59,6 +60,36 @@ pub fn check(context: &Context) -> Result<()> {
             status == TIMED_OUT,
             "port {port} of {to:?} isn't blocked for {from:?}: exit status {status}"
         );
+    }
+    Ok(())
+}
+
+/// Without any option, only the own namespace and `monitoring` read metrics. `tenant`: another namespace.
+pub fn check_default_metrics(context: &Context, kafka: Pod<'_>, tenant: &str) -> Result<()> {
+    let leader = install::leader(context)?.unwrap_or_default();
+    let operator = (install::NAMESPACE, leader.as_str());
+    context.restricted_namespace("monitoring")?;
+
+    for (namespace, expected) in [
+        ("monitoring", ["0", "0"]),
+        (kafka.0, ["0", TIMED_OUT]),
+        (tenant, [TIMED_OUT, TIMED_OUT]),
+    ] {
+        let scraper = Client::start(context, namespace, "scraper", &[])?;
+        // The network plugin needs a moment for a new pod.
+        context.wait_until("the policies are enforced", Duration::from_secs(40), || {
+            let from = (namespace, "scraper");
+            let statuses = [
+                connect(context, from, kafka, 9404)?,
+                connect(context, from, operator, 8080)?,
+            ];
+            ensure!(
+                statuses == expected,
+                "from {namespace} to Kafka and the operator: exit statuses {statuses:?}"
+            );
+            Ok(Some(()))
+        })?;
+        scraper.delete()?;
     }
     Ok(())
 }

@@ -26,6 +26,20 @@ pub fn run(context: &Context, report: &mut Report) -> Result<()> {
         e2e_harness::setups::readme::tutorial(context)
     });
     if is_up {
+        report.test("dual stack: only the own namespace and monitoring read metrics", || {
+            let first = "jsonpath={.items[0].metadata.name}";
+            let kafka = context.kubectl(&[
+                "-n",
+                NAMESPACE,
+                "get",
+                "pods",
+                "-l",
+                "productionkafka.dev/node-id",
+                "-o",
+                first,
+            ])?;
+            super::connections::check_default_metrics(context, (NAMESPACE, kafka.trim()), "closed")
+        });
         report.test("dual stack: the command line follows HTTPS_PROXY and NO_PROXY", || {
             proxy(context)
         });
