@@ -5,6 +5,7 @@ pub mod log_client;
 pub mod metadata_log;
 mod replica_logs;
 pub mod tail;
+pub mod uncommitted;
 
 use super::connection::endpoint::Endpoint;
 use super::errors::BrokerError;

@@ -3,6 +3,7 @@
 
 mod batch;
 mod compression;
+mod coordinator_records;
 mod extract;
 mod format;
 mod legacy;
@@ -13,6 +14,7 @@ mod tests;
 pub(crate) mod varint;
 
 pub use batch::{Batch, Origin, Run};
+pub use coordinator_records::{OffsetCommit, TransactionChange, TransactionStep};
 pub use extract::{Extract, Sizes, extract, extract_before};
 pub use record::{Fields, Record, Unreadable};
-pub use stored::{CommittedBatches, StoredBatch};
+pub use stored::{CommittedBatches, StoredBatch, TransactionPart};

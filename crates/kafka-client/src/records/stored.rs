@@ -38,6 +38,14 @@ pub struct StoredBatch {
     pub(super) body: Bytes,
 }
 
+/// What a batch of a transaction is.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum TransactionPart {
+    Records,
+    Commit,
+    Abort,
+}
+
 impl StoredBatch {
     /// `bytes` are one whole batch, with its offset and length.
     #[doc(hidden)]
@@ -180,6 +188,22 @@ impl StoredBatch {
             ControlFlow::Continue(())
         })?;
         Ok(count)
+    }
+
+    /// The id of its producer, if it is part of a transaction.
+    pub fn transactional_producer(&self) -> Option<i64> {
+        (self.magic == MAGIC && self.attributes & TRANSACTIONAL != 0).then_some(self.producer)
+    }
+
+    /// For a batch that has a [`Self::transactional_producer`].
+    pub fn transaction_part(&self) -> Result<TransactionPart, Unreadable> {
+        if self.attributes & CONTROL == 0 {
+            return Ok(TransactionPart::Records);
+        }
+        if self.aborts()? {
+            return Ok(TransactionPart::Abort);
+        }
+        Ok(TransactionPart::Commit)
     }
 
     fn aborts(&self) -> Result<bool, Unreadable> {

@@ -15,6 +15,7 @@ pub(crate) mod logs;
 pub(crate) mod members;
 pub(crate) mod partitions;
 pub(crate) mod positions;
+pub(crate) mod producers;
 pub(crate) mod quorum;
 pub(crate) mod quotas;
 pub(crate) mod reassignments;
