@@ -5,8 +5,12 @@ use productionkafka_runtime::telemetry::{self, LogFormat, print_error};
 use productionkafka_transfer::backup::settings::{Settings, Task};
 use productionkafka_transfer::backup::{restore, save};
 use std::error::Error;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
+use std::time::Duration;
+
+/// Time between two checks of the file with the settings.
+const SETTINGS_INTERVAL: Duration = Duration::from_secs(5);
 
 #[derive(Debug, clap::Args)]
 pub struct Args {
@@ -43,17 +47,34 @@ async fn work(args: Args) -> Result<(), Box<dyn Error>> {
     telemetry::install(args.log_format, &args.log)?;
     let shutdown = Shutdown::on_signals()?;
 
-    let settings: Settings = serde_json::from_str(&std::fs::read_to_string(&args.settings)?)?;
+    let mut settings = Settings::read(&args.settings)?;
     let pod_ordinal = args.pod.rsplit('-').next().unwrap_or_default().parse()?;
 
-    let task = async {
-        match &settings.task {
-            Task::Backup(schedule) => save::run(&settings, *schedule, pod_ordinal, &args.tls, &args.secret).await,
-            Task::Restore(request) => restore::run(&settings, request, &args.tls, &args.secret).await,
+    loop {
+        let task = async {
+            match &settings.task {
+                Task::Backup(schedule) => save::run(&settings, *schedule, pod_ordinal, &args.tls, &args.secret).await,
+                Task::Restore(request) => restore::run(&settings, request, &args.tls, &args.secret).await,
+            }
+        };
+        settings = tokio::select! {
+            () = shutdown.requested() => return Ok(()),
+            Err(error) = task => return Err(error.into()),
+            updated = next_settings(&args.settings, &settings) => updated,
+        };
+    }
+}
+
+/// New settings normally come with a new pod. But Kubernetes may reject that, and this one must not go on deleting by a
+/// retention that was raised.
+async fn next_settings(file: &Path, current: &Settings) -> Settings {
+    loop {
+        tokio::time::sleep(SETTINGS_INTERVAL).await;
+
+        match Settings::read(file).map(|later| current.updated(later)) {
+            Ok(Some(updated)) => return updated,
+            Ok(None) => {}
+            Err(error) => tracing::warn!("can't read {}: {error}", file.display()),
         }
-    };
-    tokio::select! {
-        () = shutdown.requested() => Ok(()),
-        Err(error) = task => Err(error.into()),
     }
 }

@@ -329,7 +329,7 @@ pub(crate) async fn dump(
                         note_lost(&error);
                         continue;
                     }
-                    content => content?,
+                    content => selection.without_later_transactions(&piece, content?)?,
                 };
 
                 let stop = selection.stop(&piece, &content)?;

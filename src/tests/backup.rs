@@ -273,6 +273,101 @@ fn a_backup_without_its_pod_is_not_ready_although_its_last_report_is_recent() {
     });
 }
 
+/// The schedule that the backup's pods read.
+fn schedule(simulation: &Simulation) -> Value {
+    let map = simulation.get("configmaps", "backup-all").unwrap();
+    let settings: Value = map["data"]["settings.json"].as_str().unwrap().parse().unwrap();
+    settings["task"]["backup"].clone()
+}
+
+#[test]
+fn a_removed_retention_leaves_it_to_the_bucket_and_the_status_shows_it() {
+    on_one_thread(async {
+        let simulation = &mut Simulation::ready().await;
+        put(simulation, "KafkaBackup", json!({"retention": "90d"}));
+        says(simulation, BACKUPS, "all", "Starting").await;
+        assert_eq!(schedule(simulation)["retention"], "PT2160H");
+
+        put(simulation, "KafkaBackup", json!({}));
+        let content = json!({"completeUntil": clock::now(), "retention": "PT2160H"});
+        report(simulation, "backup", 0, content);
+        says(simulation, BACKUPS, "all", "Ready").await;
+
+        assert_eq!(schedule(simulation)["retention"], Value::Null);
+        assert_eq!(simulation.get(BACKUPS, "all").unwrap()["status"]["retention"], "90d");
+    });
+}
+
+#[test]
+fn a_longer_retention_reaches_the_pods_although_another_field_is_rejected() {
+    on_one_thread(async {
+        let simulation = &mut Simulation::ready().await;
+        put(simulation, "KafkaBackup", json!({"retention": "1d"}));
+        says(simulation, BACKUPS, "all", "Starting").await;
+
+        let template = json!({"env": [{"name": "PK_LOCAL_STORAGE_BYTES", "value": "1"}]});
+        for (spec, retention, field) in [
+            (json!({"retention": "2d", "interval": "1s"}), "PT48H", "spec.interval"),
+            (
+                json!({"retention": "3d", "template": template}),
+                "PT72H",
+                "spec.template",
+            ),
+        ] {
+            put(simulation, "KafkaBackup", spec);
+            assert!(
+                simulation
+                    .until(|simulation| schedule(simulation)["retention"] == retention)
+                    .await
+            );
+            assert_eq!(schedule(simulation)["interval"], "PT5M");
+
+            let message = says(simulation, BACKUPS, "all", "InvalidSpec").await;
+            assert!(message.contains(field), "{message}");
+        }
+        simulation.settle().await.unwrap();
+        simulation.stay_quiet().await.unwrap();
+    });
+}
+
+#[test]
+fn a_restore_whose_record_or_report_cannot_be_read_says_so_and_does_not_run_again() {
+    on_one_thread(async {
+        let simulation = &mut Simulation::ready().await;
+        let has_message = |simulation: &Simulation, text: &str| {
+            let message = simulation.condition(RESTORES, "all", "Ready")["message"].to_string();
+            message.contains(text)
+        };
+
+        put(simulation, "KafkaRestore", json!({}));
+        from_git(simulation);
+        report(simulation, "restore", 0, json!({"phase": "OfALaterVersion"}));
+        assert!(
+            simulation
+                .until(|simulation| has_message(simulation, "can't read the report"))
+                .await
+        );
+
+        succeed(simulation);
+        says(simulation, RESTORES, "all", "Ready").await;
+        simulation.delete(RESTORES, "all");
+        simulation.settle().await.unwrap();
+
+        simulation.edit("configmaps", "orders-finished-restores", |map| {
+            map["data"]["all"] = json!("{}");
+        });
+        put(simulation, "KafkaRestore", json!({}));
+        from_git(simulation);
+
+        assert!(
+            simulation
+                .until(|simulation| has_message(simulation, "has run before"))
+                .await
+        );
+        assert!(simulation.get("statefulsets", "restore-all").is_none());
+    });
+}
+
 #[test]
 fn a_restore_from_git_runs_once_while_its_topics_exist() {
     on_one_thread(async {

@@ -2,6 +2,7 @@
 
 use super::immutable::OnceApplied;
 use super::{Condition, DurationText, EgressRule, Pattern, PatternType, PodTemplate, Resources};
+use jiff::SignedDuration;
 use kube::{CustomResource, KubeSchema};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -56,15 +57,21 @@ pub struct KafkaBackupSpec {
     /// partition with new records.
     #[serde(default = "five_minutes")]
     pub interval: DurationText,
-    /// Every point in time of this period can be restored. Objects that no such restore needs are deleted.
-    #[serde(default = "thirty_days")]
-    pub retention: DurationText,
+    /// Every point in time of this period can be restored. Objects that no such restore needs are deleted. Default: 30d, or
+    /// the bucket's former retention if that is longer.
+    // A default in the schema would turn a removed line into a shorter retention.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub retention: Option<DurationText>,
     /// Number of pods that share the partitions.
     #[serde(default = "one")]
     #[schemars(range(min = 1, max = 32))]
     pub replicas: i32,
     #[serde(flatten)]
     pub pods: BackupPods,
+}
+
+impl KafkaBackupSpec {
+    pub const DEFAULT_RETENTION: SignedDuration = SignedDuration::from_hours(30 * 24);
 }
 
 /// The name of a topic. A `*` at its beginning or end stands for any text, as in `*-repartition`.
@@ -95,10 +102,6 @@ pub(crate) fn everything() -> Vec<Pattern> {
 
 fn five_minutes() -> DurationText {
     DurationText("5m".into())
-}
-
-fn thirty_days() -> DurationText {
-    DurationText("30d".into())
 }
 
 const fn one() -> i32 {
@@ -185,6 +188,9 @@ pub struct KafkaBackupStatus {
     /// The earliest `until` of a KafkaRestore.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub restorable_from: Option<String>,
+    /// The retention that is in force.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub retention: Option<String>,
     /// Size of the saved records of the topics that still exist.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub bytes: Option<i64>,

@@ -32,7 +32,7 @@ use serde::{Deserialize, Serialize};
 )]
 #[x_kube(
     validation = ("oldSelf.dryRun || (!self.dryRun && self.storage.url == oldSelf.storage.url && self.topics == oldSelf.topics && self.groups == oldSelf.groups && (has(self.until) ? has(oldSelf.until) && self.until == oldSelf.until : !has(oldSelf.until)) && (has(self.prefix) ? self.prefix : '') == (has(oldSelf.prefix) ? oldSelf.prefix : ''))", "what is restored can only be changed in a dry run: create another KafkaRestore"),
-    validation = ("oldSelf.dryRun || (has(self.endAtCheckpoint) && self.endAtCheckpoint) == (has(oldSelf.endAtCheckpoint) && oldSelf.endAtCheckpoint)", "endAtCheckpoint can only be changed in a dry run: create another KafkaRestore")
+    validation = ("oldSelf.dryRun || (has(self.endAtCheckpoint) ? has(oldSelf.endAtCheckpoint) && self.endAtCheckpoint == oldSelf.endAtCheckpoint : !has(oldSelf.endAtCheckpoint))", "endAtCheckpoint can only be changed in a dry run: create another KafkaRestore")
 )]
 #[serde(rename_all = "camelCase")]
 pub struct KafkaRestoreSpec {
@@ -56,8 +56,8 @@ pub struct KafkaRestoreSpec {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 40), extend("format" = "date-time"))]
     pub until: Option<String>,
-    /// Ends at the last checkpoint before that time, where the committed offsets match the records. Set it for applications
-    /// with exactly-once.
+    /// By default, transactions end at the last checkpoint before that time, where they are whole and match the committed
+    /// offsets. With true, all other records end there, too. With false, none does, and transactions may be split.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub end_at_checkpoint: Option<bool>,
     /// Topics that are restored without the records of missing or damaged objects. `Complete` is then false. It can be changed
@@ -87,7 +87,7 @@ pub struct KafkaRestoreStatus {
     /// What the restore is doing.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub phase: Option<RestorePhase>,
-    /// Time of the checkpoint from which settings and committed offsets come.
+    /// Time of the checkpoint from which the committed offsets come, and at which transactions end.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub checkpoint: Option<String>,
     /// At most 100 topics, beginning with those that are blocked or will differ from the backup.

@@ -188,6 +188,17 @@ fn list_command(backup: &KafkaBackup) -> String {
     )
 }
 
+/// In the largest unit of a spec that fits.
+fn duration_text(duration: SignedDuration) -> String {
+    let seconds = duration.as_secs();
+    let units = [(86_400, 'd'), (3_600, 'h'), (60, 'm')];
+    let (size, unit) = units
+        .into_iter()
+        .find(|(size, _)| seconds % size == 0)
+        .unwrap_or((1, 's'));
+    format!("{}{unit}", seconds / size)
+}
+
 fn status_from_reports(backup: &KafkaBackup, reports: &[BackupReport]) -> Option<KafkaBackupStatus> {
     let first = reports.first()?;
     let text = |time: Timestamp| format!("{time:.0}");
@@ -215,6 +226,7 @@ fn status_from_reports(backup: &KafkaBackup, reports: &[BackupReport]) -> Option
             .restorable_from
             .and_then(|time| time.checked_add(SignedDuration::from_millis(999)).ok())
             .map(text),
+        retention: first.retention.map(duration_text),
         bytes: first.bytes,
         last_loss_at,
         topics: first.topics.clone(),

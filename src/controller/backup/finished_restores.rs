@@ -30,12 +30,8 @@ struct FinishedRestore {
     status: KafkaRestoreStatus,
 }
 
-/// An entry that can't be read only means that its restore runs again.
-fn parse(text: &str) -> Option<FinishedRestore> {
-    let entry = serde_json::from_str(text);
-    entry
-        .inspect_err(|error| tracing::warn!(%error, "can't read the record of a finished restore"))
-        .ok()
+fn parse(text: &str) -> serde_json::Result<FinishedRestore> {
+    serde_json::from_str(text)
 }
 
 /// An Argo CD hook is meant to run with each sync.
@@ -118,9 +114,10 @@ pub async fn record(
     records.write(context, names, Component::Identity).await
 }
 
+/// An entry that can't be read may be the newest, so it stays.
 fn newest(entries: BTreeMap<String, String>) -> BTreeMap<String, String> {
     let mut sorted = Vec::from_iter(entries);
-    sorted.sort_by_cached_key(|(_, text)| parse(text).map(|entry| entry.recorded));
+    sorted.sort_by_cached_key(|(_, text)| parse(text).map_or(Timestamp::MAX, |entry| entry.recorded));
 
     let mut bytes = 0;
     let fitting = sorted.into_iter().rev().take_while(|(_, text)| {
@@ -143,12 +140,25 @@ pub async fn earlier_result(
 
     let names = &handle.cluster.names;
     let records = Records::read(context, names, names.finished_restores()).await?;
-    let known = records.entries.get(&restore.name_any()).and_then(|text| parse(text));
-    let Some(mut known) = known.filter(|known| known.request == request(restore)) else {
+    let Some(text) = records.entries.get(&restore.name_any()) else {
         return Ok(None);
     };
+    if !is_from_git(context, restore).await? {
+        return Ok(None);
+    }
 
-    if !is_from_git(context, restore).await? || topic_ids(&known.status, handle).await? != Some(known.topic_ids) {
+    let mut known = parse(text).map_err(|error| ReconcileError::Content {
+        kind: "ConfigMap",
+        namespace: names.namespace.clone(),
+        name: names.finished_restores(),
+        problem: format!(
+            "the key {} says that this restore has run before, but can't be read ({:.200}): delete the KafkaRestore from \
+             Git, or give it another name to restore again",
+            restore.name_any(),
+            error.to_string()
+        ),
+    })?;
+    if known.request != request(restore) || topic_ids(&known.status, handle).await? != Some(known.topic_ids) {
         return Ok(None);
     }
 
@@ -159,4 +169,32 @@ pub async fn earlier_result(
     );
     known.status.notes.insert(0, note);
     Ok(Some(known.status))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const SAMPLE: &str = include_str!("../../tests/released/backups/documents/finished-restore.json");
+
+    #[test]
+    fn a_released_entry_keeps_every_key_and_still_matches_its_resource() {
+        let entry = parse(SAMPLE).unwrap();
+        assert_eq!(json!(entry), SAMPLE.parse::<Value>().unwrap());
+
+        let mut spec = entry.request.clone();
+        spec["cluster"] = json!("orders");
+        spec["storage"] = json!({"url": entry.request["url"]});
+        let restore = productionkafka_api::json::typed(&json!({"metadata": {}, "spec": spec})).unwrap();
+        assert_eq!(request(&restore), entry.request);
+    }
+
+    #[test]
+    fn a_full_config_map_drops_no_entry_that_cannot_be_read() {
+        let mut entries: BTreeMap<_, _> = (0..500).map(|number| (number.to_string(), SAMPLE.to_owned())).collect();
+        entries.insert("unreadable".to_owned(), "{}".to_owned());
+
+        let kept = newest(entries);
+        assert!(kept.len() < 500 && kept.contains_key("unreadable"));
+    }
 }

@@ -3,6 +3,7 @@
 
 mod backup_status;
 mod finished_restores;
+mod partial_spec;
 mod permissions;
 pub(super) mod reconcile;
 mod restore_status;

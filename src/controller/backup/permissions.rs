@@ -7,6 +7,13 @@ use productionkafka_kafka_client::AclOperation::{self, AlterConfigs, Create, Des
 use productionkafka_kafka_client::AclResourceType::{Cluster, Group, Topic, TransactionalId};
 use productionkafka_transfer::backup::settings::{Settings, Task};
 
+fn literal(name: &str) -> Pattern {
+    Pattern {
+        name: name.to_owned(),
+        pattern_type: PatternType::Literal,
+    }
+}
+
 pub fn bindings(settings: &Settings, principal: &str) -> Vec<AclBinding> {
     let mut acls = Vec::new();
     let mut add = |kind, patterns: &[Pattern], prefix: &str, operations: &[AclOperation]| {
@@ -26,16 +33,17 @@ pub fn bindings(settings: &Settings, principal: &str) -> Vec<AclBinding> {
     add(Topic, &own, "", &[Read, Write, Create, DescribeConfigs]);
 
     // For the sizes of logs, the free space of brokers, and the states of groups.
-    let cluster = [Pattern {
-        name: "kafka-cluster".to_owned(),
-        pattern_type: PatternType::Literal,
-    }];
-    add(Cluster, &cluster, "", &[Describe]);
+    add(Cluster, &[literal("kafka-cluster")], "", &[Describe]);
 
     match &settings.task {
         Task::Backup(_) => {
             add(Topic, &settings.topics, "", &[Read, DescribeConfigs]);
             add(Group, &settings.groups, "", &[Describe]);
+
+            // Only the coordinators know which records and committed offsets belong to one transaction.
+            let logs = ["__consumer_offsets", "__transaction_state"].map(literal);
+            add(Topic, &logs, "", &[Read]);
+            add(TransactionalId, &[literal("*")], "", &[Describe]);
         }
         Task::Restore(request) if request.dry_run => {
             add(

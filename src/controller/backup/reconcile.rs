@@ -1,7 +1,7 @@
 //! Reconciles all backups and restores of a cluster. A failure of one doesn't affect the others.
 
 use super::workload::{Observation, Workload, WorkloadCache};
-use super::{backup_status, finished_restores, permissions, restore_status};
+use super::{backup_status, finished_restores, partial_spec, permissions, restore_status};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::controller::internal_acls::{Grant, GrantCache};
@@ -181,6 +181,14 @@ impl Resources {
         for backup in &self.backups {
             let workload = Workload::of_backup(backup);
             let observation = reconcile_workload(context, cluster, &workload, cache).await;
+
+            if let (Err(_), Ok(handle)) = (&observation.running, cluster) {
+                let cache = cache.workloads.entry(workload.settings.uid.clone()).or_default();
+                if let Err(state) = partial_spec::apply(context, handle, backup, &workload.group, cache).await {
+                    let why = state.message();
+                    tracing::warn!(backup = backup.name_any(), "can't apply the valid fields: {why}");
+                }
+            }
             states.push(backup_status::write(context, key, backup, &workload, observation).await);
         }
 

@@ -34,6 +34,8 @@ pub struct Workload<'a> {
     pub principal: Names,
     /// Without what belongs to the cluster: its uid and its brokers.
     pub settings: Settings,
+    /// The spec of a backup, as JSON.
+    spec: Option<String>,
     replicas: i32,
     pods: &'a BackupPods,
     reference: ObjectReference,
@@ -44,7 +46,7 @@ pub struct Workload<'a> {
 #[derive(Default)]
 pub struct WorkloadCache {
     certificate: Option<StoredLeaf>,
-    secrets: Secrets,
+    pub secrets: Secrets,
     /// Since when a pod has been missing.
     missing_since: Option<Timestamp>,
 }
@@ -78,9 +80,10 @@ impl<'a> Workload<'a> {
         let spec = &backup.spec;
         let mut findings = Findings::default();
         let interval = validate::interval(spec, &mut findings);
+        let retention = validate::retention(spec, interval, &mut findings);
         let schedule = Schedule {
             interval,
-            retention: validate::retention(spec, interval, &mut findings),
+            retention: spec.retention.is_some().then_some(retention),
             pods: spec.replicas,
         };
 
@@ -103,6 +106,7 @@ impl<'a> Workload<'a> {
             group: render::group(backup, "backup", &spec.cluster),
             principal: principals::BACKUP,
             settings,
+            spec: serde_json::to_string(spec).ok(),
             replicas: spec.replicas,
             pods: &spec.pods,
             reference: backup.object_ref(&()),
@@ -115,7 +119,7 @@ impl<'a> Workload<'a> {
         let mut findings = Findings::default();
         let request = Request {
             until: validate::until(spec, &mut findings),
-            end_at_checkpoint: spec.end_at_checkpoint.unwrap_or_default(),
+            end_at_checkpoint: spec.end_at_checkpoint,
             accept_loss: spec.accept_loss.clone(),
             prefix: spec.prefix.clone().unwrap_or_default(),
             dry_run: spec.dry_run,
@@ -140,6 +144,7 @@ impl<'a> Workload<'a> {
             group: render::group(restore, "restore", &spec.cluster),
             principal: principals::RESTORE,
             settings,
+            spec: None,
             replicas: 1,
             pods: &spec.pods,
             reference: restore.object_ref(&()),
@@ -163,14 +168,10 @@ impl<'a> Workload<'a> {
 
         let mut reports = Vec::new();
         for pod in 0..self.replicas {
-            match handle.admin.last_value(self.settings.report_topic(pod)).await {
-                Ok(value) => reports.push(value.and_then(|value| serde_json::from_slice(&value).ok())),
-                Err(error) => {
-                    let message = format!(
-                        "can't read the report of pod {}: {}",
-                        self.group.pod(pod),
-                        error.explain()
-                    );
+            match self.last_report(handle, pod).await {
+                Ok(report) => reports.push(report),
+                Err(why) => {
+                    let message = format!("can't read the report of pod {}: {why}", self.group.pod(pod));
                     return running
                         .err()
                         .unwrap_or_else(|| ReadyState::waiting(CommonReason::Failed, &message))
@@ -180,6 +181,15 @@ impl<'a> Workload<'a> {
         }
 
         Observation { running, reports }
+    }
+
+    /// `None` if the pod has never reported. The error says why the report can't be read.
+    async fn last_report<R: DeserializeOwned>(&self, handle: &ClusterHandle, pod: i32) -> Result<Option<R>, String> {
+        let value = handle.admin.last_value(self.settings.report_topic(pod)).await;
+        let value = value.map_err(|error| error.explain())?;
+
+        let report = value.map(|value| serde_json::from_slice(&value)).transpose();
+        report.map_err(|error| format!("{:.200}; a newer version may have written it", error.to_string()))
     }
 
     /// The last report of a pod stays in Kafka after the pod is gone, so it doesn't prove that anything runs.
@@ -204,7 +214,7 @@ impl<'a> Workload<'a> {
         Err(ReadyState::waiting(CommonReason::Starting, &message))
     }
 
-    async fn apply_objects(
+    pub async fn apply_objects(
         &self,
         context: &Context,
         handle: &ClusterHandle,
@@ -253,6 +263,7 @@ impl<'a> Workload<'a> {
             replicas: self.replicas,
             operator_image: &context.settings.operator_image,
             settings: serde_json::to_string(&settings).unwrap_or_default(),
+            spec: self.spec.as_deref(),
             certificate: &cache.certificate.insert(leaf).serial,
         };
 

@@ -13,8 +13,11 @@ use k8s_openapi::api::core::v1::{
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use kube::{Resource, ResourceExt};
 use productionkafka_api::{BackupPods, ObjectStorage};
+use std::collections::BTreeMap;
 
 const SETTINGS: &str = "settings.json";
+/// The key of the ConfigMap with the spec that a backup's pods run with.
+pub const APPLIED_SPEC: &str = "spec.json";
 /// The volume with the keys for the bucket, and where it's mounted.
 const KEYS: &str = "bucket-keys";
 const KEYS_MOUNT: &str = "/etc/bucket-keys";
@@ -33,6 +36,8 @@ pub struct BackupInput<'a> {
     pub operator_image: &'a str,
     /// What the pods read when they start, as JSON.
     pub settings: String,
+    /// The spec of a backup, as JSON. Its fields stand in for later ones that can't be applied.
+    pub spec: Option<&'a str>,
     /// Serial number of their certificate.
     pub certificate: &'a str,
 }
@@ -53,9 +58,12 @@ pub fn objects(input: &BackupInput<'_>) -> Vec<DesiredObject> {
     let group = input.group;
     let cluster = input.cluster;
 
+    let mut data = BTreeMap::from([(SETTINGS.to_owned(), input.settings.clone())]);
+    data.extend(input.spec.map(|spec| (APPLIED_SPEC.to_owned(), spec.to_owned())));
+
     let settings = ConfigMap {
         metadata: group.metadata(),
-        data: Some([(SETTINGS.to_owned(), input.settings.clone())].into()),
+        data: Some(data),
         ..ConfigMap::default()
     };
     let mut objects = vec![DesiredObject::new(ObjectKind::ConfigMap, &group.name, &settings)];

@@ -1,7 +1,7 @@
 //! A cluster's topics, log offsets and committed offsets at one point in time, and how much is in the bucket. Pure.
 
 use flate2::{Compression, read::GzDecoder, write::GzEncoder};
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use productionkafka_kafka_client::{LogPosition, TopicPartition};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -28,6 +28,49 @@ pub struct Checkpoint {
     /// Some of the share groups that exist. They have no offsets that could be saved.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub share_groups: Vec<String>,
+    /// `None` before version 0.6.0.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub transactions: Option<Transactions>,
+    /// The retention that was in force. `None` before version 0.6.0.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub retention: Option<SignedDuration>,
+}
+
+/// Which transactions were committed when the groups had the checkpoint's offsets.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Transactions {
+    /// Empty if the cluster has never had a transaction. Otherwise, only partitions without a leader are missing.
+    Cut(Cuts),
+    /// Why that couldn't be found out.
+    Unknown(String),
+}
+
+/// By topic and partition.
+pub type Cuts = BTreeMap<String, BTreeMap<i32, PartitionCut>>;
+
+/// One partition's part of the transactions that were committed at one moment.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PartitionCut {
+    /// The log start offset.
+    pub start: i64,
+    /// All records of those transactions are before this offset.
+    pub end: i64,
+    /// By the id of a producer, the offset before `end` from which on its batches weren't committed yet.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub open: BTreeMap<i64, i64>,
+}
+
+impl PartitionCut {
+    /// Whether a transactional batch at this offset is in the cut.
+    pub fn includes(&self, producer: i64, offset: i64) -> bool {
+        offset < self.open.get(&producer).copied().unwrap_or(self.end)
+    }
+
+    /// All batches before this offset are in the cut.
+    pub fn whole_until(&self) -> i64 {
+        self.open.values().copied().min().unwrap_or(self.end)
+    }
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -67,6 +110,9 @@ pub struct Partition {
     /// Everything that was written before this time is saved.
     pub complete_until: Option<Timestamp>,
     pub bytes: i64,
+    /// Whether a batch of a transaction was saved. Versions before 0.6.0 didn't note that.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_transactions: bool,
     /// When its objects were last checked.
     pub verified: Option<Timestamp>,
     /// The most recent loss.
@@ -133,6 +179,7 @@ impl Partition {
             end_read_at: self.end_read_at,
             first: self.start,
             next: self.start,
+            has_transactions: self.has_transactions,
             loss: why.map(|text| Loss { at: now, text }),
             ..Self::default()
         };
@@ -195,22 +242,27 @@ impl Checkpoint {
         })
     }
 
+    pub fn partition(&self, id: &TopicPartition) -> Option<&Partition> {
+        self.topics.get(&id.topic)?.partitions.get(&id.partition)
+    }
+
+    pub fn cut(&self, id: &TopicPartition) -> Option<&PartitionCut> {
+        match self.transactions.as_ref()? {
+            Transactions::Cut(cuts) => cuts.get(&id.topic)?.get(&id.partition),
+            Transactions::Unknown(_) => None,
+        }
+    }
+
     pub fn partition_mut(&mut self, id: &TopicPartition) -> Option<&mut Partition> {
         self.topics.get_mut(&id.topic)?.partitions.get_mut(&id.partition)
     }
 
     /// The partition's current or replaced copy with this `generation`.
     pub fn find_partition(&self, id: &TopicPartition, generation: i64) -> Option<&Partition> {
-        let topic = self.topics.get(&id.topic)?;
-        let partition = topic.partitions.get(&id.partition)?;
+        let partition = self.partition(id)?;
 
         let mut copies = std::iter::once(partition).chain(partition.replaced.as_deref());
         copies.find(|copy| copy.generation == generation)
-    }
-
-    /// The former name of [`Self::find_partition`].
-    pub fn same(&self, id: &TopicPartition, generation: i64) -> Option<&Partition> {
-        self.find_partition(id, generation)
     }
 
     /// Everything that was written before this time is saved. `None` while that isn't known of every partition.

@@ -1,5 +1,6 @@
 //! The connections of a pod to Kafka, and its reports.
 
+use super::error::StartError;
 use super::segment::LARGEST_BATCH;
 use super::settings::Settings;
 use productionkafka_kafka_client::client::bootstrap::{self, ConnectionError};
@@ -71,7 +72,7 @@ impl Clients {
     }
 
     /// Reads the last report of the previous process. Retries until Kafka answers.
-    pub async fn last_report<R: DeserializeOwned + Default>(&self) -> R {
+    pub async fn last_report<R: DeserializeOwned + Default>(&self) -> Result<R, StartError> {
         let read = async || {
             self.metadata(Some(Vec::new())).await?;
             crate::mirror::create_report_topic(&self.admin, &self.report_topic).await?;
@@ -79,9 +80,12 @@ impl Clients {
         };
 
         let Some(value) = until_kafka_answers("read the last report", read).await else {
-            return R::default();
+            return Ok(R::default());
         };
-        serde_json::from_slice(&value.bytes).unwrap_or_default()
+        serde_json::from_slice(&value.bytes).map_err(|source| StartError::UnreadableReport {
+            topic: self.report_topic.clone(),
+            source,
+        })
     }
 
     /// Appends the report to the pod's report topic. Retries until Kafka has accepted it.

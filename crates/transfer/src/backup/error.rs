@@ -1,6 +1,7 @@
 //! Why something can't be saved or restored. The status quotes these messages.
 
 use productionkafka_kafka_client::KafkaError;
+use productionkafka_kafka_client::client::bootstrap::ConnectionError;
 use std::time::Duration;
 use thiserror::Error;
 
@@ -22,6 +23,15 @@ pub enum BackupError {
     /// A problem that retries don't solve, such as a wrong setting.
     #[error("{0}")]
     Invalid(String),
+}
+
+/// Why a pod doesn't begin its work.
+#[derive(Debug, Error)]
+pub enum StartError {
+    #[error(transparent)]
+    Connection(#[from] ConnectionError),
+    #[error("can't read the last report in topic {topic}, which a newer version may have written")]
+    UnreadableReport { topic: String, source: serde_json::Error },
 }
 
 impl BackupError {

@@ -17,6 +17,7 @@ pub mod settings;
 mod store;
 #[cfg(test)]
 mod tests;
+mod transactions;
 
-pub use error::BackupError;
+pub use error::{BackupError, StartError};
 pub use store::Credentials;

@@ -4,7 +4,7 @@
 use super::bucket::{Bucket, Entry};
 use super::error::BackupError;
 use bytes::Bytes;
-use productionkafka_kafka_client::records::{CommittedBatches, Record, Unreadable};
+use productionkafka_kafka_client::records::{CommittedBatches, Record, StoredBatch, Unreadable};
 use productionkafka_kafka_client::{FetchedPartition, TopicPartition};
 use std::ops::{ControlFlow, Range};
 
@@ -174,6 +174,20 @@ impl Content {
             },
             url: format!("{}, or one of the next {}", first.url, all.len() - 1),
         })
+    }
+
+    /// Keeps only the batches for which `is_kept` is true.
+    pub fn retain(mut self, is_kept: impl Fn(&StoredBatch) -> bool) -> Result<Self, BackupError> {
+        let mut kept = Vec::new();
+        for batch in CommittedBatches::of(&self.part) {
+            let batch = batch.map_err(|_| self.damaged())?;
+            if is_kept(&batch) {
+                kept.extend_from_slice(&batch.bytes);
+            }
+        }
+
+        self.part.records = kept.into();
+        Ok(self)
     }
 
     pub fn damaged(&self) -> BackupError {

@@ -4,6 +4,8 @@ use crate::mirror::settings::selects;
 use jiff::{SignedDuration, Timestamp};
 use productionkafka_api::{ObjectStorage, Pattern, TopicWildcard};
 use serde::{Deserialize, Serialize};
+use std::io;
+use std::path::Path;
 
 /// Prefixes of the topics to which the pods write their reports.
 pub const BACKUP_PREFIX: &str = "__productionkafka-backup-";
@@ -47,7 +49,8 @@ pub enum Task {
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct Schedule {
     pub interval: SignedDuration,
-    pub retention: SignedDuration,
+    /// `None` keeps the retention that the bucket has.
+    pub retention: Option<SignedDuration>,
     pub pods: i32,
 }
 
@@ -55,7 +58,8 @@ pub struct Schedule {
 #[serde(rename_all = "camelCase", default)]
 pub struct Request {
     pub until: Option<Timestamp>,
-    pub end_at_checkpoint: bool,
+    /// `None` ends only transactions there.
+    pub end_at_checkpoint: Option<bool>,
     pub accept_loss: Vec<TopicWildcard>,
     pub prefix: String,
     pub dry_run: bool,
@@ -73,6 +77,25 @@ impl Request {
 }
 
 impl Settings {
+    pub fn read(file: &Path) -> io::Result<Self> {
+        Ok(serde_json::from_slice(&std::fs::read(file)?)?)
+    }
+
+    /// What a running backup pod takes from settings of a later generation. The storage and the number of pods need
+    /// other mounts and pods, so they stay. Nothing that was written for another URL applies.
+    pub fn updated(&self, mut later: Self) -> Option<Self> {
+        let (Task::Backup(own), Task::Backup(schedule)) = (&self.task, &mut later.task) else {
+            return None;
+        };
+        if later.generation == self.generation || later.storage.url != self.storage.url {
+            return None;
+        }
+
+        schedule.pods = own.pods;
+        later.storage = self.storage.clone();
+        Some(later)
+    }
+
     pub fn report_topic(&self, pod: i32) -> String {
         format!("{}{pod}", self.report_prefix())
     }

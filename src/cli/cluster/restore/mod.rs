@@ -45,9 +45,9 @@ pub struct Args {
     /// The point in time, for example 2026-12-01T09:30:00Z. By default the latest, or for one deleted topic its last.
     #[arg(long, value_name = "TIME", requires = "topic")]
     until: Option<Timestamp>,
-    /// End at the last checkpoint before that time, where the committed offsets match the records.
-    #[arg(long, requires = "topic")]
-    end_at_checkpoint: bool,
+    /// End all records at the last checkpoint before that time, or with `=false` none. By default, transactions end there.
+    #[arg(long, value_name = "BOOL", requires = "topic", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    end_at_checkpoint: Option<bool>,
     /// Text before the name of each restored topic and group.
     #[arg(long, requires = "topic")]
     prefix: Option<String>,
@@ -165,7 +165,7 @@ fn dry_run_spec(args: &Args, cluster: String, backup: &KafkaBackup) -> KafkaRest
         exclude_topics: wildcards(&args.exclude),
         groups: vec![pattern("*")],
         until,
-        end_at_checkpoint: args.end_at_checkpoint.then_some(true),
+        end_at_checkpoint: args.end_at_checkpoint,
         accept_loss: wildcards(&args.accept_loss),
         prefix: args.prefix.clone(),
         dry_run: true,

@@ -9,7 +9,7 @@ use jiff::{SignedDuration, Timestamp};
 use productionkafka_api::{BackupPods, DurationText, KafkaBackupSpec, KafkaRestoreSpec, ObjectStorage};
 
 /// Each round lists the checkpoints.
-const MOST_CHECKPOINTS: i64 = 100_000;
+pub const MOST_CHECKPOINTS: i64 = 100_000;
 
 fn duration(text: &DurationText) -> SignedDuration {
     quantities::duration(text)
@@ -26,7 +26,10 @@ pub fn interval(spec: &KafkaBackupSpec, findings: &mut Findings) -> SignedDurati
 }
 
 pub fn retention(spec: &KafkaBackupSpec, interval: SignedDuration, findings: &mut Findings) -> SignedDuration {
-    let retention = duration(&spec.retention);
+    let retention = spec
+        .retention
+        .as_ref()
+        .map_or(KafkaBackupSpec::DEFAULT_RETENTION, duration);
     // `6m` for six months would delete the backup.
     if retention < interval.max(SignedDuration::from_hours(1)) {
         findings.add("spec.retention", "must be at least 1h, and at least spec.interval");

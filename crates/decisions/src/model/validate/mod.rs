@@ -5,6 +5,7 @@
 mod annotations;
 mod availability;
 pub mod backup;
+pub mod backup_fallback;
 mod capacity;
 pub mod changes;
 pub mod facts;

@@ -68,6 +68,7 @@ fn backup_objects(mut spec: Value) -> Vec<DesiredObject> {
     let resource: KafkaBackup = parsed(json!({"metadata": {"name": "all"}, "spec": spec}));
 
     backup::objects(&backup::BackupInput {
+        spec: None,
         group: &backup::group(&resource, "backup", "orders"),
         cluster: &valid_cluster(),
         storage: &resource.spec.storage,

@@ -2,6 +2,7 @@
 
 use super::selection::Selection;
 use super::timeline::Timeline;
+use super::transactions::CutSearch;
 use crate::backup::checkpoint::{Checkpoint, FormerTopic, Topic};
 use crate::backup::deletion::Deletion;
 use crate::backup::error::BackupError;
@@ -11,7 +12,7 @@ use productionkafka_kafka_client::TopicPartition;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub struct Plan {
-    /// The time of the last checkpoint at or before the restore point.
+    /// The time of the checkpoint with the groups' offsets. It is at or before the restore point.
     pub checkpoint: Timestamp,
     /// The time of the last checkpoint that exists.
     pub last_checkpoint: Timestamp,
@@ -27,6 +28,8 @@ pub struct Plan {
     pub excluded: BTreeMap<String, String>,
     /// Share groups have no offsets that could be saved.
     pub share_groups: Vec<String>,
+    /// Transactions end at the cut of `checkpoint`.
+    pub has_whole_transactions: bool,
 }
 
 pub(crate) struct Planner<'a> {
@@ -43,6 +46,8 @@ pub(crate) struct Planner<'a> {
     ended: BTreeSet<String>,
     pub deletions: Vec<Deletion>,
     pub excluded: &'a [TopicWildcard],
+    /// `None` if transactions end like other records.
+    pub cut_search: Option<CutSearch>,
 }
 
 impl<'a> Planner<'a> {
@@ -51,6 +56,7 @@ impl<'a> Planner<'a> {
 
         let mut partitions = BTreeMap::new();
         for (id, partition) in base.partitions() {
+            let has_open_transaction = base.cut(&id).is_some_and(|cut| !cut.open.is_empty());
             let selection = Selection {
                 directory: partition.directory(&id),
                 generation: partition.generation,
@@ -59,6 +65,8 @@ impl<'a> Planner<'a> {
                 saved_end: partition.next,
                 stale_since: base.stale_since(partition),
                 moment: timeline.moment,
+                has_transactions: partition.has_transactions || has_open_transaction,
+                cut: None,
             };
             partitions.insert(id, selection);
         }
@@ -73,6 +81,7 @@ impl<'a> Planner<'a> {
             empty_successors: BTreeMap::new(),
             excluded: BTreeMap::new(),
             share_groups: base.share_groups,
+            has_whole_transactions: false,
         };
         let is_final = timeline.is_at_checkpoint() && plan.partitions.values().all(Selection::is_complete);
         Self {
@@ -85,7 +94,13 @@ impl<'a> Planner<'a> {
             ended: BTreeSet::new(),
             deletions: Vec::new(),
             excluded: &[],
+            cut_search: None,
         }
+    }
+
+    /// The plan so far.
+    pub const fn plan(&self) -> &Plan {
+        &self.plan
     }
 
     /// The checkpoint that has to be added next. `None` if the plan can be finished.
@@ -114,6 +129,7 @@ impl<'a> Planner<'a> {
             };
 
             selection.saved_end = partition.next;
+            selection.has_transactions |= partition.has_transactions;
             if selection.stale_since.is_some() {
                 selection.extend_to(&later, partition);
             }
@@ -167,9 +183,18 @@ impl<'a> Planner<'a> {
 
         former.retain(|topic| is_named(self.patterns, &topic.name) && topic.until >= self.timeline.oldest);
         self.check_patterns(&former)?;
+        let is_single_topic = self.plan.topics.len() == 1;
         self.exclude();
         self.limit_to_saved_offsets();
-        self.add_deleted_topics();
+        let reaches_deletion = self.add_deleted_topics();
+
+        // The other topics of a deleted one still have their parts of its last transactions, and nobody repeats those.
+        // So leaving them out would split them.
+        if let Some(search) = self.cut_search.take()
+            && !(is_single_topic && reaches_deletion)
+        {
+            search.apply(&mut self.plan);
+        }
 
         for old in &former {
             let is_restored = self.plan.topics.get(&old.name).is_some_and(|topic| topic.id == old.id);
@@ -215,10 +240,11 @@ impl<'a> Planner<'a> {
     }
 
     /// Adds the records that were saved between the checkpoint and a topic's deletion, and reports the rest as a gap.
-    fn add_deleted_topics(&mut self) {
+    /// Returns whether a topic is restored up to its deletion.
+    fn add_deleted_topics(&mut self) -> bool {
         let timeline = self.timeline;
         if timeline.is_at_checkpoint() && !timeline.takes_deleted_topics_whole {
-            return;
+            return false;
         }
 
         // A broker that has just started may report an existing topic as unknown. So a deletion counts only if no later
@@ -232,6 +258,7 @@ impl<'a> Planner<'a> {
             by_partition.insert((deletion.topic_id.as_str(), deletion.partition), deletion);
         }
 
+        let mut reaches_deletion = false;
         for (name, topic) in &self.plan.topics {
             let has_ended = self.ended.contains(name);
             if !has_ended && !timeline.later.is_empty() {
@@ -266,8 +293,10 @@ impl<'a> Planner<'a> {
                 let gap =
                     format!("topic {name} was last saved at {last_saved}, so what was written after that is missing");
                 self.plan.gaps.push(gap);
+                reaches_deletion = true;
             }
         }
+        reaches_deletion
     }
 
     /// Fails if a pattern matches no topic.

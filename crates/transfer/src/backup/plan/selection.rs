@@ -1,7 +1,7 @@
 //! The records of one partition that a restore writes.
 
 use crate::backup::bucket::Bucket;
-use crate::backup::checkpoint::{Checkpoint, Partition};
+use crate::backup::checkpoint::{Checkpoint, Partition, PartitionCut};
 use crate::backup::error::BackupError;
 use crate::backup::segment::{Content, Coverage, Piece, Segment, coverage};
 use jiff::Timestamp;
@@ -20,6 +20,9 @@ pub struct Selection {
     /// Set if the log end offset is outdated, to the time when it was read. A later checkpoint must then give the end.
     pub(super) stale_since: Option<Timestamp>,
     pub(super) moment: Timestamp,
+    pub(super) has_transactions: bool,
+    /// The batches of transactions that aren't in it are left out.
+    pub(in crate::backup) cut: Option<PartitionCut>,
 }
 
 impl Selection {
@@ -33,6 +36,8 @@ impl Selection {
             saved_end: partition.first,
             stale_since: None,
             moment,
+            has_transactions: partition.has_transactions,
+            cut: None,
         }
     }
 
@@ -67,7 +72,24 @@ impl Selection {
 
     /// Whether all records of the piece's segment are restored, whatever their timestamps.
     pub fn takes_whole(&self, piece: &Piece) -> bool {
-        piece.offsets == (piece.segment.first..piece.segment.next) && piece.offsets.end <= self.certain_end
+        let is_whole_segment = piece.offsets == (piece.segment.first..piece.segment.next);
+        is_whole_segment && piece.offsets.end <= self.certain_end && self.cut_within(piece).is_none()
+    }
+
+    fn cut_within(&self, piece: &Piece) -> Option<&PartitionCut> {
+        self.cut.as_ref().filter(|cut| cut.whole_until() < piece.offsets.end)
+    }
+
+    /// The content of a piece without the transactions that are left out.
+    pub fn without_later_transactions(&self, piece: &Piece, content: Content) -> Result<Content, BackupError> {
+        let Some(cut) = self.cut_within(piece) else {
+            return Ok(content);
+        };
+
+        content.retain(|batch| {
+            let producer = batch.transactional_producer();
+            producer.is_none_or(|producer| cut.includes(producer, batch.first))
+        })
     }
 
     /// The first uncertain offset whose timestamp is after the restore point. The restored partition ends before it.

@@ -62,6 +62,10 @@ impl Timeline {
         self.moment == self.base
     }
 
+    pub(super) fn backwards_from_base(&self) -> impl Iterator<Item = Timestamp> {
+        self.times.iter().rev().copied().skip_while(|time| *time > self.base)
+    }
+
     pub(super) fn restore_hint(&self, topic: &FormerTopic) -> String {
         let until = last_moment(topic, &self.times);
         format!(

@@ -142,7 +142,7 @@ impl Writer<'_> {
                         lost.push(error);
                         continue;
                     }
-                    content => content?,
+                    content => self.selection.without_later_transactions(&piece, content?)?,
                 };
 
                 let stop = self.selection.stop(&piece, &content)?;

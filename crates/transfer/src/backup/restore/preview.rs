@@ -204,21 +204,21 @@ impl Previewer<'_> {
         }
 
         let has_groups = plan.topics.values().any(|topic| !topic.groups.is_empty());
-        let is_after_checkpoint = self.request.until > Some(plan.checkpoint) && !self.request.end_at_checkpoint;
-        if has_groups && is_after_checkpoint {
+        let ends_at_checkpoint = self.request.end_at_checkpoint;
+        let is_after_checkpoint = self.request.until > Some(plan.checkpoint) && ends_at_checkpoint != Some(true);
+        if has_groups && is_after_checkpoint && !plan.has_whole_transactions {
             notes.push(format!(
-                "groups continue at {}, so applications repeat the work after that, also with exactly-once; \
-                 spec.endAtCheckpoint avoids that",
+                "groups continue at {}, so applications repeat the work after that; endAtCheckpoint: true avoids that",
                 plan.checkpoint
             ));
         }
 
+        if ends_at_checkpoint == Some(false) && plan.has_transactions() {
+            notes.push("the last transactions may be split, because spec.endAtCheckpoint is false".to_owned());
+        }
+
         if plan.topics.keys().any(|name| name.ends_with("-changelog")) {
-            notes.push(
-                "delete the local state of Kafka Streams applications before they start; they may repeat the \
-                 transactions from the time of the checkpoint"
-                    .to_owned(),
-            );
+            notes.push("delete the local state of Kafka Streams applications before they start".to_owned());
         }
 
         if !plan.share_groups.is_empty() {

@@ -6,14 +6,13 @@ use super::topics;
 use super::verification::Verified;
 use crate::backup::bucket::Bucket;
 use crate::backup::clients::Clients;
-use crate::backup::error::BackupError;
+use crate::backup::error::{BackupError, StartError};
 use crate::backup::plan::{Plan, Query};
 use crate::backup::report::{Pin, RestoreReport, listed};
 use crate::backup::settings::{Request, Settings};
 use crate::backup::store::Credentials;
 use jiff::Timestamp;
 use productionkafka_api::RestorePhase;
-use productionkafka_kafka_client::client::bootstrap::ConnectionError;
 use serde_json::json;
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -35,11 +34,12 @@ struct Restore<'a> {
 
 /// Returns once the restore or its dry run has succeeded. `tls` and `secret` are directories with the credentials for
 /// Kafka and for the bucket.
-pub async fn run(settings: &Settings, request: &Request, tls: &Path, secret: &Path) -> Result<(), ConnectionError> {
+pub async fn run(settings: &Settings, request: &Request, tls: &Path, secret: &Path) -> Result<(), StartError> {
     let clients = &Clients::new(settings, 0, tls).await?;
 
     // A restore that has begun must continue with the same checkpoints and producer. Any other starts afresh.
-    let mut report: RestoreReport = clients.last_report().await;
+    // Without the report, it could write its topics a second time, so it doesn't start.
+    let mut report: RestoreReport = clients.last_report().await?;
     if report.begun.is_none() {
         report = RestoreReport {
             pin: report.pin,
@@ -122,7 +122,7 @@ impl Restore<'_> {
             settings.storage.url,
             settings.topics,
             request.until,
-            request.end_at_checkpoint
+            request.end_at_checkpoint == Some(true)
         ])
         .to_string();
 

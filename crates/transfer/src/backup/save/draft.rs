@@ -20,6 +20,7 @@ pub struct Draft {
     content: PutPayloadMut,
     checksum: u32,
     records: i64,
+    has_transactions: bool,
     pub next: LogPosition,
 }
 
@@ -68,6 +69,7 @@ impl SpooledDraft {
         let mut draft = Draft {
             checksum: self.draft.checksum,
             records: self.draft.records,
+            has_transactions: self.draft.has_transactions,
             ..Draft::new(self.draft.next)
         };
         if let Some(file) = &self.file {
@@ -83,6 +85,7 @@ impl Draft {
             content: PutPayloadMut::new().with_block_size(FETCH_BYTES / 4),
             checksum: 0,
             records: 0,
+            has_transactions: false,
             next: start,
         }
     }
@@ -98,6 +101,7 @@ impl Draft {
             // Aborted batches and transaction markers aren't saved, but the segment covers their offsets.
             if batch.is_visible {
                 self.records += batch.count_from(self.next.offset, LARGEST_BATCH)?;
+                self.has_transactions |= batch.transactional_producer().is_some();
                 self.checksum = crc32c::crc32c_append(self.checksum, &batch.bytes);
                 self.content.extend_from_slice(&batch.bytes);
             }
@@ -127,6 +131,7 @@ impl Draft {
         partition.next = segment.next;
         partition.epoch = self.next.epoch;
         partition.bytes += segment.bytes;
+        partition.has_transactions |= self.has_transactions;
         Ok(())
     }
 }

@@ -32,7 +32,12 @@ pub fn expired_checkpoints(times: &[Timestamp], cutoff: Timestamp) -> usize {
 pub fn first_needed_offset(id: &TopicPartition, partition: &Partition, oldest: &Checkpoint) -> i64 {
     let keep_from = match oldest.find_partition(id, partition.generation) {
         // The oldest checkpoint must stay restorable, so keep all that Kafka had at its time.
-        Some(at_oldest) => at_oldest.start.min(partition.start).min(partition.next),
+        Some(at_oldest) => {
+            let start = oldest
+                .cut(id)
+                .map_or(at_oldest.start, |cut| cut.start.min(at_oldest.start));
+            start.min(partition.start).min(partition.next)
+        }
         // The directory was begun later, so the checkpoint that needs its first offset still exists.
         None => 0,
     };

@@ -156,6 +156,7 @@ impl Follower {
                 partition.next = saved.next;
                 partition.epoch = saved.epoch;
                 partition.bytes = saved.bytes;
+                partition.has_transactions |= saved.has_transactions;
             }
         }
     }

@@ -14,6 +14,7 @@ mod observe;
 mod ownership;
 mod partitions;
 mod progress;
+mod retention;
 mod round;
 mod spool;
 

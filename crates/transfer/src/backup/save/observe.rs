@@ -1,10 +1,11 @@
 //! Reads topics, settings and offsets from Kafka. What can't be read keeps its value from the last checkpoint, and is
 //! reported as a problem.
 
-use crate::backup::checkpoint::{Checkpoint, GroupPosition, Topic};
+use crate::backup::checkpoint::{Checkpoint, GroupPosition, Topic, Transactions};
 use crate::backup::clients::Clients;
 use crate::backup::report::LISTED;
 use crate::backup::settings::Settings;
+use crate::backup::transactions::Beginning;
 use crate::mirror::name_to_check;
 use crate::mirror::settings::BELONGS_TO_CLUSTER;
 use jiff::Timestamp;
@@ -92,8 +93,8 @@ fn initial_state(settings: &Settings, metadata: &ClusterMetadata, last: &Checkpo
     state
 }
 
-/// Reads topic settings and committed offsets. Call it before `ranges`, so that no committed offset is beyond the
-/// checkpoint's log end offset.
+/// Reads topic settings, committed offsets, and the transactions that match those. Call it before `ranges`, so that
+/// none of them is beyond the checkpoint's log end offset.
 pub async fn settings_and_groups(
     clients: &Clients,
     settings: &Settings,
@@ -102,8 +103,20 @@ pub async fn settings_and_groups(
 ) {
     topic_settings(clients, state).await;
 
+    let beginning = Beginning::read(clients).await;
     let groups = group_names(clients, settings, metadata, state).await;
     committed_offsets(clients, &groups, state).await;
+
+    let cuts = match beginning {
+        Ok(beginning) => beginning.find_cuts(clients, settings, metadata, state).await,
+        Err(error) => Err(error),
+    };
+    state.transactions = Some(match cuts {
+        Ok(cuts) => Transactions::Cut(cuts),
+        Err(error) => Transactions::Unknown(format!(
+            "the backup couldn't tell which transactions were committed: {error}"
+        )),
+    });
 }
 
 async fn topic_settings(clients: &Clients, state: &mut Checkpoint) {

@@ -92,3 +92,21 @@ async fn last_writer(bucket: &Bucket) -> Result<Option<(Timestamp, Writer)>, Bac
     let writer = serde_json::from_slice(&content).map_err(|_| BackupError::Damaged(bucket.url_of(&path(time))))?;
     Ok(Some((time, writer)))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::backup::Credentials;
+    use serde_json::{Value, json};
+
+    #[tokio::test]
+    async fn the_writer_of_a_released_bucket_keeps_every_key() {
+        let url = concat!(env!("CARGO_MANIFEST_DIR"), "/../../src/tests/released/backups/0.5.0");
+        let storage = serde_json::from_value(json!({"url": url})).unwrap();
+        let bucket = Bucket::open(&storage, &Credentials::default()).unwrap();
+
+        let (time, writer) = last_writer(&bucket).await.unwrap().unwrap();
+        let stored: Value = serde_json::from_slice(&bucket.get(&path(time)).await.unwrap()).unwrap();
+        assert_eq!(json!(writer), stored);
+    }
+}

@@ -4,19 +4,19 @@ use super::follower::Follower;
 use super::history::{self, FormerTopicChecks};
 use super::partitions::{self, PendingLogEnds};
 use super::progress::{self, Progress};
-use super::{compaction, expiry, maintenance, observe, ownership};
+use super::{compaction, expiry, maintenance, observe, ownership, retention};
 use crate::backup::bucket::{Bucket, checkpoint_path};
-use crate::backup::checkpoint::{Checkpoint, Loss};
+use crate::backup::checkpoint::{Checkpoint, Loss, Transactions};
 use crate::backup::clients::Clients;
-use crate::backup::error::BackupError;
+use crate::backup::error::{BackupError, StartError};
 use crate::backup::plan::last_moment;
 use crate::backup::report::{BackupReport, LISTED, LISTED_TOPICS, listed};
 use crate::backup::settings::{Schedule, Settings};
 use crate::backup::store::Credentials;
+use crate::backup::transactions::TRANSACTION_LOG;
 use jiff::{RoundMode, SignedDuration, Timestamp, TimestampRound, Unit};
-use productionkafka_api::SavedTopic;
-use productionkafka_kafka_client::TopicPartition;
-use productionkafka_kafka_client::client::bootstrap::ConnectionError;
+use productionkafka_api::{KafkaBackupSpec, SavedTopic};
+use productionkafka_kafka_client::{ClusterMetadata, TopicPartition};
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::Duration;
@@ -26,6 +26,8 @@ use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 /// The first pod reads the progress of the others at least this often while it waits for them.
 const MAX_POLL_INTERVAL: Duration = Duration::from_secs(5);
+/// The time that a round leaves to the first pod to find the cut of the transactions.
+const MAX_CUT_WAIT: Duration = Duration::from_secs(5);
 const MAX_SWEEP_INTERVAL: Duration = Duration::from_hours(6);
 const REPORT_TIMEOUT: Duration = Duration::from_secs(20);
 const REPORT_RETRY_INTERVAL: Duration = Duration::from_mins(1);
@@ -33,6 +35,10 @@ const REPORT_RETRY_INTERVAL: Duration = Duration::from_mins(1);
 struct Pod<'a> {
     settings: &'a Settings,
     schedule: Schedule,
+    /// The retention that is in force in this round.
+    retention: SignedDuration,
+    /// The last round hasn't found the cut of the transactions.
+    lacks_cut: bool,
     number: i32,
     clients: Clients,
     pending: PendingLogEnds,
@@ -54,11 +60,20 @@ pub async fn run(
     number: i32,
     tls: &Path,
     secret: &Path,
-) -> Result<(), ConnectionError> {
+) -> Result<(), StartError> {
     let clients = Clients::new(settings, number, tls).await?;
 
+    // New records matter more than the last report, so the backup goes on without it. It may have named losses.
+    let mut report: BackupReport = clients.last_report().await.unwrap_or_else(|error| BackupReport {
+        url: settings.storage.url.clone(),
+        bucket_losses: vec![Loss {
+            at: Timestamp::now(),
+            text: format!("earlier losses are unknown: {error}; check the bucket with `backup verify`"),
+        }],
+        ..BackupReport::default()
+    });
+
     // Discard the last report if `spec.storage.url` has changed.
-    let mut report: BackupReport = clients.last_report().await;
     if report.url != settings.storage.url {
         report = BackupReport {
             url: settings.storage.url.clone(),
@@ -71,6 +86,8 @@ pub async fn run(
     let mut pod = Pod {
         settings,
         schedule,
+        retention: KafkaBackupSpec::DEFAULT_RETENTION,
+        lacks_cut: false,
         number,
         clients,
         pending: PendingLogEnds::default(),
@@ -97,7 +114,7 @@ pub async fn run(
             tracing::warn!("{problem}");
         }
 
-        if problems.is_empty() {
+        if problems.is_empty() && !pod.lacks_cut {
             retry_interval = RETRY_INTERVAL;
         } else {
             next_round = next_round.min(Instant::now() + retry_interval);
@@ -218,16 +235,20 @@ impl Pod<'_> {
         ownership::claim(bucket, self.settings, &metadata.cluster_id).await?;
 
         let mut times = history::checkpoint_times(bucket, std::mem::take(&mut self.checkpoints)).await?;
-        self.note_lost_checkpoints(&times);
         let last = maintenance::first_intact(bucket, times.iter().rev(), problems).await?;
+        self.retention = retention::in_force(self.schedule.retention, &last, self.report.retention, &times);
+        self.note_lost_checkpoints(&times);
 
         let mut state = observe::topics(&self.clients, self.settings, &mut metadata, &last, problems).await?;
         self.follower.save_deleted(bucket, &metadata).await?;
         if self.is_first() {
             observe::settings_and_groups(&self.clients, self.settings, &metadata, &mut state).await;
             problems.extend(state.problems.clone());
+            problems.extend(self.note_missing_cut(&state));
         }
+        self.wait_for_cut(&metadata, begun).await;
         state.begun = begun;
+        state.retention = Some(self.retention);
         progress::merge(bucket, &mut state, last.begun, self.schedule.pods).await?;
         self.follower.add_progress(&mut state);
 
@@ -235,8 +256,7 @@ impl Pod<'_> {
         let logs = observe::ranges(&self.clients, &metadata, &own_partitions, &mut state, problems).await?;
         let observed = Timestamp::now();
 
-        let retention = self.schedule.retention;
-        compaction::begin_replacements(&self.clients, &metadata, &own_partitions, &mut state, retention).await;
+        compaction::begin_replacements(&self.clients, &metadata, &own_partitions, &mut state, self.retention).await;
 
         // Record new directories before they get objects. `state.time` isn't set yet, so this progress doesn't count as
         // a finished round.
@@ -278,11 +298,32 @@ impl Pod<'_> {
         saved.and(maintained)
     }
 
+    /// A new leader or topic can spoil one cut, and the next round follows soon. Only a second failure is a problem.
+    fn note_missing_cut(&mut self, state: &Checkpoint) -> Option<String> {
+        let Some(Transactions::Unknown(why)) = &state.transactions else {
+            self.lacks_cut = false;
+            return None;
+        };
+
+        tracing::info!("{why}");
+        let has_failed_before = std::mem::replace(&mut self.lacks_cut, true);
+        has_failed_before.then(|| format!("{why}; records are saved, but a restore ends transactions earlier"))
+    }
+
+    /// A restore can only use a cut once all records before it are saved. So all pods read their log end offsets
+    /// at the same time, when the first one has usually found the cut.
+    async fn wait_for_cut(&self, metadata: &ClusterMetadata, begun: Timestamp) {
+        if self.schedule.pods > 1 && metadata.topics.contains_key(TRANSACTION_LOG) {
+            let wait = MAX_CUT_WAIT.min(self.schedule.interval.unsigned_abs() / 4);
+            sleep(wait.saturating_sub(Timestamp::now().duration_since(begun).unsigned_abs())).await;
+        }
+    }
+
     fn note_lost_checkpoints(&mut self, times: &[Timestamp]) {
         let now = Timestamp::now();
 
         // The previous process may have deleted checkpoints by its own retention, and ended before it reported that.
-        let retention = self.schedule.retention;
+        let retention = self.retention;
         let cutoff = expiry::cutoff(now, retention.min(self.report.retention.unwrap_or(retention)));
         let Some(text) = history::lost_checkpoints(&self.report, times, cutoff) else {
             return;
@@ -360,13 +401,13 @@ impl Pod<'_> {
         mut times: Vec<Timestamp>,
         problems: &mut Vec<String>,
     ) -> Result<(), BackupError> {
-        let cutoff = expiry::cutoff(Timestamp::now(), self.schedule.retention);
+        let cutoff = expiry::cutoff(Timestamp::now(), self.retention);
         if self.is_first() {
             if let Err(error) = maintenance::expire(bucket, &mut times, cutoff).await {
                 problems.push(error.to_string());
             }
             self.report.restorable_from = times.first().copied();
-            self.report.retention = Some(self.schedule.retention);
+            self.report.retention = Some(self.retention);
         }
         let oldest = maintenance::first_intact(bucket, times.iter(), problems).await?;
 
@@ -411,7 +452,7 @@ impl Pod<'_> {
     }
 
     fn is_sweep_due(&self) -> bool {
-        let sweep_interval = (self.schedule.retention.unsigned_abs() / 4).min(MAX_SWEEP_INTERVAL);
+        let sweep_interval = (self.retention.unsigned_abs() / 4).min(MAX_SWEEP_INTERVAL);
         self.last_sweep.is_none_or(|last| last.elapsed() > sweep_interval)
     }
 

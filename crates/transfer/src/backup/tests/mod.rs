@@ -3,6 +3,7 @@
 mod expiry;
 mod history;
 mod plan;
+mod transactions;
 
 use super::bucket::{Bucket, FORMAT, Owner, checkpoint_path};
 use super::checkpoint::{Checkpoint, Partition, Topic};
