@@ -4,6 +4,8 @@ import backup.BackupScenarios;
 import backup.BucketScenarios;
 import backup.HistoryScenarios;
 import backup.RestoreScenarios;
+import backup.SampleScenarios;
+import backup.TransactionScenarios;
 import harness.Network;
 import harness.Options;
 import harness.Runner;
@@ -65,10 +67,12 @@ public final class Main {
                         SizeScenarios.ALL,
                         MirrorMakerScenarios.ALL,
                         Differential.ALL,
+                        SampleScenarios.ALL,
                         BucketScenarios.ALL,
                         BackupScenarios.ALL,
                         HistoryScenarios.ALL,
                         RestoreScenarios.ALL,
+                        TransactionScenarios.ALL,
                         BackupDifferential.ALL)
                 .flatMap(List::stream)
                 .toList();

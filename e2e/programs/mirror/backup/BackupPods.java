@@ -113,7 +113,7 @@ final class BackupPods {
         return set("prefix", text);
     }
 
-    private String reports() {
+    String reports() {
         return "__productionkafka-" + task + "-" + name + "_";
     }
 
@@ -124,6 +124,9 @@ final class BackupPods {
         if (task.equals("backup")) {
             all.addAll(Acls.allowing(name, TOPIC, pattern, READ, DESCRIBE_CONFIGS));
             all.addAll(Acls.allowing(name, GROUP, pattern, DESCRIBE));
+            all.addAll(Acls.allowing(name, TOPIC, "__consumer_offsets", READ));
+            all.addAll(Acls.allowing(name, TOPIC, "__transaction_state", READ));
+            all.addAll(Acls.allowing(name, TRANSACTIONAL_ID, "*", DESCRIBE));
         } else {
             all.addAll(Acls.allowing(name, TOPIC, prefix + pattern, READ, WRITE, CREATE, ALTER_CONFIGS));
             all.addAll(Acls.allowing(name, GROUP, prefix + pattern, READ));
@@ -135,18 +138,23 @@ final class BackupPods {
     /** Those that run are killed first. */
     BackupPods start() throws Exception {
         kill();
-        if (++generation == 1) {
+        if (generation == 0) {
             cluster.acls.add(acls());
         }
-        var patterns = List.of(Spec.pattern(pattern));
-        spec.set("generation", generation).set("topics", patterns).set("groups", patterns);
-        Path settings = Files.writeString(folder.resolve("settings.json"), spec.render());
+        Path settings = writeSettings();
         for (int pod = 0; pod < pods; pod++) {
             String line = "env TMPDIR=%s %s backup-pod --settings %s --tls %s --secret %s --pod %d"
                     .formatted(folder, binary, settings, folder, secret, pod);
             processes.add(new Child(List.of(line.split(" ")), folder.resolve(pod + ".log")));
         }
         return this;
+    }
+
+    /** Writes the next generation of the settings, as the kubelet does for a pod that keeps running. */
+    Path writeSettings() throws Exception {
+        var patterns = List.of(Spec.pattern(pattern));
+        spec.set("generation", ++generation).set("topics", patterns).set("groups", patterns);
+        return Files.writeString(folder.resolve("settings.json"), spec.render());
     }
 
     void kill() throws InterruptedException {

@@ -31,7 +31,7 @@ public final class BackupScenarios {
             Scenario.shared("backup: expired records are a gap", BackupScenarios::expired),
             Scenario.shared("backup: only objects that no moment needs are deleted", BackupScenarios::retention),
             Scenario.shared("backup: kafka-dump-log reads the objects", BackupScenarios::tools),
-            Scenario.shared("backup: the sample of format 1 is restored", BackupScenarios::sample),
+            Scenario.shared("backup: the sample of version 0.2.0 is restored", BackupScenarios::sample),
             Scenario.alone("backup: both logs of an unclean election are restored", BackupScenarios::election));
 
     private BackupScenarios() {}
@@ -93,7 +93,7 @@ public final class BackupScenarios {
 
         BackupPods exact =
                 restore(scene, bucket).prefix("exact.").set("until", until).set("dryRun", true);
-        scene.notes.add(exact.start().awaitPhase("Planned").expectText("notes", "exactly-once", "endAtCheckpoint"));
+        scene.notes.add(exact.start().awaitPhase("Planned").expectText("notes", "repeat the work", "endAtCheckpoint"));
         exact.set("endAtCheckpoint", true).set("dryRun", false).start().awaitRestored();
         expectEqual("the records at the checkpoint", 10L, scene.west.topics.size("exact." + topic));
     }
@@ -211,7 +211,7 @@ public final class BackupScenarios {
     }
 
     /** The records of the committed sample: 15 that are committed. */
-    private static String writeSample(Scene scene, String topic) throws Exception {
+    static String writeSample(Scene scene, String topic) throws Exception {
         scene.east.topics.create(topic, 2, "retention.ms=-1");
         long time = 1_700_000_000_000L;
         for (String type : List.of("none", "gzip", "snappy", "lz4", "zstd")) {
@@ -236,7 +236,6 @@ public final class BackupScenarios {
         return topic;
     }
 
-    /** Its bucket is the sample for a new format. */
     private static void tools(Scene scene) throws Exception {
         Bucket bucket = Bucket.s3(scene);
         String topic = writeSample(scene, "sample");

@@ -34,6 +34,8 @@ public final class HistoryScenarios {
             shared("backup: a copy of the cluster doesn't continue the original's backup", HistoryScenarios::copy),
             shared("backup: what the bucket loses is reported", HistoryScenarios::lostObjects),
             shared("backup: the report names the time for which a quota has paused it", HistoryScenarios::throttled),
+            shared("backup: only a written retention shortens it, and needs no new pod", HistoryScenarios::retention),
+            shared("backup: a restore that can't read its report doesn't run again", HistoryScenarios::unreadable),
             shared("backup: a bucket of the last release is restored and continued", HistoryScenarios::upgrade));
 
     private static final String ERASED = "erased";
@@ -163,6 +165,39 @@ public final class HistoryScenarios {
 
         backup.start()
                 .await("is throttled", it -> it.json().path("throttledSeconds").asInt() > 0);
+    }
+
+    private static void retention(Scene scene) throws Exception {
+        Bucket bucket = Bucket.s3(scene);
+        scene.topic("orders", 10);
+        BackupPods backup = BackupPods.backup(scene, scene.east, bucket).setShared("clusterUid", "same");
+        backup.start().awaitSaved().set("retention", "2400h").writeSettings();
+        backup.awaitSaved().awaitText("retention", "PT2400H");
+
+        backup.set("retention", null).start().awaitSaved().awaitText("retention", "PT2400H");
+        backup.kill();
+
+        // The KafkaBackup was deleted, and applied again without the line.
+        BackupPods again = BackupPods.backup(scene, scene.east, bucket).setShared("name", backup.name);
+        again.setShared("clusterUid", "same").set("retention", null);
+        again.start().awaitSaved().awaitText("retention", "PT2400H");
+        again.set("retention", "2h").start().awaitText("retention", "PT2H");
+    }
+
+    private static void unreadable(Scene scene) throws Exception {
+        Bucket bucket = Bucket.s3(scene);
+        String topic = scene.topic("orders", 10);
+        saved(scene, bucket).kill();
+        BackupPods restore = restore(scene, bucket).start().awaitRestored();
+        restore.kill();
+
+        scene.west.topics.delete(topic);
+        byte[] report = Records.bytes("{\"phase\": \"OfALaterVersion\"}");
+        scene.west.records.write(1, index -> new ProducerRecord<>(restore.reports() + 0, report));
+        restore.start();
+
+        Wait.until("the pod has ended", () -> expect(!restore.process().isAlive(), "it runs"));
+        expect(!scene.west.topics.exists(topic), "the topic was restored again");
     }
 
     private static void upgrade(Scene scene) throws Exception {

@@ -31,8 +31,9 @@ public final class Acls {
 
     private static AclBinding binding(
             String user, ResourceType type, String name, AclOperation operation, AclPermissionType permission) {
-        var pattern = new ResourcePattern(
-                type, name.replace("*", ""), name.endsWith("*") ? PatternType.PREFIXED : PatternType.LITERAL);
+        var pattern = name.endsWith("*") && name.length() > 1
+                ? new ResourcePattern(type, name.replace("*", ""), PatternType.PREFIXED)
+                : new ResourcePattern(type, name, PatternType.LITERAL);
         return new AclBinding(pattern, new AccessControlEntry("User:" + user, "*", operation, permission));
     }
 

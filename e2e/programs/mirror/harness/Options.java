@@ -25,8 +25,12 @@ public final class Options {
 
     public Path gcs;
     public Path nodeModules;
-    /** Has a backup of each format. */
+    /** Has the backups that releases have written. */
     public Path samples;
+    /** An interpreter that has confluent-kafka, and the folder with `bookings.py`. */
+    public Path python;
+
+    public Path pythonPrograms;
 
     public boolean full;
     public long seed = System.currentTimeMillis() % 1_000_000;
@@ -51,6 +55,8 @@ public final class Options {
                 case "--gcs" -> gcs = Path.of(words.next());
                 case "--node-modules" -> nodeModules = Path.of(words.next());
                 case "--samples" -> samples = Path.of(words.next());
+                case "--python" -> python = Path.of(words.next());
+                case "--python-programs" -> pythonPrograms = Path.of(words.next());
                 case "--full" -> full = true;
                 case "--seed" -> seed = Long.parseLong(words.next());
                 case "--parallel" -> parallel = Integer.parseInt(words.next());

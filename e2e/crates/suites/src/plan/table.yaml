@@ -33,12 +33,13 @@ suites:
       e2e/crates/local-cluster/src/build/test_programs/applications.rs, docs/clients.md, docs/groups-and-records.md]
 
   backup:
-    minutes: 4
+    minutes: 7
     code: [copies/backup.rs]
     harness: [setups/mirror_program.rs]
     sources: [src/agent/backup.rs, crates/transfer/src/backup, src/cli/backup.rs, crates/kafka-client/src,
       crates/transfer/src/mirror, src/tests/released/backups, e2e/programs/go/gcs, e2e/programs/go/versitygw,
       e2e/programs/mirror/Main.java, e2e/programs/mirror/backup, e2e/programs/mirror/harness, e2e/programs/mirror/pom.xml,
+      e2e/programs/neighbours/python/bookings.py,
       e2e/crates/local-cluster/src/build/test_programs/mirror.rs]
 
   balance:

@@ -6,7 +6,7 @@ use e2e_harness::suite::Suite;
 use e2e_harness::{Context, Measurement, Report};
 use local_cluster::build::operator::Purpose;
 use local_cluster::build::released;
-use local_cluster::build::test_programs::servers;
+use local_cluster::build::test_programs::{neighbours, servers};
 use local_cluster::build::toolchains::go;
 use local_cluster::{paths, versions};
 use std::path::Path;
@@ -30,8 +30,8 @@ fn program(context: &Context, command: &str) -> Result<Command> {
 }
 
 /// `folder` gets the binary.
-fn add_third_release(program: &mut Command, folder: &Path, purpose: Purpose) -> Result<()> {
-    if let Some(release) = released::operator(versions::THIRD_RELEASE, purpose)? {
+fn add_last_release(program: &mut Command, folder: &Path, purpose: Purpose) -> Result<()> {
+    if let Some(release) = released::operator(versions::LAST_RELEASE, purpose)? {
         program.arg("--released").arg(release.unpack_binary(folder)?);
     }
     Ok(())
@@ -46,7 +46,11 @@ fn run(context: &Context) -> Result<Report> {
 
     let folder = tempfile::tempdir()?;
     let mut program = program(context, "test")?;
-    add_third_release(&mut program, folder.path(), Purpose::Suites)?;
+    add_last_release(&mut program, folder.path(), Purpose::Suites)?;
+    program.arg("--python").arg(neighbours::python()?);
+    program
+        .arg("--python-programs")
+        .arg(neighbours::source().join("python"));
     program
         .arg("--samples")
         .arg(paths::repository().join("src/tests/released/backups"));
@@ -70,7 +74,7 @@ fn bench(context: &Context) -> Result<Vec<Measurement>> {
 
         // The optimised build of the last release takes minutes, and only one case compares with it.
         if Report::of(context).selects("small_objects") {
-            add_third_release(&mut program, folder.path(), Purpose::Measurement)?;
+            add_last_release(&mut program, folder.path(), Purpose::Measurement)?;
         }
 
         let has_passed = mirror_program::read_lines(&mut program, |line| println!("{line}"))?;
