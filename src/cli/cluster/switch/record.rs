@@ -180,3 +180,28 @@ async fn find_mirror(old: &OldCluster) -> Result<KafkaMirror, CommandError> {
         ))),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::{Value, json};
+
+    #[test]
+    fn the_record_of_version_0_5_0_opens_whole_at_every_stage() {
+        let steps = ["pause", "prepare", "close", "take-over", "redirect", "stop", "clean-up"];
+        let stages = steps.map(|step| json!({"next": step}));
+
+        for stage in stages.into_iter().chain([json!("finished"), json!("rollingBack")]) {
+            let stored: Value = json!({
+                "stage": stage,
+                "mirror": "orders",
+                "cluster": "orders-pk",
+                "wasPaused": true,
+                "limits": {"brokers": {"0": null, "1": "2097152"}, "topics": {"audit": null, "payouts": "2000000"}},
+            });
+
+            let record: Record = serde_json::from_str(&stored.to_string()).unwrap();
+            assert_eq!(json!(record), stored);
+        }
+    }
+}

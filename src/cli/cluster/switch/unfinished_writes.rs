@@ -60,11 +60,27 @@ async fn unfinished_before(Brokers { kafka, .. }: &Brokers, ends: &mut Ends) -> 
     Ok(None)
 }
 
+/// The offsets don't show whether a transaction hangs. To abort one that its producer commits later would lose its
+/// records in this partition, so only a tool that asks the coordinator is advised.
 fn describe(id: &TopicPartition, stable_offset: i64) -> String {
     format!(
         "partition {id} of the old cluster has an open transaction at offset {stable_offset}, or records that aren't \
-         replicated; if its producer is gone, run `kafka-transactions.sh abort --topic {} --partition {} --start-offset \
-         {stable_offset}` on the old cluster",
+         replicated; wait, because its producer or its timeout ends a transaction, by default within 15 minutes; after \
+         that, run `kafka-transactions.sh --bootstrap-server HOST:PORT find-hanging --topic {} --partition {}` with \
+         the old cluster's address",
         id.topic, id.partition
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_advice_for_an_open_transaction_only_reads() {
+        let advice = describe(&TopicPartition::new("payouts", 3), 70);
+
+        assert!(advice.contains("--bootstrap-server HOST:PORT find-hanging --topic payouts --partition 3"));
+        assert!(!advice.contains("abort"), "{advice}");
+    }
 }

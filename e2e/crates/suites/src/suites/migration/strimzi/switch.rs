@@ -52,7 +52,7 @@ pub fn reopens_after_hanging_transaction(plugin: &Plugin<'_>) -> Result<()> {
 
     let expected = [
         "warning  transactions",
-        "kafka-transactions.sh abort --topic payouts --partition 0",
+        "find-hanging --topic payouts --partition 0",
         "the old cluster accepts writes again",
     ];
     let printed = plugin.expect(&format!("{SWITCH} --yes --ignore transactions"), 1, &expected);
@@ -60,7 +60,9 @@ pub fn reopens_after_hanging_transaction(plugin: &Plugin<'_>) -> Result<()> {
 
     plugin.sh(&job)?;
     plugin.expect(&format!("{SWITCH} --roll-back --yes"), 0, &["rolled back"])?;
-    println!("{}", printed?);
+    let printed = printed?;
+    println!("{printed}");
+    ensure!(!printed.contains("abort"), "the advice would end a live transaction");
     writes.map(drop)
 }
 
