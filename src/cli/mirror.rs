@@ -13,9 +13,9 @@ use crate::k8s::client::ClientError;
 use kube::ResourceExt;
 use kube::api::{Api, ListParams, Patch};
 use productionkafka_api::{
-    AclOperation, AclPermission, AclResource, AclResourceType, AclRule, ConditionStatus, ConditionType, ExtraMetadata,
-    KafkaMirror, KafkaUser, KafkaUserSpec, MirrorRole, MirrorWrites, Pattern, PatternType, ProductionKafka,
-    UserAuthentication, UserAuthenticationType,
+    AclOperation, AclPermission, AclResource, AclResourceType, AclRule, ConditionType, ExtraMetadata, KafkaMirror,
+    KafkaMirrorStatus, KafkaUser, KafkaUserSpec, MirrorPhase, MirrorRole, MirrorWrites, Pattern, PatternType,
+    ProductionKafka, UserAuthentication, UserAuthenticationType, conditions,
 };
 use productionkafka_transfer::mirror::settings::{PREFIX, REQUEST_FORMAT};
 use serde_json::json;
@@ -192,6 +192,17 @@ async fn read_with_role(api: &Api<KafkaMirror>, name: &str, role: MirrorRole) ->
     Ok(mirror)
 }
 
+fn has_taken_over(status: &KafkaMirrorStatus) -> bool {
+    // After a drill, writes are allowed until the new pod has started. A primary cluster has no condition `CaughtUp`,
+    // and a mistake in another field can keep it from being ready.
+    let mut kinds = status.conditions.iter();
+    let copies = kinds.any(|condition| condition.is(ConditionType::CaughtUp));
+    let leads = status.phase == Some(MirrorPhase::Primary) && !copies;
+
+    let is_ready = conditions::is_true(&status.conditions, ConditionType::Ready);
+    (is_ready || leads) && status.writes == Some(MirrorWrites::Allowed)
+}
+
 /// Prints what the mirror waits for until applications can write here.
 async fn wait_for_promotion(
     api: &Api<KafkaMirror>,
@@ -206,12 +217,7 @@ async fn wait_for_promotion(
         let generation = mirror.metadata.generation;
         let status = mirror.status.unwrap_or_default();
 
-        // After a drill, writes are allowed until the new pod has started.
-        let mut conditions = status.conditions.iter();
-        let is_ready =
-            conditions.any(|condition| condition.is(ConditionType::Ready) && condition.status == ConditionStatus::True);
-        let accepts_writes =
-            is_ready && status.writes == Some(MirrorWrites::Allowed) && status.observed_generation == generation;
+        let accepts_writes = has_taken_over(&status) && status.observed_generation == generation;
 
         let next = status.next_action.clone().unwrap_or_default();
         if next != last_action {
@@ -317,7 +323,8 @@ fn source_cluster_user(mirror: &KafkaMirror) -> KafkaUser {
             &[AclOperation::Read, AclOperation::DescribeConfigs],
         )
     });
-    let groups = mirror.spec.groups.iter().chain([&reports]);
+    let groups = mirror.spec.group_patterns();
+    let groups = groups.iter().chain([&reports]);
     let groups = groups.map(|group| rule(AclResourceType::Group, group, &[AclOperation::Describe]));
     let reports = rule(AclResourceType::Topic, &reports, &[AclOperation::Read]);
 
@@ -390,6 +397,18 @@ status:
         assert_eq!(summary::problems(&mirror), "east reports no problems\n");
         mirror.status.as_mut().unwrap().problems = vec!["pay: 3 records are lost".into()];
         assert_eq!(summary::problems(&mirror), "east reports:\n  pay: 3 records are lost\n");
+    }
+
+    #[test]
+    fn without_groups_the_user_may_describe_all_of_them() {
+        for (groups, may) in [(None, true), (Some(Vec::new()), false)] {
+            let mut mirror = mirror();
+            mirror.spec.groups = groups;
+
+            let acls = source_cluster_user(&mirror).spec.acls;
+            let mut of_groups = acls.iter().filter(|rule| rule.resource.kind == AclResourceType::Group);
+            assert_eq!(of_groups.any(|rule| rule.resource.name.as_deref() == Some("*")), may);
+        }
     }
 
     #[test]

@@ -229,3 +229,92 @@ fn the_pod_copies_by_itself_until_its_workers_are_accepted() {
         }
     });
 }
+
+/// The spec that the pod of a mirror gets.
+fn spec_of_pod(simulation: &Simulation, name: &str) -> Value {
+    let config_map = simulation.get("configmaps", &format!("mirror-{name}")).unwrap();
+    let settings = config_map["data"]["settings.json"].as_str().unwrap();
+    serde_json::from_str::<Value>(settings).unwrap()["spec"].take()
+}
+
+#[test]
+fn mirrors_that_an_earlier_release_let_overlap_stop_copying_twice() {
+    on_one_thread(async {
+        let mut simulation = with_mirror().await;
+        add(&simulation, "north", "other");
+        simulation.work_without_kubernetes(ROUND).await;
+
+        simulation.kill();
+        let topics =
+            json!([{"name": "copy-1", "patternType": "Literal"}, {"name": "other", "patternType": "Prefixed"}]);
+        simulation.edit(MIRRORS, "north", |mirror| {
+            mirror["spec"]["topics"] = topics.clone();
+            mirror["status"]["ownedTopics"] = topics.clone();
+        });
+        simulation.work_without_kubernetes(4 * ROUND).await;
+
+        assert_eq!(
+            simulation.condition(MIRRORS, "north", "Stalled")["reason"],
+            "TopicTaken"
+        );
+        assert_eq!(simulation.condition(MIRRORS, "north", "SwitchReady")["status"], "False");
+        assert_eq!(spec_of_pod(&simulation, "north")["topics"], json!([topics[1]]));
+    });
+}
+
+#[test]
+fn a_mistake_in_another_field_does_not_hold_back_a_failover() {
+    let secret = json!({"source": {"authentication": {"type": "Plain", "secretName": "lost"}}});
+    let taken = json!({"topics": [{"name": "copy", "patternType": "Prefixed"}, {"name": "other"}]});
+    let star = json!({"groups": [{"name": "shop-*"}]});
+
+    for (mistake, reason) in [
+        (secret, "SecretMissing"),
+        (taken, "TopicTaken"),
+        (star, "MisplacedStar"),
+    ] {
+        on_one_thread(async {
+            let mut simulation = with_mirror().await;
+            add(&simulation, "north", "other");
+            simulation.work_without_kubernetes(ROUND).await;
+
+            simulation.edit(MIRRORS, "east", |mirror| {
+                json_patch::merge(&mut mirror["spec"], &mistake);
+                json_patch::merge(
+                    &mut mirror["spec"],
+                    &json!({"role": "Primary", "promotion": {"loss": "Accept"}}),
+                );
+            });
+            simulation.work_without_kubernetes(ROUND).await;
+
+            assert_eq!(simulation.condition(MIRRORS, "east", "Ready")["reason"], reason);
+            let spec = spec_of_pod(&simulation, "east");
+            assert_eq!(spec["role"], "Primary", "{reason}");
+            assert_eq!(spec["topics"], json!([{"name": "copy", "patternType": "Prefixed"}]));
+            assert!(
+                !simulation
+                    .get("statefulsets", "mirror-east")
+                    .unwrap()
+                    .to_string()
+                    .contains("lost")
+            );
+        });
+    }
+}
+
+#[test]
+fn an_unreadable_report_is_not_taken_for_a_missing_one() {
+    on_one_thread(async {
+        let mut simulation = with_mirror().await;
+        let topic = own_name("east");
+        simulation
+            .kafka
+            .state()
+            .last_values
+            .insert(topic, "{\"mark\": 1}".into());
+        simulation.work_without_kubernetes(ROUND).await;
+
+        let ready = simulation.condition(MIRRORS, "east", "Ready");
+        assert!(ready["message"].as_str().unwrap().contains("isn't a report"), "{ready}");
+    });
+}

@@ -31,6 +31,7 @@ pub mod json;
 pub mod metadata;
 mod mirror;
 pub mod node_status;
+mod pattern;
 mod plugin;
 mod quantity;
 mod restore;

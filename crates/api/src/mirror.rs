@@ -1,7 +1,8 @@
 //! `KafkaMirror`: a copy of topics of another Kafka cluster, ready to take over.
 
+use super::backup::everything;
 use super::immutable::OnceApplied;
-use super::{Condition, DurationText, Pattern, PatternType, Resources, WorkerPods};
+use super::{Condition, DurationText, Pattern, Resources, WorkerPods};
 use kube::{CustomResource, KubeSchema};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -57,10 +58,11 @@ pub struct KafkaMirrorSpec {
     /// are copied whole.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub start_at: Option<MirrorStart>,
-    /// Consumer groups whose committed offsets are copied, so that their applications can continue here. `{name: "*"}` means all.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    /// Consumer groups whose committed offsets are copied, so that their applications can continue here. Default: all, except
+    /// those that have committed here themselves. `{name: "*"}` includes those, and `[]` means none.
+    #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 50))]
-    pub groups: Vec<Pattern>,
+    pub groups: Option<Vec<Pattern>>,
     /// What has to be true before this cluster takes over.
     #[serde(default)]
     pub promotion: Promotion,
@@ -110,43 +112,10 @@ impl KafkaMirrorSpec {
             .map(|pattern| pattern.after(self.topic_prefix.as_deref()))
             .collect()
     }
-}
 
-impl Pattern {
-    /// The pattern for the same names with this text before them.
-    #[must_use]
-    pub fn after(&self, prefix: Option<&str>) -> Self {
-        match (prefix, self.prefix()) {
-            (None, _) => self.clone(),
-            (Some(prefix), Some(start)) => Self {
-                name: format!("{prefix}{start}"),
-                pattern_type: PatternType::Prefixed,
-            },
-            (Some(prefix), None) => Self {
-                name: format!("{prefix}{}", self.name),
-                pattern_type: PatternType::Literal,
-            },
-        }
-    }
-
-    /// The beginning of all names that match; `None` if only one name matches.
-    pub fn prefix(&self) -> Option<&str> {
-        match self.pattern_type {
-            PatternType::Prefixed => Some(&self.name),
-            PatternType::Literal => (self.name == "*").then_some(""),
-        }
-    }
-
-    pub fn matches(&self, name: &str) -> bool {
-        match self.prefix() {
-            Some(prefix) => name.starts_with(prefix),
-            None => self.name == name,
-        }
-    }
-
-    /// Whether there can be a name that both match.
-    pub fn overlaps(&self, other: &Self) -> bool {
-        self.matches(other.prefix().unwrap_or(&other.name)) || other.matches(self.prefix().unwrap_or(&self.name))
+    /// `groups`, or all groups if it's omitted.
+    pub fn group_patterns(&self) -> Vec<Pattern> {
+        self.groups.clone().unwrap_or_else(everything)
     }
 }
 
@@ -279,13 +248,20 @@ pub struct Promotion {
     #[serde(default)]
     pub loss: PromotionLoss,
     /// For a source without a mirror of its own: take over as soon as all its topics have `max.message.bytes=0`, and not before.
-    /// By default, ten seconds without a new record are enough.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub source_must_reject_writes: bool,
+    /// Default: true. With false, ten seconds without a new record are enough, and later records stay behind.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub source_must_reject_writes: Option<bool>,
     /// Any text. An accepted loss counts for one takeover: change this text to accept another one.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     #[schemars(length(max = 63))]
     pub request: String,
+}
+
+impl Promotion {
+    /// `sourceMustRejectWrites`, or its default.
+    pub fn needs_closed_source(&self) -> bool {
+        self.source_must_reject_writes.unwrap_or(true)
+    }
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

@@ -208,6 +208,9 @@ pub enum ProtocolFault {
     Unencodable { version: i16 },
     #[error("no entry for {0}")]
     Missing(String),
+    /// The metadata of a committed offset isn't what its owner stores there.
+    #[error("{0}")]
+    Note(String),
     #[error("an identifier that is no Kafka id: {0}")]
     Identifier(String),
     #[error("a page that does not come after the one before: {0}")]

@@ -6,15 +6,15 @@ use crate::cli::manifests::offline;
 use crate::controller::{connect, mirror};
 use productionkafka_api::json::typed;
 use productionkafka_api::{
-    KafkaConnectSpec, KafkaConnectorSpec, KafkaTopic, KafkaUser, ProductionKafka, SingleReplicaPartitions,
-    TeamResource as _,
+    KafkaConnectSpec, KafkaConnectorSpec, KafkaMirror, KafkaMirrorSpec, KafkaTopic, KafkaUser, ProductionKafka,
+    SingleReplicaPartitions, TeamResource as _,
 };
 use productionkafka_decisions::model::connect::SecretReference;
 use productionkafka_decisions::model::settings::{broker_keys, setting_bounds};
 use productionkafka_decisions::model::validate::literal_secrets;
 use productionkafka_decisions::model::validate::{backup, warnings, workers};
 use productionkafka_decisions::model::version::{CATALOGUE, default_image};
-use productionkafka_decisions::model::{Cluster, ValidationFacts};
+use productionkafka_decisions::model::{Cluster, ValidationFacts, stars};
 use productionkafka_decisions::planner::connect::settings::{self, KafkaFacts};
 use productionkafka_decisions::planner::teams;
 use productionkafka_decisions::planner::topics::{self, topic_tiering};
@@ -53,6 +53,9 @@ fn validate_cluster(id: ResourceId, resource: &ProductionKafka, problems: &mut P
     let facts = offline::facts("cluster.local", zones);
     for warning in warnings(&resource.spec, &facts) {
         problems.add_message(id, Severity::Warning, "spec", &warning.message);
+    }
+    for finding in stars::of_cluster(&resource.spec).warnings.0 {
+        problems.add(id, Severity::Warning, finding.path, finding.message);
     }
 
     let cluster = offline::validated(resource, &facts)
@@ -239,6 +242,7 @@ impl<'a> Check<'a> {
             for (id, user) in group.iter() {
                 self.problems
                     .add_rejection(id, "spec", validation::own_rejection(user, &group.members));
+                self.problems.add_findings(id, stars::of_user(&user.spec).errors);
                 if let Some(warning) = bindings::warning(&user.spec) {
                     self.problems.add_message(id, Severity::Warning, "spec.acls", &warning);
                 }
@@ -277,10 +281,21 @@ impl<'a> Check<'a> {
                     self.problems.add_findings(id, findings);
                 }
 
-                // No error, because the two mirrors of a pair look like this, and go to different Kubernetes clusters.
+                self.problems.add_findings(id, stars::of_mirror(&mirror.spec));
+
+                // The two mirrors of a pair overlap, too, but go to different Kubernetes clusters.
+                let is_way_back = |other: &Arc<KafkaMirror>| {
+                    let KafkaMirrorSpec {
+                        role, source, topics, ..
+                    } = &other.spec;
+                    *role != mirror.spec.role && *source != mirror.spec.source && *topics == mirror.spec.topics
+                };
+                let is_pair = group.members.iter().any(is_way_back);
+                let severity = if is_pair { Severity::Warning } else { Severity::Error };
+
                 let owner = owners.iter().find(|owner| Arc::ptr_eq(&owner.mirror, mirror));
                 if let Some(overlap) = owner.and_then(|owner| owner.rejection.as_ref()) {
-                    self.problems.add_message(id, Severity::Warning, "spec.topics", overlap);
+                    self.problems.add_message(id, severity, "spec.topics", overlap);
                 }
             }
         }
@@ -298,6 +313,9 @@ impl<'a> Check<'a> {
 
                 let of_acls = user_of(spec).and_then(|user| validation::own_rejection(&user, &[]));
                 self.problems.add_rejection(id, "spec.acls", of_acls);
+                if let Some(user) = user_of(spec) {
+                    self.problems.add_findings(id, stars::of_user(&user.spec).errors);
+                }
 
                 let of_listeners = group
                     .cluster
@@ -342,6 +360,7 @@ impl<'a> Check<'a> {
             let mut findings = backup::pods(&spec.storage, &spec.pods, &ValidationFacts::default());
             let interval = backup::interval(spec, &mut findings);
             backup::retention(spec, interval, &mut findings);
+            findings.0.extend(stars::of_selection(&spec.topics, &spec.groups).0);
             self.problems.add_findings(*id, findings);
         }
 
@@ -351,6 +370,7 @@ impl<'a> Check<'a> {
 
             let mut findings = backup::pods(&spec.storage, &spec.pods, &ValidationFacts::default());
             backup::until(spec, &mut findings);
+            findings.0.extend(stars::of_selection(&spec.topics, &spec.groups).0);
             self.problems.add_findings(*id, findings);
         }
     }

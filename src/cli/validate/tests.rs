@@ -399,7 +399,7 @@ fn what_is_certain_to_fail_is_an_error() {
 fn a_topic_that_blocks_restarts_and_an_acl_that_matches_nothing_get_a_warning() {
     let topic = |spec: &str| resource("KafkaTopic", "a", &format!("cluster: orders, {spec}"));
     let user = |name: &str| {
-        let acl = format!("{{resource: {{type: Topic, name: '{name}'}}, operations: [Read]}}");
+        let acl = format!("{{resource: {{type: Group, name: '{name}'}}, operations: [Read]}}");
         let spec = format!("cluster: orders, authentication: {{type: ScramSha512}}, acls: [{acl}]");
         resource("KafkaUser", "a", &spec)
     };
@@ -411,7 +411,7 @@ fn a_topic_that_blocks_restarts_and_an_acl_that_matches_nothing_get_a_warning() 
         ),
         (topic("config: {min.insync.replicas: 3}"), Some("blocks every restart")),
         (topic("replicationFactor: 2, config: {min.insync.replicas: 1}"), None),
-        (user("pay*"), Some("patternType: Prefixed")),
+        (user("pay*eu"), Some("patternType: Prefixed")),
         (user("*"), None),
     ] {
         let report = of_files(&[("a.yaml", &format!("{PRODUCTION}{added}"))]);
@@ -455,6 +455,54 @@ fn an_alias_is_reserved_only_if_its_cluster_may_need_the_name() {
         assert_errors(&user(alias), &[]);
     }
     assert_errors(&user("orders-more-200-tls"), &["the operator needs names like"]);
+}
+
+fn mirror(name: &str, fields: &str) -> String {
+    let source = format!("{{bootstrapServers: ['{name}:9092'], tls: Disabled, authentication: {{type: None}}}}");
+    resource(
+        "KafkaMirror",
+        name,
+        &format!("cluster: dev, source: {source}, {fields}"),
+    )
+}
+
+#[test]
+fn a_star_that_is_no_wildcard_is_an_error_in_every_kind() {
+    let text = include_str!("../../tests/validation/inputs/star-matches-nothing.yaml");
+    assert_errors(
+        text,
+        &["{name: \"shop-\", patternType: Prefixed}", "without a patternType"],
+    );
+
+    let storage = "storage: {url: 's3://backups/dev', secretName: bucket}";
+    let team = "\nspec:\n  teams: [{namespace: shop, readableTopics: [{name: 'a*'}]}]\n";
+    for text in [
+        mirror("east", "topics: [{name: 'a*'}]"),
+        mirror("east", "topics: [{name: a}], groups: [{name: 'a*'}]"),
+        resource(
+            "KafkaRestore",
+            "a",
+            &format!("cluster: dev, {storage}, topics: [{{name: 'a*'}}]"),
+        ),
+        resource(
+            "KafkaConnect",
+            "a",
+            "cluster: dev, roles: [{type: Producer, topic: {name: 'a*'}}]",
+        ),
+        DEV.replacen("\nspec:\n", team, 1),
+    ] {
+        assert_errors(&text, &["the * in \"a*\" is no wildcard"]);
+    }
+}
+
+#[test]
+fn overlapping_mirrors_are_an_error_unless_they_are_a_pair() {
+    let east = mirror("east", "topics: [{name: pay}]");
+    let north = mirror("north", "topics: [{name: '*'}]");
+    assert_errors(&[DEV, &east, &north].concat(), &["already copies pay"]);
+
+    let way_back = mirror("west", "role: Primary, topics: [{name: pay}]");
+    assert_errors(&[DEV, &east, &way_back].concat(), &[]);
 }
 
 #[test]

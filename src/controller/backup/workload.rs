@@ -13,6 +13,7 @@ use k8s_openapi::api::core::v1::ObjectReference;
 use kube::{Resource, ResourceExt};
 use productionkafka_api::{BackupPods, KafkaBackup, KafkaRestore};
 use productionkafka_decisions::model::principals::{self, Names};
+use productionkafka_decisions::model::stars;
 use productionkafka_decisions::model::validate::backup as validate;
 use productionkafka_decisions::model::validate::findings::Findings;
 use productionkafka_decisions::planner::cluster::certificates::desired::of_helper;
@@ -116,7 +117,7 @@ impl<'a> Workload<'a> {
 
     pub fn of_restore(restore: &'a KafkaRestore) -> Self {
         let spec = &restore.spec;
-        let mut findings = Findings::default();
+        let mut findings = stars::of_selection(&spec.topics, &spec.groups);
         let request = Request {
             until: validate::until(spec, &mut findings),
             end_at_checkpoint: spec.end_at_checkpoint,
@@ -165,6 +166,9 @@ impl<'a> Workload<'a> {
         if running.is_ok() {
             running = self.check_pods_exist(context, cache).await;
         }
+        // A backup with such a pattern goes on saving what its other patterns match.
+        let stars = stars::of_selection(&self.settings.topics, &self.settings.groups);
+        running = running.and(ReadyState::check_stars(&stars));
 
         let mut reports = Vec::new();
         for pod in 0..self.replicas {

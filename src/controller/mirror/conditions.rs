@@ -91,6 +91,11 @@ fn complete<'a>(mirror: &KafkaMirror, seen: &'a MirrorSnapshot, now: Timestamp) 
 }
 
 fn switch_ready<'a>(mirror: &KafkaMirror, seen: &'a MirrorSnapshot, now: Timestamp) -> Verdict<'a> {
+    // The pod doesn't know of the topics that it was denied.
+    if seen.state.has_reason(MirrorReason::TopicTaken) {
+        return (False, MirrorReason::Blocked, seen.state.message());
+    }
+
     let report = seen.current(mirror, now);
     match report.map(|report| (report.blocks_switch.as_deref(), report.checked)) {
         Ok((Some(problem), _)) => (False, MirrorReason::Blocked, problem),

@@ -1,5 +1,5 @@
-//! Which mirror may copy into which topics. A mirror keeps what `status.ownedTopics` lists, so that no other mirror and
-//! no upgrade stops it. Topics without an owner go to the oldest mirror that asks for them. Pure.
+//! Which mirror may copy into which topics. A mirror keeps what `status.ownedTopics` lists, so that no new mirror
+//! stops it. Topics without an owner go to the oldest mirror that asks for them. No topic has two owners. Pure.
 
 use kube::ResourceExt;
 use productionkafka_api::{KafkaMirror, Pattern, PatternType};
@@ -8,12 +8,22 @@ use std::sync::Arc;
 /// A mirror and its topics.
 pub struct Ownership {
     pub mirror: Arc<KafkaMirror>,
-    /// All its copies; or, if its spec is rejected, those that it had before.
+    /// All its copies; or, if `spec.topics` is rejected, those that it had before.
     pub topics: Vec<Pattern>,
-    /// Why its spec is rejected.
+    /// Why `spec.topics` is rejected.
     pub rejection: Option<String>,
-    /// Another mirror owns some of the topics, too.
-    pub problem: Option<String>,
+}
+
+impl Ownership {
+    /// The mirror as it runs: with the topics that it owns, and all other fields as they are written.
+    pub fn effective(&self) -> KafkaMirror {
+        let mut mirror = KafkaMirror::clone(&self.mirror);
+        if self.rejection.is_some() {
+            let prefix = self.mirror.spec.topic_prefix.as_deref();
+            mirror.spec.topics = self.topics.iter().filter_map(|copy| copy.without(prefix)).collect();
+        }
+        mirror
+    }
 }
 
 /// The mirrors of a cluster that aren't being deleted, the oldest first.
@@ -26,14 +36,17 @@ pub fn of(mirrors: &[Arc<KafkaMirror>]) -> Vec<Ownership> {
     for mirror in present {
         all.push(Ownership {
             mirror: Arc::clone(mirror),
-            topics: owned_before(mirror, &all),
+            topics: owned_before(mirror),
             rejection: None,
-            problem: None,
         });
     }
 
+    // The newest comes first, so that the oldest keeps a pattern that several have.
+    all.reverse();
+    each_with_others(&mut all, give_up_shared);
+    all.reverse();
+
     each_with_others(&mut all, claim);
-    each_with_others(&mut all, note_shared);
     all
 }
 
@@ -46,7 +59,7 @@ fn each_with_others(all: &mut Vec<Ownership>, change: fn(&mut Ownership, &[Owner
 }
 
 /// What the mirror has owned so far, without topics that it no longer asks for.
-fn owned_before(mirror: &KafkaMirror, older: &[Ownership]) -> Vec<Pattern> {
+fn owned_before(mirror: &KafkaMirror) -> Vec<Pattern> {
     let Some(status) = mirror.status.as_ref().filter(|status| status.phase.is_some()) else {
         return Vec::new();
     };
@@ -57,9 +70,15 @@ fn owned_before(mirror: &KafkaMirror, older: &[Ownership]) -> Vec<Pattern> {
         return owned.iter().filter(is_wanted).cloned().collect();
     }
 
-    // An earlier release has written the status. It only rejected patterns that are equal.
-    let is_free = |topic: &Pattern| !older.iter().any(|other| other.mirror.spec.copies().contains(topic));
-    copies.into_iter().filter(is_free).collect()
+    // Version 0.2.0 didn't list them at first.
+    copies
+}
+
+/// Earlier releases let mirrors overlap, which copies records twice. The narrower pattern yields, so that each topic
+/// is still copied.
+fn give_up_shared(owner: &mut Ownership, others: &[Ownership]) {
+    let taken = || others.iter().flat_map(|other| &other.topics);
+    owner.topics.retain(|topic| !taken().any(|wider| wider.covers(topic)));
 }
 
 fn claim(owner: &mut Ownership, others: &[Ownership]) {
@@ -69,11 +88,6 @@ fn claim(owner: &mut Ownership, others: &[Ownership]) {
         Some(text) => owner.rejection = Some(format!("spec.topics: {text}: remove it from one of them")),
         None => owner.topics = copies,
     }
-}
-
-fn note_shared(owner: &mut Ownership, others: &[Ownership]) {
-    owner.problem = overlap(owner.topics.iter(), others)
-        .map(|text| format!("spec.topics: {text}, so records can be copied twice: remove it from one of them"));
 }
 
 /// Describes the first of these patterns that overlaps with one of another mirror.

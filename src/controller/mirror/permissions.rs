@@ -61,7 +61,8 @@ fn allowing_acls(owner: &Ownership, principal: &str) -> Vec<AclBinding> {
         add(AclResourceType::Topic, topic, &[Read, Write, Create, DescribeConfigs]);
     }
 
-    for group in owner.mirror.spec.groups.iter().chain([&own, &own_prefixed, &workers]) {
+    let groups = owner.mirror.spec.group_patterns();
+    for group in groups.iter().chain([&own, &own_prefixed, &workers]) {
         add(AclResourceType::Group, group, &[Read]);
     }
     for id in [&own, &own_prefixed, &workers, &leader] {

@@ -17,9 +17,10 @@ use crate::k8s::apply::{self, HashedObject};
 use crate::k8s::request;
 use crate::k8s::resource_cache::Completeness;
 use kube::{Resource, ResourceExt};
-use productionkafka_api::{CREDENTIALS_OF, KafkaMirror, MirrorRole, MirrorWrites};
+use productionkafka_api::{CREDENTIALS_OF, KafkaMirror, MirrorRole, MirrorWrites, PromotionLoss};
 use productionkafka_decisions::model::names::ClusterKey;
 use productionkafka_decisions::model::principals::MIRROR;
+use productionkafka_decisions::model::stars;
 use productionkafka_decisions::planner::ready_state::ReadyState;
 use productionkafka_decisions::planner::reasons::{CommonReason, MirrorReason};
 use productionkafka_decisions::planner::topics::name_of;
@@ -113,7 +114,7 @@ async fn reconcile_mirrors(
         let cached = cache.mirrors.entry(mirror.name_any()).or_default();
         let stuck = lost_pod::replace(context, &mirror.object_ref(&()), &render::pod_name(&mirror.name_any())).await;
         let mut seen = observe(context, key, cluster, owner, cached).await;
-        seen.problems = [stuck, owner.problem.clone(), without_acls.clone()]
+        seen.problems = [stuck, owner.rejection.clone(), without_acls.clone()]
             .into_iter()
             .flatten()
             .collect();
@@ -167,15 +168,32 @@ async fn observe(
     owner: &Ownership,
     cached: &mut MirrorCache,
 ) -> MirrorSnapshot {
-    if let Some(message) = &owner.rejection {
-        return MirrorSnapshot::waiting(ReadyState::refused(MirrorReason::TopicTaken, message));
+    let taken = |message: &String| ReadyState::refused(MirrorReason::TopicTaken, message);
+    let rejection = owner.rejection.as_ref().map(taken);
+
+    // A mirror without topics has no ACLs, so a pod that it still has copies nothing.
+    if owner.topics.is_empty()
+        && let Some(rejection) = rejection
+    {
+        return MirrorSnapshot::waiting(rejection);
     }
-    let Some(handle) = cluster else {
-        return MirrorSnapshot::waiting(Absence::of(context, key).waiting(key));
+
+    let mut seen = match cluster {
+        None => MirrorSnapshot::waiting(Absence::of(context, key).waiting(key)),
+        Some(handle) => Box::pin(reconcile_mirror(context, handle, &owner.effective(), cached))
+            .await
+            .unwrap_or_else(|error| MirrorSnapshot::waiting(failed(&error))),
     };
 
-    let seen = reconcile_mirror(context, handle, &owner.mirror, cached).await;
-    seen.unwrap_or_else(|error| MirrorSnapshot::waiting(ReadyState::waiting(CommonReason::Failed, &error.chain())))
+    let of_stars = ReadyState::check_stars(&stars::of_mirror(&owner.mirror.spec)).err();
+    if let Some(mistake) = rejection.or(of_stars).filter(|_| !seen.state.is_refused()) {
+        seen.state = mistake;
+    }
+    seen
+}
+
+fn failed(error: &ReconcileError) -> ReadyState {
+    ReadyState::waiting(CommonReason::Failed, &error.chain())
 }
 
 async fn reconcile_mirror(
@@ -184,11 +202,6 @@ async fn reconcile_mirror(
     mirror: &KafkaMirror,
     cached: &mut MirrorCache,
 ) -> Result<MirrorSnapshot, ReconcileError> {
-    let source = match source_secret(context, mirror).await? {
-        Ok(source) => source,
-        Err(refusal) => return Ok(MirrorSnapshot::waiting(refusal)),
-    };
-
     let report = reports::read(handle, &mirror.name_any()).await?;
     let leads = report.as_ref().is_some_and(|report| report.mark.state == State::Leads);
     let hands_over = mirror.spec.role == MirrorRole::Standby && leads;
@@ -203,12 +216,64 @@ async fn reconcile_mirror(
         }
     }
 
-    let Some(serial) = certificate::ensure(context, handle, mirror, cached).await? else {
-        return Ok(MirrorSnapshot::waiting(ReadyState::waiting(
-            MirrorReason::Preparing,
-            "the certificate of the mirror's pod isn't issued yet",
-        )));
+    let is_idle = leads && !hands_over;
+    let problem = match apply_objects(context, handle, mirror, is_idle, cached).await {
+        // A problem of the workers must not block a takeover, so only a standby reports it.
+        Ok(of_workers) => of_workers.filter(|_| mirror.spec.role == MirrorRole::Standby),
+        Err(problem) => {
+            let Some(report) = &report else {
+                return Ok(MirrorSnapshot::waiting(problem));
+            };
+            if changes_role_alone(mirror, report) {
+                // If this fails too, the first problem still says why.
+                let _also_failed = apply_objects(context, handle, &role_only(mirror), is_idle, cached).await;
+            }
+            Some(problem)
+        }
     };
+
+    let mut seen = with_writes(context, handle, mirror, report, hands_over).await?;
+    if let Some(problem) = problem {
+        seen.state = problem;
+    }
+    Ok(seen)
+}
+
+/// Whether the pod has yet to get a role for which it needs nothing from the other cluster.
+fn changes_role_alone(mirror: &KafkaMirror, report: &Report) -> bool {
+    match (mirror.spec.role, mirror.spec.promotion.loss) {
+        (MirrorRole::Standby, _) => report.open,
+        (MirrorRole::Primary, PromotionLoss::Accept) => report.mark.state != State::Leads,
+        (MirrorRole::Primary, PromotionLoss::Drill) => !report.open,
+        (MirrorRole::Primary, PromotionLoss::Refuse) => false,
+    }
+}
+
+/// The mirror without the fields that can keep its pod from being applied. A failover must not wait for a Secret that
+/// was lost with the other site.
+fn role_only(mirror: &KafkaMirror) -> KafkaMirror {
+    let mut mirror = mirror.clone();
+    mirror.spec.source.authentication.secret_name = None;
+    mirror.spec.resources = None;
+    mirror
+}
+
+/// Applies the pod and its workers. Returns the problem of the workers, if they have one. `is_idle`: there's nothing
+/// to copy.
+async fn apply_objects(
+    context: &Context,
+    handle: &ClusterHandle,
+    mirror: &KafkaMirror,
+    is_idle: bool,
+    cached: &mut MirrorCache,
+) -> Result<Option<ReadyState>, ReadyState> {
+    let source = source_secret(context, mirror).await?;
+
+    let serial = certificate::ensure(context, handle, mirror, cached).await;
+    let serial = serial.map_err(|error| failed(&error))?.ok_or_else(|| {
+        let text = "the certificate of the mirror's pod isn't issued yet";
+        ReadyState::waiting(MirrorReason::Preparing, text)
+    })?;
 
     let mut settings = pod_settings::of(mirror, &handle.cluster, &handle.state);
     let input = mirror_maker::Input {
@@ -216,9 +281,10 @@ async fn reconcile_mirror(
         cluster: &handle.cluster,
         bootstrap: &settings.bootstrap,
         source: &source,
-        is_idle: leads && !hands_over,
+        is_idle,
     };
-    let workers = mirror_maker::apply(context, &input, cached).await?;
+    let workers = mirror_maker::apply(context, &input, cached).await;
+    let workers = workers.map_err(|error| failed(&error))?;
     settings.mirror_maker = workers.as_ref().and_then(|workers| workers.settings.clone());
 
     let input = MirrorInput {
@@ -230,17 +296,10 @@ async fn reconcile_mirror(
         workers: workers.as_ref().map(|workers| workers.tls_secret.clone()),
     };
     let objects: Vec<HashedObject> = render::objects(&input).into_iter().map(HashedObject::from).collect();
-    apply::all(context, &handle.key.namespace, &objects).await?;
+    let applied = apply::all(context, &handle.key.namespace, &objects).await;
+    applied.map_err(|error| failed(&error))?;
 
-    let mut seen = with_writes(context, handle, mirror, report, hands_over).await?;
-
-    // A problem of the workers must not block a takeover, so only a standby reports it.
-    if mirror.spec.role == MirrorRole::Standby
-        && let Some(problem) = workers.and_then(|workers| workers.problem)
-    {
-        seen.state = problem;
-    }
-    Ok(seen)
+    Ok(workers.and_then(|workers| workers.problem))
 }
 
 /// Adds to the report whether applications may write. `hands_over`: Kafka is known to reject their writes.
@@ -283,21 +342,19 @@ async fn with_writes(
 
 /// The credentials for the other cluster. The Secret of somebody else must not be sent to a server that the mirror
 /// names.
-async fn source_secret(
-    context: &Context,
-    mirror: &KafkaMirror,
-) -> Result<Result<SecretData, ReadyState>, ReconcileError> {
+async fn source_secret(context: &Context, mirror: &KafkaMirror) -> Result<SecretData, ReadyState> {
     let namespace = mirror.namespace().unwrap_or_default();
     let name = mirror.name_any();
     let Some(secret) = &mirror.spec.source.authentication.secret_name else {
-        return Ok(Ok(SecretData(BTreeMap::new())));
+        return Ok(SecretData(BTreeMap::new()));
     };
 
     let field = "spec.source.authentication.secretName";
-    let Some(found) = request::get(context, &ObjectKey::new(ObjectKind::Secret, &namespace, secret)).await? else {
+    let found = request::get(context, &ObjectKey::new(ObjectKind::Secret, &namespace, secret)).await;
+    let Some(found) = found.map_err(|error| failed(&error))? else {
         let message =
             format!("{field}: there's no Secret {secret}: create it with the credentials for the source cluster");
-        return Ok(Err(ReadyState::waiting(CommonReason::SecretMissing, &message)));
+        return Err(ReadyState::waiting(CommonReason::SecretMissing, &message));
     };
 
     let allowed = found.annotations().get(CREDENTIALS_OF);
@@ -307,10 +364,10 @@ async fn source_secret(
             "{field}: Secret {secret} doesn't allow this mirror to use it: run `kubectl -n {namespace} annotate secret \
              {secret} {CREDENTIALS_OF}={name}`"
         );
-        return Ok(Err(ReadyState::refused(MirrorReason::SecretNotAllowed, &message)));
+        return Err(ReadyState::refused(MirrorReason::SecretNotAllowed, &message));
     }
 
-    Ok(Ok(SecretData::decoded(&found.data)))
+    Ok(SecretData::decoded(&found.data))
 }
 
 /// The first few principals, for a message.

@@ -8,6 +8,7 @@ use crate::error::{ReconcileError, in_kafka};
 use crate::k8s::resource_cache::Completeness;
 use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
 use productionkafka_decisions::render::mirror::pod_name;
+use productionkafka_transfer::mirror::ReportError;
 use productionkafka_transfer::mirror::report::Report;
 use productionkafka_transfer::mirror::settings::{PREFIX, own_name};
 
@@ -15,7 +16,16 @@ use productionkafka_transfer::mirror::settings::{PREFIX, own_name};
 pub async fn read(handle: &ClusterHandle, mirror: &str) -> Result<Option<Report>, ReconcileError> {
     let value = handle.admin.last_value(own_name(mirror)).await;
     let value = value.map_err(in_kafka("read the mirror's report"))?;
-    Ok(value.and_then(|value| Report::parse(&value)))
+    let Some(value) = value else { return Ok(None) };
+
+    // Without its report, a primary cluster would count as one that has never led.
+    let report = Report::parse(&value).ok_or_else(|| ReconcileError::Content {
+        kind: "the report of KafkaMirror",
+        namespace: handle.key.namespace.clone(),
+        name: mirror.to_owned(),
+        problem: ReportError::Invalid(own_name(mirror)).to_string(),
+    })?;
+    Ok(Some(report))
 }
 
 /// Notes the mirrors that were deleted while no operator ran: the cluster's last observation has a topic for their

@@ -64,7 +64,7 @@ fn the_newer_of_two_overlapping_mirrors_is_rejected_and_closes_nothing() {
     let closed = read_only_topics::topics(&mirrors.clone().map(Arc::new));
     assert_eq!(closed, patterns(&["pay*"]));
     let all = owners(mirrors);
-    assert_eq!((&all[0].rejection, &all[0].problem), (&None, &None));
+    assert_eq!(all[0].rejection, None);
     let expected =
         "spec.topics: KafkaMirror a already copies pay*, which overlaps with payments: remove it from one of them";
     assert_eq!(all[1].rejection.as_deref(), Some(expected));
@@ -82,16 +82,52 @@ fn copies_with_different_prefixes_do_not_overlap() {
 }
 
 #[test]
-fn overlapping_mirrors_of_an_earlier_release_keep_running_with_a_problem() {
-    let released = [started("a", &["pay*"], None), started("b", &["payments"], None)];
-    let later = [
-        started("a", &["pay*"], Some(&["pay*"])),
-        started("b", &["payments", "orders"], Some(&["payments"])),
-    ];
-    for one in owners(released).iter().chain(&owners(later)) {
-        assert_eq!((&one.rejection, &one.topics), (&None, &one.mirror.spec.topics));
-        assert!(one.problem.as_ref().unwrap().contains("copied twice"));
+fn of_overlapping_mirrors_of_an_earlier_release_the_narrower_one_is_rejected() {
+    let narrow = ["payments", "orders"];
+    for (narrow_name, is_listed) in [("a", false), ("a", true), ("z", false), ("z", true)] {
+        let mut all = owners([
+            started("m", &["pay*"], is_listed.then_some(&["pay*"])),
+            started(narrow_name, &narrow, is_listed.then_some(&narrow)),
+        ]);
+        all.sort_by_key(|one| one.rejection.is_some());
+
+        let [wide, narrow] = all;
+        assert_eq!((wide.rejection, wide.topics), (None, patterns(&["pay*"])));
+        assert_eq!(narrow.effective().spec.topics, patterns(&["orders"]));
+        assert!(narrow.rejection.unwrap().contains("KafkaMirror m already copies pay*"));
     }
+}
+
+#[test]
+fn the_pod_may_commit_for_all_groups_unless_some_are_listed() {
+    for (groups, may) in [
+        (Value::Null, true),
+        (json!([]), false),
+        (json!([{"name": "app"}]), false),
+    ] {
+        let mirror = with_spec(&east(), |spec| spec["groups"] = groups);
+        let acls = permissions::bindings(&owners([mirror]), &[], "User:m");
+        assert_eq!(acls.iter().any(|acl| acl.resource_name == "*"), may);
+    }
+}
+
+#[test]
+fn the_pod_can_tell_omitted_fields_from_written_ones() {
+    let world = productionkafka_decisions::test_support::objects::demo();
+    let passed = |mirror: &KafkaMirror| json!(pod_settings::of(mirror, &world.cluster, &world.state))["spec"].take();
+
+    let omitted = passed(&with_spec(&east(), |spec| spec["groups"] = Value::Null));
+    assert_eq!(
+        (omitted.get("groups"), &omitted["promotion"]),
+        (None, &json!({"loss": "Refuse"}))
+    );
+
+    let written = passed(&with_spec(&east(), |spec| {
+        spec["groups"] = json!([]);
+        spec["promotion"]["sourceMustRejectWrites"] = json!(false);
+    }));
+    assert_eq!(written["groups"], json!([]));
+    assert_eq!(written["promotion"]["sourceMustRejectWrites"], json!(false));
 }
 
 #[test]
@@ -105,7 +141,7 @@ fn a_mirror_that_an_earlier_release_has_rejected_stays_rejected() {
 fn an_edit_takes_no_topics_from_another_mirror_and_keeps_the_own_ones() {
     let edited = started("a", &["pay*"], Some(&["payments"]));
     let [a, b] = owners([edited, started("b", &["payroll"], Some(&["payroll"]))]);
-    assert!(a.rejection.is_some() && b.rejection.is_none() && b.problem.is_none());
+    assert!(a.rejection.is_some() && b.rejection.is_none());
     assert_eq!(a.topics, patterns(&["payments"]));
 }
 

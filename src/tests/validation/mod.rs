@@ -6,6 +6,7 @@ mod cluster_settings;
 mod kubernetes;
 mod pod_template;
 mod pools;
+mod stars;
 mod tuning;
 mod unsupported_fields;
 

@@ -12,6 +12,7 @@ pub(crate) mod pool;
 pub mod principals;
 pub mod quantities;
 pub mod settings;
+pub mod stars;
 pub mod start_check;
 pub mod state;
 pub mod text;

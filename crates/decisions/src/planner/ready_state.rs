@@ -58,6 +58,11 @@ impl ReadyState {
         }
     }
 
+    /// Like [`Self::check`], for the findings of `model::stars`. They hold back no other field.
+    pub fn check_stars(findings: &Findings) -> Result<(), Self> {
+        Self::check(findings).map_err(|state| state.with_reason(CommonReason::MisplacedStar))
+    }
+
     #[must_use]
     pub fn with_reason(self, reason: impl Into<&'static str>) -> Self {
         Self {

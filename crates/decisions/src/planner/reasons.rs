@@ -19,6 +19,8 @@ pub enum CommonReason {
     /// The spec isn't applied, and existing pods and connectors keep their former settings: correct what the message
     /// names.
     InvalidSpec,
+    /// A name has a `*` that is no wildcard, and the rest of the spec is applied: write the form that the message shows.
+    MisplacedStar,
     /// A Secret that the spec names is missing, and existing pods and connectors keep their former settings: create it
     /// (for a mirror's source cluster, with [all its keys](mirrors.md#other-sources)).
     SecretMissing,
@@ -147,7 +149,7 @@ pub enum MirrorReason {
     /// The Secret for the source cluster doesn't allow this mirror to use it: add the mirror's name to its annotation
     /// `productionkafka.dev/credentials-of`.
     SecretNotAllowed,
-    /// Another mirror copies the same topic: remove it from `spec.topics` of one of them.
+    /// Another mirror copies the same topic, so this one only copies `status.ownedTopics`: remove it from `spec.topics` of one of them.
     TopicTaken,
     /// The mirror's pod has no recent report: wait while it starts, or fix the cause that the message quotes from
     /// Kubernetes.

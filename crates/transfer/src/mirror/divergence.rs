@@ -54,7 +54,13 @@ impl Divergence {
         let mut earlier_scans = std::mem::take(&mut self.0);
         for log in logs {
             let id = log.partition.clone();
-            let first_uncopied = match peer_positions.get(&id) {
+            if peer_positions.unreadable.contains(&id) {
+                let why = format!("the position of KafkaMirror {peer} there can't be read; upgrade this operator");
+                uncompared.push(not_compared(&id, &why));
+                continue;
+            }
+
+            let first_uncopied = match peer_positions.readable.get(&id) {
                 Some(stored) if stored.topic == log.topic => stored.next.offset,
                 // Without a position in the topic with this id, nothing of it was copied.
                 _ => 0,

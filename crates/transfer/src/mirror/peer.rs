@@ -46,6 +46,8 @@ pub struct Mirrors {
     pub prefixes: BTreeSet<String>,
     /// The peer's report hasn't changed for a long time.
     pub is_silent: bool,
+    /// Topics of mirrors whose last record isn't a report. One of them may be the peer's.
+    pub unreadable: BTreeSet<String>,
 }
 
 /// Observes until it is dropped.
@@ -155,10 +157,13 @@ impl Observer {
         }
 
         let reports = self.search().await?;
-        self.known.prefixes = reports
-            .iter()
-            .filter_map(|report| report.topic_prefix.clone())
-            .collect();
+
+        // A mirror whose report has become unreadable still copies with its prefix.
+        if self.known.unreadable.is_empty() {
+            self.known.prefixes.clear();
+        }
+        let prefixes = reports.iter().filter_map(|report| report.topic_prefix.clone());
+        self.known.prefixes.extend(prefixes);
 
         // A mirror that renames topics can't fail back, so it has no peer.
         if self.clients.settings.spec.topic_prefix.is_some() {
@@ -168,11 +173,12 @@ impl Observer {
     }
 
     async fn search(&mut self) -> Result<Vec<Report>, KafkaError> {
+        let topics = self.clients.source.layout(None).await?.topics;
+        self.known.unreadable.clear();
+
         let mut reports = Vec::new();
-        for topic in self.clients.source.layout(None).await?.topics.into_keys() {
-            if topic.starts_with(PREFIX) {
-                reports.extend(self.report(&topic).await?);
-            }
+        for topic in topics.into_keys().filter(|topic| topic.starts_with(PREFIX)) {
+            reports.extend(self.report(&topic).await?);
         }
 
         self.searched_at = Instant::now();
@@ -180,9 +186,15 @@ impl Observer {
     }
 
     /// The last report in this topic, if its mirror copies from this cluster.
-    async fn report(&self, topic: &str) -> Result<Option<Report>, KafkaError> {
-        let value = self.clients.source.value_before(topic, None).await?;
-        let report = value.and_then(|value| Report::parse(&value.bytes));
+    async fn report(&mut self, topic: &str) -> Result<Option<Report>, KafkaError> {
+        let Some(value) = self.clients.source.value_before(topic, None).await? else {
+            return Ok(None);
+        };
+
+        let report = Report::parse(&value.bytes);
+        if report.is_none() {
+            self.known.unreadable.insert(topic.to_owned());
+        }
         Ok(report.filter(|report| report.source_id == self.own_id))
     }
 }
@@ -206,7 +218,7 @@ fn choose(reports: impl IntoIterator<Item = Report>, topics: &[Pattern]) -> Opti
 impl Mirrors {
     /// What is wrong with the pair, for a mirror with these topics.
     pub fn problems(&self, topics: &[Pattern]) -> Vec<Problem> {
-        let mut problems = Vec::new();
+        let mut problems: Vec<Problem> = self.unreadable.iter().map(|topic| self.not_a_report(topic)).collect();
         let Some(peer) = &self.peer else { return problems };
         let name = &peer.mirror;
 
@@ -228,6 +240,19 @@ impl Mirrors {
             problems.push(Problem::new(Severity::Difference, "report of the peer", text));
         }
         problems
+    }
+
+    fn not_a_report(&self, topic: &str) -> Problem {
+        let text = format!(
+            "the last record of topic {topic} on the source cluster isn't a report, so the role of its mirror isn't \
+             known: upgrade this operator, or delete the topic there and restart that mirror"
+        );
+        let severity = if self.peer.is_some() {
+            Severity::Difference
+        } else {
+            Severity::Missing
+        };
+        Problem::new(severity, topic, text)
     }
 }
 

@@ -4,8 +4,10 @@ use super::offset_map::OffsetMap;
 use super::report::problems::{Problem, Severity};
 use productionkafka_kafka_client::groups::coordinators::Coordinator;
 use productionkafka_kafka_client::records::Run;
-use productionkafka_kafka_client::{CommittedOffset, KafkaClient, KafkaError, LogPosition, TopicId, TopicPartition};
-use std::collections::BTreeMap;
+use productionkafka_kafka_client::{
+    CommittedOffset, KafkaClient, KafkaError, LogPosition, ProtocolFault, TopicId, TopicPartition,
+};
+use std::collections::{BTreeMap, BTreeSet};
 
 const PARTITIONS_PER_REQUEST: usize = 5_000;
 
@@ -68,21 +70,49 @@ impl StoredPosition {
     }
 }
 
+/// What a mirror has stored for some partitions.
+#[derive(Default)]
+pub struct StoredPositions {
+    pub readable: BTreeMap<TopicPartition, StoredPosition>,
+    /// Partitions whose committed offset has another note. They must not count as never copied.
+    pub unreadable: BTreeSet<TopicPartition>,
+}
+
 /// The positions that a mirror has stored in this group, for these partitions.
 pub async fn read(
     client: &KafkaClient,
     group: &str,
     partitions: &[TopicPartition],
-) -> Result<BTreeMap<TopicPartition, StoredPosition>, KafkaError> {
-    let mut positions = BTreeMap::new();
+) -> Result<StoredPositions, KafkaError> {
+    let mut positions = StoredPositions::default();
     for chunk in partitions.chunks(PARTITIONS_PER_REQUEST) {
         for (id, committed) in client.positions(group, Some(chunk.to_vec())).await? {
             if let Some(stored) = StoredPosition::parse(&committed) {
-                positions.insert(id, stored);
+                positions.readable.insert(id, stored);
+            } else {
+                positions.unreadable.insert(id);
             }
         }
     }
     Ok(positions)
+}
+
+/// `place`: the cluster that has the group, as the end of a sentence.
+pub fn unreadable(id: &TopicPartition, group: &str, place: &str) -> Problem {
+    let text = format!(
+        "{id} isn't copied: its offset in group {group} {place} isn't a position that this version can read; upgrade \
+         the operator, or delete the topic here to copy it again"
+    );
+    Problem::new(Severity::Missing, &id.topic, text)
+}
+
+/// The error for a committed offset whose note isn't what the mirror stores there. `what` says which, and what to do.
+pub fn unreadable_note(what: String) -> KafkaError {
+    KafkaError::Protocol {
+        api: "OffsetFetch",
+        address: "this cluster".to_owned(),
+        what: ProtocolFault::Note(what),
+    }
 }
 
 /// Stores the positions of a group again, because Kafka deletes those that haven't changed for
@@ -96,27 +126,4 @@ pub fn not_renewed(error: &KafkaError) -> Problem {
     let why = error.explain();
     let text = format!("Kafka doesn't commit the mirror's offsets again, and may delete them: {why}");
     Problem::new(Severity::Difference, "committed offsets of the mirror", text)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn positions_of_format_1_are_read_and_written_as_they_were() {
-        for note in ["2 TEgxAmaTT0OrL3bKwUBMwg ", "2 TEgxAmaTT0OrL3bKwUBMwg 7 0 3 0 1 20"] {
-            let position = CommittedOffset {
-                next: LogPosition::at(30),
-                note: note.into(),
-            };
-            let stored = StoredPosition::parse(&position).unwrap();
-            assert_eq!((stored.primary_epoch, stored.to_position()), (2, position));
-        }
-
-        let foreign = CommittedOffset {
-            next: LogPosition::at(3),
-            note: "by hand".into(),
-        };
-        assert_eq!(StoredPosition::parse(&foreign), None);
-    }
 }

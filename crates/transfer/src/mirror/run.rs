@@ -159,7 +159,7 @@ impl Mirror {
 
         self.note_undecided(&source, &summary);
         self.reporter.update(summary, problems);
-        self.note_phase(step.notice, source.is_wrong);
+        self.note_phase(step.notice, source.is_wrong, drain);
 
         self.choose_work(step, &source).await
     }
@@ -232,7 +232,7 @@ impl Mirror {
         let mirrors = source.mirrors.as_ref()?;
         if mirrors.peer.is_some() {
             self.source_closed_at.map(Drain::Closed)
-        } else if self.clients.settings.spec.promotion.source_must_reject_writes {
+        } else if self.clients.settings.spec.promotion.needs_closed_source() {
             Some(Drain::RejectsWrites)
         } else {
             Some(Drain::Quiet)
@@ -242,10 +242,14 @@ impl Mirror {
     fn situation(&self, source: &SourceState, is_drained: bool) -> Situation {
         let report = &self.reporter.report;
         let spec = &self.clients.settings.spec;
-        let peer = match source.peer() {
-            Some(peer) => Peer::Known(self.effective_mark(peer)),
-            None if source.mirrors.is_some() => Peer::Foreign,
-            None => Peer::Unreachable,
+        let peer = match (source.peer(), &source.mirrors) {
+            (Some(peer), _) => Peer::Known(self.effective_mark(peer)),
+            // An unreadable report may say that the other cluster leads. A follower copies on, because the problem
+            // about that report blocks its takeover.
+            (None, Some(mirrors)) if mirrors.unreadable.is_empty() || report.mark.state == State::Follows => {
+                Peer::Foreign
+            }
+            (None, _) => Peer::Unreachable,
         };
 
         Situation {
@@ -320,7 +324,7 @@ impl Mirror {
             report.accepted = Some(promotion.request.clone());
         }
         report.mark = mark;
-        self.note_phase(notice, false);
+        self.note_phase(notice, false, None);
 
         self.reporter.write().await?;
         self.marked_at = Instant::now();
@@ -475,9 +479,12 @@ impl Mirror {
     }
 
     /// Notes the phase, and what it waits for.
-    fn note_phase(&mut self, notice: Notice, is_wrong_source: bool) {
+    fn note_phase(&mut self, notice: Notice, is_wrong_source: bool, drain: Option<Drain>) {
         let now = Timestamp::now();
         let report = &mut self.reporter.report;
+        if notice == Notice::Drill && !report.open {
+            report.drills += 1;
+        }
         report.open = report.mark.state == State::Leads || notice == Notice::Drill;
 
         // A short interruption is no reason to leave the phases of copying.
@@ -501,7 +508,7 @@ impl Mirror {
         let is_blocked = notice == Notice::Draining || (notice == Notice::SourceGone && is_wrong_source);
         report.next = match &report.blocks_switch {
             Some(problem) if is_blocked => format!("fix: {problem}"),
-            _ if notice == Notice::Draining && self.clients.settings.spec.promotion.source_must_reject_writes => {
+            _ if notice == Notice::Draining && drain == Some(Drain::RejectsWrites) => {
                 super::report::AWAITS_WRITE_BLOCK.to_owned()
             }
             _ => next.to_owned(),

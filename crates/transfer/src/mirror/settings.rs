@@ -2,7 +2,7 @@
 
 use crate::connect::Worker;
 use productionkafka_api::{KafkaMirrorSpec, Pattern};
-use productionkafka_kafka_client::topics::internal_topics::belongs_to_cluster;
+use productionkafka_kafka_client::topics::internal_topics::{OPERATOR_PREFIX, belongs_to_cluster};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -129,7 +129,11 @@ impl Settings {
 
     /// Whether the positions of this group follow.
     pub fn has_group(&self, name: &str) -> bool {
-        !name.starts_with(PREFIX) && self.spec.groups.iter().any(|pattern| pattern.matches(name))
+        let is_selected = match &self.spec.groups {
+            Some(patterns) => patterns.iter().any(|pattern| pattern.matches(name)),
+            None => true,
+        };
+        is_selected && !name.starts_with(OPERATOR_PREFIX)
     }
 
     /// The largest record batch that is copied, in bytes. All other limits on memory follow from it.

@@ -3,6 +3,7 @@
 //! Values are compared as they are in effect, whether the topic or its broker has them. The essential settings always
 //! follow. Others do if one of the two topics has a value of its own.
 
+use super::retention::{self, limit};
 use productionkafka_kafka_client::ConfigOp;
 use productionkafka_kafka_client::topics::topic_config::{
     CLEANUP_POLICY, CleanupPolicy, ESSENTIAL, MAX_MESSAGE_BYTES, RETENTION_BYTES, RETENTION_MS, SEGMENT_BYTES,
@@ -142,6 +143,18 @@ pub fn plan(source: &TopicConfig, target: &TopicConfig, lifts: &BTreeSet<Lift>, 
     plan
 }
 
+/// Splits changes that Kafka has rejected together, so that one of them holds back no other. Those that decide which
+/// records are kept stay together: a new policy alone would apply the former retention.
+pub fn independent_parts(ops: Vec<ConfigOp>) -> Vec<Vec<ConfigOp>> {
+    let is_of_retention = |op: &ConfigOp| retention::names().any(|name| name == setting(op).0);
+    let (of_retention, others): (Vec<_>, Vec<_>) = ops.into_iter().partition(is_of_retention);
+
+    let mut parts = vec![of_retention];
+    parts.extend(others.into_iter().map(|op| vec![op]));
+    parts.retain(|part| !part.is_empty());
+    parts
+}
+
 /// The name of the setting that is changed, and its new value.
 pub fn setting(op: &ConfigOp) -> (String, Option<String>) {
     match op {
@@ -163,9 +176,6 @@ pub fn differences(target: &TopicConfig, ops: &[ConfigOp]) -> String {
 
 /// Whether the copy deletes records without these changes that it would keep with them.
 pub fn keeps_less(target: &TopicConfig, ops: &[ConfigOp]) -> bool {
-    // A negative value means that there is no limit.
-    let limit = |value: &str| value.parse().unwrap_or(u64::MAX);
-
     ops.iter().map(setting).any(|(name, wanted)| {
         let (Some(current), Some(wanted)) = (target.get(&name), wanted) else {
             return false;
@@ -180,12 +190,12 @@ pub fn keeps_less(target: &TopicConfig, ops: &[ConfigOp]) -> bool {
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use super::*;
     use productionkafka_kafka_client::{ConfigEntry, ConfigSource};
 
     /// Settings as `name=value`. A `!` before one says that the topic has it itself.
-    fn config(text: &str) -> TopicConfig {
+    pub fn config(text: &str) -> TopicConfig {
         let entry = |word: &str| {
             let (name, value) = word.split_once('=').unwrap();
             let source = if name.starts_with('!') {

@@ -100,7 +100,12 @@ fn check_mirror_copies(mirror: &KafkaMirror, source: &ClusterMetadata, findings:
             problems.push(message);
         }
     }
-    if mirror.spec.groups.iter().all(|pattern| pattern.name != "*") {
+    if mirror
+        .spec
+        .group_patterns()
+        .iter()
+        .all(|pattern| pattern.prefix() != Some(""))
+    {
         findings.warn(
             Check::Mirror,
             format!("groups that KafkaMirror {name} doesn't name lose their offsets"),
@@ -129,7 +134,7 @@ fn mirror_obstacle<'a>(mirror: &'a KafkaMirror, source: &ClusterMetadata) -> Opt
     }
 
     if mirror.spec.role == MirrorRole::Primary {
-        let is_prepared = mirror.spec.promotion.source_must_reject_writes && status.phase != Some(MirrorPhase::Primary);
+        let is_prepared = mirror.spec.promotion.needs_closed_source() && status.phase != Some(MirrorPhase::Primary);
         return (!is_prepared)
             .then_some("it was promoted while the old cluster accepts writes: set spec.role: Standby");
     }

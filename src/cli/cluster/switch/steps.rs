@@ -58,7 +58,7 @@ async fn prepare_mirror(old: &OldCluster, record: &Record) -> Result<(), Command
 
     // An older CRD drops the field, and the mirror would then take over from a cluster that is merely quiet.
     let mirror = mirrors(old).dry_run_patch(&record.mirror, &patch).await?;
-    if !mirror.spec.promotion.source_must_reject_writes {
+    if mirror.spec.promotion.source_must_reject_writes != Some(true) {
         return Err(CommandError::Failed(
             "the CRD of KafkaMirror is older than this command: upgrade the CRDs and the operator".to_owned(),
         ));

@@ -21,6 +21,7 @@ pub fn check(spec: &ProductionKafkaSpec, version: Option<KafkaVersion>, findings
     }
     objects::monitoring(&spec.monitoring, findings);
     tiered_storage::check_later_rules(spec, findings);
+    findings.0.extend(crate::model::stars::of_cluster(spec).errors.0);
 
     if let Some(version) = version {
         settings(spec, version, findings);

@@ -73,9 +73,16 @@ impl Lease {
             .positions(&own_name, Some(vec![report_partition]))
             .await?;
 
-        Ok(stored
-            .values()
-            .find_map(|position| serde_json::from_str(&position.note).ok()))
+        // To ignore the note would let MirrorMaker copy on, beside whoever writes next.
+        let Some(position) = stored.values().next() else {
+            return Ok(None);
+        };
+        serde_json::from_str(&position.note).map_err(|error| {
+            position::unreadable_note(format!(
+                "the lease of MirrorMaker ({error}); upgrade the operator, or remove spec.mirrorMaker and delete the \
+                 offset of topic {own_name} from group {own_name}"
+            ))
+        })
     }
 }
 
@@ -225,7 +232,12 @@ async fn prepare_checks(
     }
 
     let checks = offsets.partitions.into_iter().filter_map(|(id, progress)| {
-        let stored = stored_or_initial(&positions, &id)?;
+        // The note stays as it is, and the next session reports it.
+        if positions.unreadable.contains(&id) {
+            return None;
+        }
+
+        let stored = stored_or_initial(&positions.readable, &id)?;
         let target_log = target_metadata.log(&id)?;
 
         let original = TopicPartition::new(id.topic.strip_prefix(clients.settings.prefix())?, id.partition);

@@ -37,6 +37,8 @@ pub struct Report {
     /// The last epoch in which this cluster accepted writes.
     #[serde(rename = "led")]
     pub primary_epoch: i64,
+    /// Number of drills that have begun.
+    pub drills: i64,
     /// The `promotion.request` for which a loss was accepted. It counts only once.
     pub accepted: Option<String>,
     /// The last `spec.acknowledge`. It counts only once, too.
@@ -96,6 +98,11 @@ pub enum PendingDecision {
 impl Report {
     pub fn parse(value: &[u8]) -> Option<Self> {
         serde_json::from_slice(value).ok()
+    }
+
+    /// Rises whenever applications have worked here in place of the other cluster. Zero if they never have.
+    pub const fn era(&self) -> i64 {
+        self.primary_epoch.saturating_add(self.drills)
     }
 
     /// The last report of a deleted `KafkaMirror`. No mirror of another cluster takes it for its peer's. A new

@@ -4,10 +4,13 @@
 use super::deletion_point::{DeletionFacts, DeletionPoint};
 use super::search::{SearchPartition, Searcher};
 use super::state::{Part, SessionContext, State};
+use super::topics::TOPICS_PER_CHUNK;
 use crate::mirror::report::problems::{Problem, Severity};
+use crate::mirror::retention;
 use futures::future::join_all;
+use productionkafka_kafka_client::topics::topic_descriptions::describe_topics;
 use productionkafka_kafka_client::{KafkaError, TopicPartition};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
@@ -32,6 +35,7 @@ pub async fn run(shared: Arc<SessionContext>) {
     loop {
         sleep(ROUND_INTERVAL).await;
         let mut deletions = due_deletions(&shared.state());
+        retain_same_retention(&shared, &mut deletions).await;
 
         // Each partition gets its turn, also if some searches never end.
         turn = (turn + MAX_SEARCHES_PER_ROUND)
@@ -80,6 +84,30 @@ fn due_deletions(state: &State) -> Vec<Deletion> {
         }
     }
     deletions
+}
+
+/// The source may have deleted these records with a retention that is newer than the last check of the settings, and
+/// that the copy won't follow. So both topics are read again, after the deletion was seen.
+async fn retain_same_retention(shared: &SessionContext, deletions: &mut Vec<Deletion>) {
+    let clients = &shared.clients;
+    let copies: BTreeSet<String> = deletions.iter().map(|deletion| deletion.id.topic.clone()).collect();
+    let copies = Vec::from_iter(copies);
+
+    let mut unchanged = BTreeSet::new();
+    for chunk in copies.chunks(TOPICS_PER_CHUNK) {
+        let originals = chunk.iter().filter_map(|copy| clients.settings.original_of(copy));
+        let sources = describe_topics(&clients.source, originals.map(str::to_owned).collect()).await;
+
+        for (copy, target) in describe_topics(&clients.target, chunk.to_vec()).await {
+            let source = clients.settings.original_of(&copy).and_then(|name| sources.get(name));
+            if let (Some(Ok(source)), Ok(target)) = (source, target)
+                && !retention::source_keeps_less(source, &target)
+            {
+                unchanged.insert(copy);
+            }
+        }
+    }
+    deletions.retain(|deletion| unchanged.contains(&deletion.id.topic));
 }
 
 /// Finds the exact offsets for the first deletions that need a search.

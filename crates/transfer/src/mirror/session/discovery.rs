@@ -134,7 +134,7 @@ async fn list_source_topics(
 
     // Kafka leaves topics without an ACL out of a list, so those that should be there are named.
     let was_primary = shared.terms.primary_epoch > 0;
-    let mut expected: BTreeSet<String> = settings.spec.topics.iter().map(name_to_check).collect();
+    let mut expected = names_to_check(&settings.spec.topics);
     for name in copies.0.keys() {
         if (was_primary || positioned.contains(name))
             && let Some(original) = settings.original_of(name)
@@ -163,6 +163,12 @@ async fn topics_with_positions(shared: &SessionContext) -> Result<BTreeSet<Strin
         Some(Err(error)) => Err(format!("the mirror's offsets can't be read: {}", error.explain())),
         None => Ok(BTreeSet::new()),
     }
+}
+
+/// A pattern with a misplaced star has a problem of its own.
+pub fn names_to_check(patterns: &[Pattern]) -> BTreeSet<String> {
+    let valid = patterns.iter().filter(|pattern| pattern.meant_by_star().is_none());
+    valid.map(name_to_check).collect()
 }
 
 /// The name for which Kafka says whether the mirror may see what a pattern matches.
@@ -248,7 +254,8 @@ fn selected_topics_and_problems(
             let why = settings
                 .why_never_copied(name)
                 .unwrap_or("matches no topic of the source cluster: correct it, or remove it");
-            let text = format!("spec.topics: {name} {why}");
+            let mistake = pattern.misplaced_star().unwrap_or_else(|| format!("{name} {why}"));
+            let text = format!("spec.topics: {mistake}");
             problems.push(Problem::new(Severity::Missing, format!("pattern {name}"), text));
         }
     }

@@ -22,7 +22,7 @@ const MIN_ROUND_INTERVAL: Duration = Duration::from_millis(100);
 /// Partitions that a new mirror can't start within this time are copied whole.
 const START_AT_NEWEST_TIMEOUT: Duration = Duration::from_mins(1);
 
-type StoredPositions = BTreeMap<TopicPartition, StoredPosition>;
+type ByPartition = BTreeMap<TopicPartition, StoredPosition>;
 
 struct Starter {
     shared: Arc<SessionContext>,
@@ -65,6 +65,13 @@ impl Round {
         let text = format!("{id} isn't copied: {why}");
         self.problems.push(Problem::new(Severity::Transient, &id.topic, text));
     }
+
+    /// Without its position, a partition could repeat or skip records.
+    fn leave_out(&mut self, all: &mut Vec<Candidate>, unreadable: &BTreeSet<TopicPartition>, group: &str, place: &str) {
+        all.retain(|candidate| !unreadable.contains(&candidate.id));
+        let problems = unreadable.iter().map(|id| position::unreadable(id, group, place));
+        self.problems.extend(problems);
+    }
 }
 
 pub async fn run(shared: Arc<SessionContext>) {
@@ -100,9 +107,12 @@ impl Starter {
         let shared = Arc::clone(&self.shared);
         let clients = &shared.clients;
 
-        let candidates = self.find_candidates(round).await;
+        let mut candidates = self.find_candidates(round).await;
         let ids: Vec<TopicPartition> = candidates.iter().map(|candidate| candidate.id.clone()).collect();
-        let own = position::read(&clients.target, &clients.settings.own_name(), &ids).await?;
+        let group = clients.settings.own_name();
+        let stored = position::read(&clients.target, &group, &ids).await?;
+        round.leave_out(&mut candidates, &stored.unreadable, &group, "here");
+        let own = stored.readable;
 
         let mut new = Vec::new();
         for candidate in candidates {
@@ -132,7 +142,7 @@ impl Starter {
             self.start_partition(candidate, stored, Origin::Stored, round);
         }
 
-        let inherited = self.inherited_positions(&new, &own).await?;
+        let inherited = self.inherited_positions(&mut new, &own, round).await?;
         self.scan_for_divergence(&new, &inherited).await;
         self.start_new(new, &inherited, round).await;
         Ok(())
@@ -174,17 +184,27 @@ impl Starter {
     /// How far the other cluster has the records of this one, as positions of a mirror in the opposite direction.
     async fn inherited_positions(
         &self,
-        new: &[Candidate],
-        own: &StoredPositions,
-    ) -> Result<StoredPositions, KafkaError> {
+        new: &mut Vec<Candidate>,
+        own: &ByPartition,
+        round: &mut Round,
+    ) -> Result<ByPartition, KafkaError> {
         let Some(peer) = &self.shared.terms.peer else {
-            return Ok(StoredPositions::new());
+            return Ok(ByPartition::new());
         };
 
         let ids: Vec<TopicPartition> = new.iter().map(|candidate| candidate.id.clone()).collect();
-        let mut inherited = position::read(&self.shared.clients.source, &own_name(peer), &ids).await?;
+        let group = own_name(peer);
+        let mut stored = position::read(&self.shared.clients.source, &group, &ids).await?;
 
-        for Candidate { id, source, target, .. } in new {
+        // The position only matters for a copy with records, so deleting the copy is a way out.
+        let is_empty = |candidate: &&Candidate| candidate.target_range.end == 0;
+        for candidate in new.iter().filter(is_empty) {
+            stored.unreadable.remove(&candidate.id);
+        }
+        round.leave_out(new, &stored.unreadable, &group, "on the source cluster");
+
+        let mut inherited = stored.readable;
+        for Candidate { id, source, target, .. } in &*new {
             // If the peer has copied nothing since this cluster last did, the position from back then is the last one.
             if let Some(own) = own.get(id)
                 && own.topic == source.topic
@@ -276,7 +296,7 @@ impl Starter {
     }
 
     /// Looks for records that the other cluster doesn't have.
-    async fn scan_for_divergence(&mut self, new: &[Candidate], inherited: &StoredPositions) {
+    async fn scan_for_divergence(&mut self, new: &[Candidate], inherited: &ByPartition) {
         let mut earlier = std::mem::take(&mut self.scans);
         for candidate in new {
             let id = &candidate.id;
@@ -311,7 +331,7 @@ impl Starter {
         self.start_at_newest.as_ref().is_some_and(|ids| ids.contains(id))
     }
 
-    async fn start_new(&mut self, new: Vec<Candidate>, inherited: &StoredPositions, round: &mut Round) {
+    async fn start_new(&mut self, new: Vec<Candidate>, inherited: &ByPartition, round: &mut Round) {
         // The high watermark could lie inside an open transaction, of which only a part would be copied.
         let leaders = {
             let at_newest = new.iter().filter(|candidate| self.starts_at_newest(&candidate.id));

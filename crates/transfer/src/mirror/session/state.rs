@@ -43,6 +43,8 @@ pub enum Drain {
 pub struct SessionContext {
     pub clients: Arc<Clients>,
     pub terms: Terms,
+    /// See [`Report::era`].
+    pub era: i64,
     pub wake: Wakeups,
     state: Mutex<State>,
 }
@@ -76,6 +78,7 @@ impl SessionContext {
         Self {
             clients,
             terms,
+            era: report.era(),
             wake: Wakeups::default(),
             state: Mutex::new(state),
         }

@@ -9,6 +9,7 @@ use kafka_protocol::messages::delete_records_response::{DeleteRecordsPartitionRe
 use kafka_protocol::messages::describe_configs_response::{DescribeConfigsResourceResult, DescribeConfigsResult};
 use kafka_protocol::messages::fetch_response::{FetchableTopicResponse, PartitionData};
 use kafka_protocol::messages::find_coordinator_response::Coordinator;
+use kafka_protocol::messages::incremental_alter_configs_response::AlterConfigsResourceResponse;
 use kafka_protocol::messages::list_groups_response::ListedGroup;
 use kafka_protocol::messages::list_offsets_response::{ListOffsetsPartitionResponse, ListOffsetsTopicResponse};
 use kafka_protocol::messages::metadata_response::{
@@ -25,10 +26,11 @@ use kafka_protocol::messages::txn_offset_commit_response::{
 use kafka_protocol::messages::{
     BrokerId, CreateTopicsRequest, CreateTopicsResponse, DeleteRecordsRequest, DeleteRecordsResponse,
     DescribeConfigsRequest, DescribeConfigsResponse, EndTxnRequest, EndTxnResponse, FetchRequest, FetchResponse,
-    FindCoordinatorRequest, FindCoordinatorResponse, InitProducerIdRequest, InitProducerIdResponse, ListGroupsRequest,
-    ListGroupsResponse, ListOffsetsRequest, ListOffsetsResponse, MetadataRequest, MetadataResponse,
-    OffsetCommitRequest, OffsetCommitResponse, OffsetFetchRequest, OffsetFetchResponse, ProduceRequest,
-    ProduceResponse, ProducerId, TxnOffsetCommitRequest, TxnOffsetCommitResponse,
+    FindCoordinatorRequest, FindCoordinatorResponse, IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse,
+    InitProducerIdRequest, InitProducerIdResponse, ListGroupsRequest, ListGroupsResponse, ListOffsetsRequest,
+    ListOffsetsResponse, MetadataRequest, MetadataResponse, OffsetCommitRequest, OffsetCommitResponse,
+    OffsetFetchRequest, OffsetFetchResponse, ProduceRequest, ProduceResponse, ProducerId, TxnOffsetCommitRequest,
+    TxnOffsetCommitResponse,
 };
 use kafka_protocol::protocol::StrBytes;
 use kafka_protocol::records::{Compression, Record, RecordBatchEncoder, RecordEncodeOptions, TimestampType};
@@ -36,7 +38,7 @@ use productionkafka_kafka_client::records::Batch;
 use productionkafka_kafka_client::test_support::scripted::pki::TestCa;
 use productionkafka_kafka_client::test_support::scripted::{Script, ScriptedBroker, Step};
 use productionkafka_kafka_client::{CommittedOffset, LogPosition, TopicPartition};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
@@ -48,11 +50,21 @@ const BROKER: BrokerId = BrokerId(1);
 const UNKNOWN_TOPIC: i16 = 3;
 const NOT_LEADER: i16 = 6;
 const NOT_AUTHORIZED: i16 = 29;
+const UNKNOWN_MEMBER: i16 = 25;
+const GROUP_NOT_AUTHORIZED: i16 = 30;
+const INVALID_CONFIG: i16 = 40;
 const UNKNOWN_TOPIC_ID: i16 = 100;
 const OFFSET_OUT_OF_RANGE: i16 = 1;
 /// `timestamp` of a `ListOffsets` request for the first offset.
 const EARLIEST: i64 = -2;
 const EARLIEST_LOCAL: i64 = -4;
+/// The broker's defaults for topics.
+const DEFAULTS: [(&str, &str); 4] = [
+    ("cleanup.policy", "delete"),
+    ("compression.type", "producer"),
+    ("max.message.bytes", "1048588"),
+    ("retention.ms", "604800000"),
+];
 
 pub struct FakeCluster {
     broker: ScriptedBroker,
@@ -83,6 +95,12 @@ pub struct State {
     /// Topics whose records are only in tiered storage, and can't be read from there.
     pub remote: BTreeMap<String, RemoteFault>,
     pub groups_with_members: Vec<String>,
+    /// The client may describe no group of an application.
+    pub hides_groups: bool,
+    /// The settings that topics have themselves.
+    configs: BTreeMap<String, BTreeMap<String, String>>,
+    /// A request that changes one of these settings is rejected.
+    pub invalid_settings: Vec<String>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -152,6 +170,37 @@ impl State {
         self.created += 1;
         self.topics.insert(topic.to_owned(), Uuid::from_u128(self.created));
         self.logs.insert(TopicPartition::new(topic, 0), Log::default());
+    }
+
+    /// Gives a topic a value of its own, or removes that.
+    pub fn configure(&mut self, topic: &str, name: &str, value: Option<&str>) {
+        let own = self.configs.entry(topic.to_owned()).or_default();
+        match value {
+            Some(value) => own.insert(name.to_owned(), value.to_owned()),
+            None => own.remove(name),
+        };
+    }
+
+    pub fn own_setting(&self, topic: &str, name: &str) -> Option<&str> {
+        self.configs.get(topic)?.get(name).map(String::as_str)
+    }
+
+    pub fn commit(&mut self, group: &str, topic: &str, offset: i64, note: &str) {
+        let positions = self.positions.entry(group.to_owned()).or_default();
+        positions.insert(TopicPartition::new(topic, 0), position(offset, Some(text(note))));
+    }
+
+    pub fn committed(&self, group: &str, topic: &str) -> Option<i64> {
+        let position = self.positions.get(group)?.get(&TopicPartition::new(topic, 0))?;
+        Some(position.next.offset)
+    }
+
+    pub fn delete_group(&mut self, group: &str) {
+        self.positions.remove(group);
+    }
+
+    fn may_describe(&self, group: &str) -> bool {
+        !self.hides_groups || group.starts_with("__")
     }
 
     /// Deletes all records before this offset.
@@ -344,7 +393,8 @@ impl FakeCluster {
 fn script(state: &Arc<Mutex<State>>) -> Script {
     Script::new()
         .on::<MetadataRequest>(with_state(state, metadata))
-        .on::<DescribeConfigsRequest>(|request, _| describe_configs(request))
+        .on::<DescribeConfigsRequest>(with_state(state, describe_configs))
+        .on::<IncrementalAlterConfigsRequest>(with_state(state, alter_configs))
         .on::<CreateTopicsRequest>(with_state(state, create_topics))
         .on::<ListOffsetsRequest>(with_state(state, list_offsets))
         .on::<FetchRequest>(with_state(state, fetch))
@@ -411,18 +461,44 @@ fn topic_metadata(state: &State, name: &str) -> MetadataResponseTopic {
     answer.with_topic_id(*id).with_partitions(vec![partition])
 }
 
-fn describe_configs(request: DescribeConfigsRequest) -> Step<DescribeConfigsResponse> {
-    let policy = DescribeConfigsResourceResult::default()
-        .with_name(text("cleanup.policy"))
-        .with_value(Some(text("delete")));
+fn describe_configs(state: &mut State, request: DescribeConfigsRequest) -> Step<DescribeConfigsResponse> {
+    const OF_TOPIC: i8 = 1;
+    const OF_KAFKA: i8 = 5;
 
     let results = request.resources.into_iter().map(|resource| {
+        let entries = DEFAULTS.map(|(name, default)| {
+            let own = state.own_setting(&resource.resource_name, name);
+            DescribeConfigsResourceResult::default()
+                .with_name(text(name))
+                .with_value(Some(text(own.unwrap_or(default))))
+                .with_config_source(if own.is_some() { OF_TOPIC } else { OF_KAFKA })
+        });
         DescribeConfigsResult::default()
             .with_resource_type(resource.resource_type)
             .with_resource_name(resource.resource_name)
-            .with_configs(vec![policy.clone()])
+            .with_configs(entries.into())
     });
     Step::Reply(DescribeConfigsResponse::default().with_results(results.collect()))
+}
+
+fn alter_configs(state: &mut State, request: IncrementalAlterConfigsRequest) -> Step<IncrementalAlterConfigsResponse> {
+    let mut responses = Vec::new();
+    for resource in request.resources {
+        let mut names = resource.configs.iter().map(|config| config.name.to_string());
+        let is_invalid = names.any(|name| state.invalid_settings.contains(&name));
+
+        for config in resource.configs.iter().filter(|_| !is_invalid) {
+            state.configure(&resource.resource_name, &config.name, config.value.as_deref());
+        }
+        responses.push(
+            AlterConfigsResourceResponse::default()
+                .with_resource_type(resource.resource_type)
+                .with_resource_name(resource.resource_name)
+                .with_error_code(if is_invalid { INVALID_CONFIG } else { 0 }),
+        );
+    }
+
+    Step::Reply(IncrementalAlterConfigsResponse::default().with_responses(responses))
 }
 
 fn create_topics(state: &mut State, request: CreateTopicsRequest) -> Step<CreateTopicsResponse> {
@@ -432,6 +508,9 @@ fn create_topics(state: &mut State, request: CreateTopicsRequest) -> Step<Create
         let code = state.forbids.get(&name).copied().unwrap_or_default();
         if code == 0 {
             state.create(&name);
+            for config in &topic.configs {
+                state.configure(&name, &config.name, config.value.as_deref());
+            }
         }
         topics.push(
             CreatableTopicResult::default()
@@ -543,11 +622,13 @@ fn delete_records(state: &mut State, request: DeleteRecordsRequest) -> Step<Dele
 }
 
 fn list_groups(state: &State) -> Step<ListGroupsResponse> {
-    let groups = state.groups_with_members.iter().map(|name| {
+    let names: BTreeSet<&String> = state.groups_with_members.iter().chain(state.positions.keys()).collect();
+    let groups = names.into_iter().filter(|name| state.may_describe(name)).map(|name| {
+        let has_members = state.groups_with_members.contains(name);
         ListedGroup::default()
             .with_group_id(text(name).into())
             .with_protocol_type(text("consumer"))
-            .with_group_state(text("Stable"))
+            .with_group_state(text(if has_members { "Stable" } else { "Empty" }))
     });
     Step::Reply(ListGroupsResponse::default().with_groups(groups.collect()))
 }
@@ -600,8 +681,10 @@ fn offset_fetch(state: &mut State, request: OffsetFetchRequest) -> Step<OffsetFe
                 .with_name(text(name).into())
                 .with_partitions(partitions)
         });
+        let is_allowed = state.may_describe(&group.group_id);
         groups.push(
             OffsetFetchResponseGroup::default()
+                .with_error_code(if is_allowed { 0 } else { GROUP_NOT_AUTHORIZED })
                 .with_group_id(group.group_id)
                 .with_topics(topics),
         );
@@ -611,6 +694,7 @@ fn offset_fetch(state: &mut State, request: OffsetFetchRequest) -> Step<OffsetFe
 }
 
 fn offset_commit(state: &mut State, request: OffsetCommitRequest) -> Step<OffsetCommitResponse> {
+    let has_members = state.groups_with_members.contains(&request.group_id.to_string());
     let group = state.positions.entry(request.group_id.to_string()).or_default();
 
     let mut topics = Vec::new();
@@ -618,8 +702,13 @@ fn offset_commit(state: &mut State, request: OffsetCommitRequest) -> Step<Offset
         let mut answers = Vec::new();
         for partition in topic.partitions {
             let id = TopicPartition::new(topic.name.to_string(), partition.partition_index);
-            group.insert(id, position(partition.committed_offset, partition.committed_metadata));
-            answers.push(OffsetCommitResponsePartition::default().with_partition_index(partition.partition_index));
+            let answer = OffsetCommitResponsePartition::default().with_partition_index(partition.partition_index);
+            if has_members {
+                answers.push(answer.with_error_code(UNKNOWN_MEMBER));
+            } else {
+                group.insert(id, position(partition.committed_offset, partition.committed_metadata));
+                answers.push(answer);
+            }
         }
         topics.push(
             OffsetCommitResponseTopic::default()

@@ -1,10 +1,13 @@
 //! Runs a mirror between two clusters that exist in memory.
 
 mod fake_cluster;
+mod groups;
 mod positions;
+mod retention;
+mod stored;
 
 use super::clients::Clients;
-use super::report::Report;
+use super::report::{AWAITS_WRITE_BLOCK, Report};
 use super::roles::Mark;
 use super::run::run_until;
 use super::session::QUIET;
@@ -25,7 +28,8 @@ struct Sites {
     west_credentials: TempDir,
     role: MirrorRole,
     promotion: Promotion,
-    copies_groups: bool,
+    /// `spec.groups`; omitted if it's null.
+    groups: serde_json::Value,
     /// Where the mirror looks for east.
     source: String,
 }
@@ -40,13 +44,21 @@ impl Sites {
         Self {
             role: MirrorRole::Standby,
             promotion: Promotion::default(),
-            copies_groups: false,
+            groups: serde_json::Value::Null,
             source: east.address(),
             east,
             west,
             east_credentials,
             west_credentials,
         }
+    }
+
+    /// East has the topic `orders` with the records 1, 2 and 3.
+    async fn with_orders() -> Self {
+        let sites = Self::start().await;
+        sites.east.state().create("orders");
+        sites.east.state().write("orders", &["1", "2", "3"]);
+        sites
     }
 
     /// Copies all topics from east to west until `until` is done.
@@ -60,7 +72,7 @@ impl Sites {
                 "authentication": {"type": "Mtls", "secretName": "east"},
             },
             "topics": [{"name": "*"}],
-            "groups": Vec::from_iter(self.copies_groups.then(|| serde_json::json!({"name": "*"}))),
+            "groups": self.groups,
         });
         let settings = Settings {
             mirror_maker: None,
@@ -98,6 +110,12 @@ impl Sites {
     async fn until_copied(&self, topic: &str, values: &[&str]) {
         let what = format!("{topic} has {values:?}");
         self.west.until(&what, |west| west.values(topic) == values).await;
+    }
+
+    /// Waits until the mirror reports a problem with this text.
+    async fn until_problem(&self, text: &str) -> Report {
+        self.until_reported(text, |report| report.problems.concat().contains(text))
+            .await
     }
 
     /// Waits until the mirror reports this. Returns the report.
@@ -415,6 +433,27 @@ async fn a_copy_that_somebody_deletes_is_made_again() {
 }
 
 #[tokio::test]
+async fn a_move_from_another_kafka_waits_until_that_rejects_writes() {
+    let mut sites = Sites::with_orders().await;
+    sites.mirror(sites.until_copied("orders", &["1", "2", "3"])).await;
+    sites.role = MirrorRole::Primary;
+
+    let steps = async {
+        tokio::time::sleep(QUIET.unsigned_abs().mul_f32(1.5)).await;
+        let report = sites.until_problem("topic orders still accepts writes").await;
+        assert!(!report.open, "a slow producer's next record would be lost");
+        assert_eq!(report.next, AWAITS_WRITE_BLOCK);
+
+        sites.east.state().write("orders", &["late"]);
+        sites.east.state().configure("orders", "max.message.bytes", Some("0"));
+        sites.until_reported("the new role", |report| report.open).await;
+    };
+    Box::pin(sites.mirror(steps)).await;
+
+    assert_eq!(sites.west.state().values("orders"), ["1", "2", "3", "late"]);
+}
+
+#[tokio::test]
 async fn a_move_from_another_kafka_names_a_group_that_still_runs_there() {
     let mut sites = Sites::start().await;
     sites.east.state().create("orders");
@@ -422,7 +461,7 @@ async fn a_move_from_another_kafka_names_a_group_that_still_runs_there() {
     sites.mirror(sites.until_copied("orders", &["1"])).await;
 
     sites.east.state().groups_with_members.push("billing".into());
-    sites.copies_groups = true;
+    sites.promotion.source_must_reject_writes = Some(false);
     sites.role = MirrorRole::Primary;
 
     let names_group = |report: &Report| report.problems.concat().contains("group billing still has members");
@@ -440,6 +479,7 @@ async fn a_move_from_another_kafka_waits_for_a_partition_without_a_leader() {
     sites.mirror(sites.until_copied("orders", &["1"])).await;
     sites.east.state().write("orders", &["2"]);
     sites.east.state().offline.push("orders".into());
+    sites.promotion.source_must_reject_writes = Some(false);
     sites.role = MirrorRole::Primary;
 
     let steps = async {

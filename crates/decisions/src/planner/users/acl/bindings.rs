@@ -1,8 +1,10 @@
 //! Converts the ACLs of a `KafkaUser` to Kafka's ACLs, and finds errors in them. If any rule of a user can't be
-//! applied as written, none is: the user keeps its previous ACLs.
+//! applied as written, none is: the user keeps its previous ACLs. A misplaced star is the exception, because the previous
+//! ACLs may be wider: its Allow grants nothing, and its Deny covers all that the star may mean.
 
 use super::{AclRule, roles, supported_operations};
-use productionkafka_api::KafkaUserSpec;
+use crate::model::stars;
+use productionkafka_api::{KafkaUserSpec, Pattern};
 use productionkafka_kafka_client::{AclBinding, AclOperation, AclPatternType, AclPermission, AclResourceType};
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -64,30 +66,9 @@ pub fn finding(spec: &KafkaUserSpec, metadata_version: Option<i32>) -> Option<St
 /// relies on.
 pub fn warning(spec: &KafkaUserSpec) -> Option<String> {
     let mut acls = spec.acls.iter().enumerate();
-    let of_acls = acls.find_map(|(index, acl)| {
-        let warning = unsupported_operation(acl)
-            .or_else(|| Some(format!("resource: {}", star_in_name(&rule_from_spec(acl))?)))?;
-        Some(format!("spec.acls[{index}].{warning}"))
-    });
-
-    of_acls.or_else(|| {
-        let mut roles = spec.roles.iter().enumerate();
-        roles.find_map(|(index, role)| {
-            let warning = roles::rules(role).into_iter().find_map(|rule| star_in_name(&rule))?;
-            Some(format!("spec.roles[{index}]: {warning}"))
-        })
-    })
-}
-
-/// Kafka has no wildcard but the name `*`.
-fn star_in_name(rule: &AclRule) -> Option<String> {
-    let name = &rule.resource_name;
-    (name.contains('*') && name != "*").then(|| {
-        format!(
-            "Kafka takes the * in {name:?} as a letter, so the rule matches no other name: write the beginning of the \
-             names with patternType: Prefixed"
-        )
-    })
+    let of_operations =
+        acls.find_map(|(index, acl)| Some(format!("spec.acls[{index}].{}", unsupported_operation(acl)?)));
+    of_operations.or_else(|| stars::of_user(spec).warnings.0.first().map(ToString::to_string))
 }
 
 fn unsupported_operation(acl: &productionkafka_api::AclRule) -> Option<String> {
@@ -166,13 +147,18 @@ fn rule_from_spec(rule: &productionkafka_api::AclRule) -> AclRule {
     let resource = &rule.resource;
     let known = supported_operations::operations(resource_type(resource.kind));
 
+    let names = stars::denied_instead(rule).unwrap_or_else(|| Pattern {
+        name: resource.name.clone().unwrap_or_default(),
+        pattern_type: resource.pattern_type,
+    });
+
     AclRule {
         resource_type: resource_type(resource.kind),
         resource_name: match resource.kind {
             productionkafka_api::AclResourceType::Cluster => "kafka-cluster".to_owned(),
-            _ => resource.name.clone().unwrap_or_default(),
+            _ => names.name,
         },
-        pattern_type: pattern_type(resource.pattern_type),
+        pattern_type: pattern_type(names.pattern_type),
         operations: rule
             .operations
             .iter()
@@ -253,6 +239,26 @@ mod tests {
         assert_eq!(lines(&all, 10), expected);
         assert_eq!(lines(&all, 2).len(), 2);
         assert_eq!(finding(&spec, Some(30)), None);
+    }
+
+    #[test]
+    fn a_misplaced_star_never_widens_what_a_user_may_do() {
+        for (resource, permission, expected) in [
+            (
+                "Topic, name: '*', patternType: Prefixed",
+                "Deny",
+                "Deny Read Topic * from *",
+            ),
+            ("Topic, name: 'secret-*'", "Deny", "Deny Read Topic secret-… from *"),
+            ("Group, name: 'a*b'", "Deny", "Deny Read Group a*b from *"),
+            ("Topic, name: 'shop-*'", "Allow", "Allow Read Topic shop-* from *"),
+        ] {
+            let spec = spec(&format!(
+                "[{{resource: {{type: {resource}}}, operations: [Read], permission: {permission}}}]"
+            ));
+            assert_eq!(lines(&bindings(&spec, "User:app"), 9), [expected]);
+            assert_eq!(finding(&spec, None), None, "the user would keep its previous ACLs");
+        }
     }
 
     #[test]

@@ -1,16 +1,18 @@
 //! Creates the copies of topics, and lets their settings and their numbers of partitions follow.
 
+mod alter;
+mod saved;
+
 use super::state::{Copies, CopyLimits, Drain, Part, SessionContext, SourceTopic, SourceTopics, State, pause};
-use crate::mirror::overrides::{self, Overrides};
 use crate::mirror::report::problems::{Problem, Severity};
-use crate::mirror::topic_config::{self, Lift, Originals, Plan};
+use crate::mirror::retention;
+use crate::mirror::topic_config::{self, Lift, Plan};
 use jiff::Timestamp;
 use productionkafka_kafka_client::topics::topic_config::TopicConfig;
 use productionkafka_kafka_client::topics::topic_descriptions::describe_topics;
 use productionkafka_kafka_client::views::{NewPartitions, NewTopic};
-use productionkafka_kafka_client::{
-    BrokerError, ConfigChange, ConfigOp, ConfigResource, ErrorCode, KafkaAdmin, KafkaError, Outcomes, TopicLayout,
-};
+use productionkafka_kafka_client::{BrokerError, ConfigOp, ErrorCode, KafkaAdmin, KafkaError, Outcomes, TopicLayout};
+use saved::Saved;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -27,13 +29,11 @@ const AWAITED_ROUND_INTERVAL: Duration = Duration::from_millis(500);
 /// A limit stays lifted for this time after it has last rejected a record.
 const LIFT_DURATION: Duration = Duration::from_secs(30);
 /// Topics whose settings are in memory at the same time.
-const TOPICS_PER_CHUNK: usize = 200;
+pub const TOPICS_PER_CHUNK: usize = 200;
 
 struct Topics {
     shared: Arc<SessionContext>,
-    /// What Kafka has stored, once it was read.
-    overrides: Option<Overrides>,
-    renewed_at: Instant,
+    saved: Saved,
     checked_at: Option<Instant>,
     problems: BTreeMap<String, Vec<Problem>>,
     /// Settings that this cluster doesn't have, and that were logged.
@@ -47,15 +47,15 @@ struct Pair<'a> {
     name: &'a str,
     copy: &'a TopicLayout,
     target_config: TopicConfig,
-    /// `None` if the settings of the original can't be read.
+    /// `None` if the settings of the original can't be read, like `plan`.
+    source_config: Option<TopicConfig>,
     plan: Option<Plan>,
 }
 
 pub async fn run(shared: Arc<SessionContext>) {
     let mut topics = Topics {
         shared: Arc::clone(&shared),
-        overrides: None,
-        renewed_at: Instant::now(),
+        saved: Saved::default(),
         checked_at: None,
         problems: BTreeMap::new(),
         unknown: BTreeSet::new(),
@@ -109,6 +109,9 @@ impl Topics {
         self.note_write_block(&mut state, listing);
         state.limits.retain(|name, _| copies.0.contains_key(name));
 
+        if awaits_write_block(&state) && problems.is_empty() {
+            problems.extend(self.still_open(listing));
+        }
         problems.extend(self.problems.values().flatten().cloned());
         state.report(Part::Topics, problems);
         if !names.is_empty() {
@@ -125,6 +128,17 @@ impl Topics {
             self.shared.wake.source.notify_one();
             self.shared.wake.groups.notify_one();
         }
+    }
+
+    /// Names a topic for which a takeover waits.
+    fn still_open(&self, listing: &SourceTopics) -> Option<Problem> {
+        let (_, topic) = listing.topics.iter().find(|(name, _)| !self.closed.contains(*name))?;
+        let text = format!(
+            "topic {} still accepts writes on the source cluster, so this cluster doesn't take over: stop the \
+             producers, and set max.message.bytes=0 for all mirrored topics there",
+            topic.name
+        );
+        Some(Problem::new(Severity::Difference, "writes to the source cluster", text))
     }
 
     /// Notes whether the original rejects writes, and returns the settings that its copy follows.
@@ -191,6 +205,8 @@ impl Topics {
         copies: &Copies,
     ) -> Result<(), KafkaError> {
         let clients = Arc::clone(&self.shared.clients);
+        self.saved.read_if_due(&clients).await?;
+
         let topics: Vec<(&String, &SourceTopic)> = names
             .iter()
             .filter_map(|name| listing.topics.get_key_value(name))
@@ -239,20 +255,24 @@ impl Topics {
             }
 
             if let Some(target_config) = self.readable(name, target_configs.remove(name), "here") {
-                let plan = source_config.map(|source_config| self.plan_settings(name, &source_config, &target_config));
+                let plan = source_config
+                    .as_ref()
+                    .map(|source| self.plan_settings(name, source, &target_config));
                 pairs.push(Pair {
                     name,
                     copy,
                     target_config,
+                    source_config,
                     plan,
                 });
             }
         }
 
         self.create(new, grown).await?;
-        self.store_originals(&pairs).await?;
+        self.saved.store_originals(&self.shared, &pairs).await?;
         self.alter_settings(&mut pairs, |plan| &mut plan.essential).await?;
         self.alter_settings(&mut pairs, |plan| &mut plan.other).await?;
+        self.saved.store_shared_values(&self.shared, &pairs).await?;
         self.publish(&pairs);
         Ok(())
     }
@@ -308,10 +328,37 @@ impl Topics {
         lifts
     }
 
+    /// The source's settings, without those that would shorten the copy although nobody has asked for that.
+    fn followed_config(&mut self, name: &str, source: &TopicConfig, target: &TopicConfig) -> TopicConfig {
+        let kept = self.saved.kept_values(name, source, target);
+        let mut followed = source.clone();
+        followed.apply(&kept);
+        if kept.is_empty() {
+            return followed;
+        }
+
+        let of_source = |op: &ConfigOp| {
+            let (name, _) = topic_config::setting(op);
+            let value = source.get(&name).map(str::to_owned);
+            topic_config::change(name, value)
+        };
+        let withheld: Vec<ConfigOp> = kept.iter().map(of_source).collect();
+        let text = format!(
+            "{name}: {}; that would delete records, and the source's topic only inherits the value, or somebody has \
+             set the one here: set the same value for the topic on both clusters",
+            topic_config::differences(&followed, &withheld)
+        );
+
+        let severity = alter::severity_of_difference(&followed, &withheld);
+        self.note(name, Problem::new(severity, format!("retention of {name}"), text));
+        followed
+    }
+
     fn plan_settings(&mut self, name: &str, source_config: &TopicConfig, target_config: &TopicConfig) -> Plan {
         let lifts = self.current_lifts(name);
         let largest_batch = self.shared.clients.settings.largest_batch();
-        let mut plan = topic_config::plan(source_config, target_config, &lifts, largest_batch);
+        let followed = self.followed_config(name, source_config, target_config);
+        let mut plan = topic_config::plan(&followed, target_config, &lifts, largest_batch);
 
         if self.shared.clients.settings.has_tiered_storage {
             plan.add_tiering(source_config, target_config);
@@ -365,101 +412,15 @@ impl Topics {
         }
     }
 
-    /// Stores what a takeover has to restore, before the copies are changed.
-    async fn store_originals(&mut self, pairs: &[Pair<'_>]) -> Result<(), KafkaError> {
-        let clients = &self.shared.clients;
-        if self.overrides.is_none() || self.renewed_at.elapsed() >= clients.settings.renewal() {
-            let stored = overrides::read(clients).await?;
-            overrides::store(clients, &stored).await?;
-            self.overrides = Some(stored);
-            self.renewed_at = Instant::now();
-        }
-
-        let stored = self.overrides.get_or_insert_default();
-        let mut changed = Overrides::new();
-        for pair in pairs {
-            let Some(plan) = &pair.plan else { continue };
-            let is_new = !self.shared.state().has_limits(pair.name, pair.copy.id);
-            let before = stored.get(pair.name).cloned().unwrap_or_default();
-
-            // What is about to be restored stays listed until that has happened.
-            let pending = plan.essential.iter().chain(&plan.other).map(topic_config::setting);
-            let mut wanted: Originals = pending.filter(|(name, _)| before.contains_key(name)).collect();
-            wanted.extend(plan.originals.clone());
-
-            if wanted != before || (is_new && !wanted.is_empty()) {
-                changed.insert(pair.name.to_owned(), wanted);
-            }
-        }
-
-        overrides::store(clients, &changed).await?;
-        stored.extend(changed);
-        Ok(())
-    }
-
-    /// Applies the changes that `list` selects from each copy's plan. Changes that Kafka rejects stay in the plan.
-    async fn alter_settings(
-        &mut self,
-        pairs: &mut [Pair<'_>],
-        list: fn(&mut Plan) -> &mut Vec<ConfigOp>,
-    ) -> Result<(), KafkaError> {
-        let mut changes = Vec::new();
-        for pair in pairs.iter_mut() {
-            if let Some(ops) = pair.plan.as_mut().map(list)
-                && !ops.is_empty()
-            {
-                changes.push(ConfigChange {
-                    resource: ConfigResource::Topic(pair.name.to_owned()),
-                    ops: ops.clone(),
-                });
-            }
-        }
-
-        let target = &self.shared.clients.target;
-        let mut outcomes = target.incremental_alter_configs(changes, false).await?;
-
-        for pair in pairs {
-            let name = pair.name;
-            let Some(ops) = pair.plan.as_mut().map(list) else {
-                continue;
-            };
-            let Some(outcome) = outcomes.remove(&ConfigResource::Topic(name.to_owned())) else {
-                continue;
-            };
-
-            let differences = topic_config::differences(&pair.target_config, ops);
-            let Err(error) = outcome else {
-                tracing::info!("settings of topic {name} are changed: {differences}");
-                pair.target_config.apply(&std::mem::take(ops));
-                continue;
-            };
-
-            let advice = if error.code == ErrorCode::TOPIC_AUTHORIZATION_FAILED {
-                "the mirror doesn't change a topic that a KafkaTopic manages: change its spec.config"
-            } else {
-                "Kafka rejects the change"
-            };
-            let text = format!("{name}: {differences}; {advice} ({error})");
-            let about = format!("settings of {name}");
-
-            // A copy that keeps less than its original may have lost records, so it blocks a planned switch.
-            let lasting = if topic_config::keeps_less(&pair.target_config, ops) {
-                Severity::Missing
-            } else {
-                Severity::Difference
-            };
-            self.note(name, Problem::new(severity(&error, lasting), about, text));
-        }
-        Ok(())
-    }
-
     fn publish(&self, pairs: &[Pair<'_>]) {
         let mut state = self.shared.state();
         for pair in pairs {
             // Essential changes that remain were rejected: a KafkaTopic may keep the copy longer on purpose.
-            let has_same_retention = pair.plan.as_ref().is_some_and(|plan| plan.essential.is_empty());
-
             let config = &pair.target_config;
+            let is_applied = pair.plan.as_ref().is_some_and(|plan| plan.essential.is_empty());
+            let keeps_more = |source: &TopicConfig| retention::source_keeps_less(source, config);
+            let has_same_retention = is_applied && !pair.source_config.as_ref().is_some_and(keeps_more);
+
             let limits = CopyLimits {
                 copy: pair.copy.id,
                 largest_batch: config.largest_batch().unwrap_or(usize::MAX),

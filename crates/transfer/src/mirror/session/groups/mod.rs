@@ -1,7 +1,10 @@
 //! Lets consumer groups follow: translates their positions, and stores them in the cluster of the copies.
-//! `translation` decides which offset a group gets.
+//! `translation` decides which offset a group gets, and `shadow` whether it may be moved.
 
-use super::discovery::{PROBE, name_to_check};
+mod commits;
+mod shadow;
+
+use super::discovery::{PROBE, names_to_check};
 use super::epochs::{self, Ends, Epoch};
 use super::partition::Partition;
 use super::search::{SearchPartition, Searcher};
@@ -10,10 +13,9 @@ use super::translation::{self, PartitionOffsets, SearchResult, Translation};
 use crate::mirror::report::problems::{Problem, Severity};
 use futures::future::join_all;
 use jiff::Timestamp;
-use productionkafka_kafka_client::groups::coordinators::Coordinator;
-use productionkafka_kafka_client::{CommittedOffset, ErrorCode, KafkaError, LogPosition, Positions, TopicPartition};
+use productionkafka_kafka_client::{CommittedOffset, Positions, TopicPartition};
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, timeout};
@@ -26,9 +28,12 @@ const MIN_ROUND_INTERVAL: Duration = Duration::from_millis(100);
 const MAX_SEARCHES_PER_ROUND: usize = 16;
 const SEARCH_TIMEOUT: Duration = Duration::from_secs(5);
 const SEARCH_INTERVAL: Duration = Duration::from_secs(30);
-/// Searches and commits that run at the same time, also during a takeover.
+/// Searches that run at the same time, also during a takeover.
 const MAX_CONCURRENT_SEARCHES: usize = 8;
-const MAX_CONCURRENT_COMMITS: usize = 8;
+
+/// Kafka lists no group that the mirror may not describe, and doesn't say so.
+const MAY_NOT_LIST: &str = "consumer groups may be missing: allow the mirror Describe for all groups of the source \
+                            cluster, as `mirror permissions` prints it, or set spec.groups";
 
 struct Groups {
     shared: Arc<SessionContext>,
@@ -141,11 +146,15 @@ impl Groups {
         if has_read_all || (has_read_some && !round.is_draining) {
             self.run_due_searches(&mut round).await;
         }
-        self.commit_positions(&mut round).await;
+
+        let independent = self.commit_positions(&mut round).await;
+        round.entries.retain(|entry| !independent.contains(&entry.key.group));
+        round.problems.extend(self.misplaced_stars());
+        let copied = self.source_positions.len().saturating_sub(independent.len());
 
         let mut state = self.shared.state();
         if has_read_all || !self.source_positions.is_empty() {
-            state.followed = Some(round.progress(self.source_positions.len(), begun));
+            state.followed = Some(round.progress(copied, begun));
         }
 
         // A report without problems counts as a check, which proves nothing before the partitions have started.
@@ -154,11 +163,23 @@ impl Groups {
         }
     }
 
+    fn misplaced_stars(&self) -> impl Iterator<Item = Problem> {
+        let patterns = self.shared.clients.settings.spec.groups.iter().flatten();
+        patterns.filter_map(|pattern| {
+            let text = format!("spec.groups: {}", pattern.misplaced_star()?);
+            Some(Problem::new(
+                Severity::Missing,
+                format!("groups {}", pattern.name),
+                text,
+            ))
+        })
+    }
+
     /// The groups to read. Kafka leaves those without an ACL or a coordinator out of a list, so all that should exist
     /// are named.
     async fn group_names(&self, round: &mut Round) -> Vec<String> {
         let settings = &self.shared.clients.settings;
-        let mut names: BTreeSet<String> = settings.spec.groups.iter().map(name_to_check).collect();
+        let mut names = names_to_check(&settings.spec.group_patterns());
         let has_prefixes = names.iter().any(|name| name.ends_with(PROBE));
         if !has_prefixes {
             return names.into_iter().collect();
@@ -190,15 +211,16 @@ impl Groups {
                     round.problems.push(still_running(&group.name));
                 }
 
-                if group.is_share {
+                // The default only promises consumer groups.
+                if !group.is_share {
+                    names.insert(group.name);
+                } else if settings.spec.groups.is_some() {
                     let text = format!(
                         "share group {} isn't copied: only consumer groups commit offsets; leave it out of spec.groups",
                         group.name
                     );
                     let about = format!("group {}", group.name);
                     round.problems.push(Problem::new(Severity::Difference, about, text));
-                } else {
-                    names.insert(group.name);
                 }
             }
         }
@@ -216,6 +238,7 @@ impl Groups {
                 Ok(positions) => positions,
                 Err(error) => {
                     let what = match group.strip_suffix(PROBE) {
+                        Some(_) if clients.settings.spec.groups.is_none() => MAY_NOT_LIST.to_owned(),
                         Some(start) => format!(
                             "groups that match {start}* may be missing: the mirror needs Describe for all of them"
                         ),
@@ -398,58 +421,6 @@ impl Groups {
         }
         self.last_searches.insert(entry.key.clone(), search);
     }
-
-    /// Commits the positions that the target has differently, or all if they have to be renewed.
-    async fn commit_positions(&mut self, round: &mut Round) {
-        let clients = Arc::clone(&self.shared.clients);
-        let target = &clients.target;
-        let is_renewal = self
-            .renewed_at
-            .is_none_or(|at| at.elapsed() >= clients.settings.renewal());
-
-        let names: Vec<String> = self.source_positions.keys().cloned().collect();
-        let current = target.positions_of(&names, false).await;
-
-        let mut changes: BTreeMap<&str, Positions> = BTreeMap::new();
-        for entry in &round.entries {
-            let GroupPartition { group, id } = &entry.key;
-            let stored = current
-                .get(group)
-                .and_then(|positions| positions.as_ref().ok()?.get(id));
-            // Without a leader epoch, because those of the source mean nothing in the target.
-            let wanted = CommittedOffset {
-                next: LogPosition::at(entry.translation.target_offset),
-                note: entry.metadata.clone(),
-            };
-            if translation::needs_commit(stored, &wanted, is_renewal) {
-                changes.entry(group).or_default().insert(id.clone(), wanted);
-            }
-        }
-
-        let mut changes = Vec::from_iter(changes);
-        let mut problems = Vec::new();
-        for chunk in changes.chunks_mut(MAX_CONCURRENT_COMMITS) {
-            let mut commits = Vec::new();
-            for (group, positions) in chunk.iter_mut() {
-                let positions = std::mem::take(positions);
-                let mut coordinator = Coordinator::of_group(group);
-                commits.push(async move { target.set_positions(&mut coordinator, positions).await });
-            }
-            let outcomes = join_all(commits).await;
-
-            for ((group, _), outcome) in chunk.iter().zip(outcomes) {
-                if let Err(error) = outcome {
-                    problems.push(not_moved(group, &error));
-                }
-            }
-        }
-
-        // A group with a lasting problem must not make every round a renewal.
-        if is_renewal && !problems.iter().any(|problem| problem.severity == Severity::Transient) {
-            self.renewed_at = Some(Instant::now());
-        }
-        round.problems.extend(problems);
-    }
 }
 
 fn superseded_epoch(id: &TopicPartition, partition: &Partition, position: &CommittedOffset) -> Option<Epoch> {
@@ -468,18 +439,4 @@ fn still_running(group: &str) -> Problem {
          later is lost"
     );
     Problem::new(Severity::Difference, format!("members of group {group}"), text)
-}
-
-fn not_moved(group: &str, error: &KafkaError) -> Problem {
-    let about = format!("group {group}");
-    if error.code() != Some(ErrorCode::UNKNOWN_MEMBER_ID) {
-        let what = format!("group {group} isn't copied: Kafka doesn't commit its offsets here");
-        return Problem::failed(about, &what, error);
-    }
-
-    // Kafka accepts a commit from outside of a group only while the group is empty.
-    let text = format!(
-        "Kafka doesn't move group {group} here, because it has members here: stop them, or leave it out of spec.groups"
-    );
-    Problem::new(Severity::Difference, about, text)
 }
