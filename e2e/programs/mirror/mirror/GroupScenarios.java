@@ -4,7 +4,9 @@ import static harness.Scenario.alone;
 import static harness.Scenario.shared;
 import static harness.Scene.first;
 import static harness.Wait.expect;
+import static harness.Wait.expectEqual;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import harness.Records;
 import harness.Scenario;
 import harness.Scene;
@@ -24,7 +26,11 @@ public final class GroupScenarios {
                     GroupScenarios::farBehind),
             shared("groups: a group isn't put before the start of the copy", GroupScenarios::startMoved),
             shared("groups: a group that can't be read is a problem, and blocks a switch", GroupScenarios::unreadable),
-            shared("groups: a position that a reader has moved on the standby is put back", GroupScenarios::movedHere));
+            shared("groups: a position that a reader has moved on the standby is put back", GroupScenarios::movedHere),
+            shared("groups: by default, all follow but one that has committed here", GroupScenarios::byDefault),
+            shared("groups: by default, a missing ACL stops no record and is reported", GroupScenarios::withoutAcl),
+            shared("groups: by default, they follow in both directions of a pair", GroupScenarios::wayBack),
+            alone("groups: by default, they also follow beside MirrorMaker", GroupScenarios::besideMirrorMaker));
 
     /** A mirror that commits seldom gets fewer transactions instead of more time. */
     private static final Duration LONGEST_HISTORY = Duration.ofSeconds(45);
@@ -91,7 +97,7 @@ public final class GroupScenarios {
         Mirror mirror = Mirror.of(scene).groups(group);
         Wait.Step allow = mirror.denyOnSource(ResourceType.GROUP, group, AclOperation.DESCRIBE);
         mirror.start().status.awaitProblem(group, "GroupAuthorizationFailed");
-        mirror.role("Primary").start().status.expectNoTakeover();
+        mirror.closeSource(topic).role("Primary").start().status.expectNoTakeover();
         allow.run();
         mirror.status.awaitOpen();
         mirror.copies.expectGroup(group, topic);
@@ -105,6 +111,73 @@ public final class GroupScenarios {
         mirror.copies.awaitExact(topic);
         mirror.copies.awaitGroup(group, topic);
         scene.west.groups.commit(group, first(topic), scene.west.topics.size(topic));
+        mirror.copies.awaitGroup(group, topic);
+    }
+
+    private static void byDefault(Scene scene) throws Exception {
+        String topic = scene.topic("orders", 100);
+        String billing = scene.name("billing");
+        String moved = scene.name("moved");
+        scene.east.groups.commit(billing, first(topic), 50);
+        scene.east.groups.commit(moved, first(topic), 10);
+        Mirror mirror = Mirror.of(scene).withoutGroups().describingAllGroups().start();
+        mirror.copies.awaitExact(topic);
+        mirror.copies.awaitGroup(billing, topic);
+        mirror.copies.awaitGroup(moved, topic);
+
+        scene.west.groups.commit(moved, first(topic), 90);
+        mirror.start().status.awaitProblem(moved, "has committed offsets here itself");
+        scene.east.groups.commit(moved, first(topic), 20);
+        scene.east.groups.commit(billing, first(topic), 60);
+        mirror.copies.awaitGroup(billing, topic);
+        expectEqual("the offset of " + moved, 90L, scene.west.groups.position(moved, first(topic)));
+
+        scene.west.admin.deleteConsumerGroups(List.of(moved)).all().get();
+        mirror.copies.awaitGroup(moved, topic);
+        mirror.status.awaitGreen();
+    }
+
+    private static void withoutAcl(Scene scene) throws Exception {
+        String topic = scene.topic("orders", 100);
+        String group = scene.name("billing");
+        scene.east.groups.commit(group, first(topic), 50);
+        Mirror mirror = Mirror.of(scene).withoutGroups().start();
+        mirror.copies.awaitEqual(topic);
+        mirror.status.awaitProblem("consumer groups may be missing", "GroupAuthorizationFailed");
+        JsonNode report = mirror.status.last().json();
+        expect(report.hasNonNull("blocksSwitch"), "a switch would lose the offsets");
+        expectEqual("the number of copied groups", 0, report.at("/copied/groups").asInt());
+
+        mirror.describingAllGroups().copies.awaitGroup(group, topic);
+        mirror.status.awaitGreen();
+    }
+
+    private static void wayBack(Scene scene) throws Exception {
+        String topic = scene.topic("orders", 100);
+        String group = scene.name("billing");
+        scene.east.groups.commit(group, first(topic), 50);
+        Pair pair = Pair.of(scene);
+        pair.east().withoutGroups().describingAllGroups();
+        pair.west().withoutGroups().describingAllGroups();
+        pair.start().west().copies.awaitExact(topic);
+
+        Pair.switchOver(pair.east(), pair.west());
+        pair.west().copies.expectGroup(group, topic);
+        scene.west.groups.commit(group, first(topic), 70);
+        pair.east().copies.awaitGroup(group, topic);
+
+        Pair.switchOver(pair.west(), pair.east());
+        scene.east.groups.commit(group, first(topic), 90);
+        pair.west().copies.awaitGroup(group, topic);
+        pair.west().status.awaitGreen();
+    }
+
+    private static void besideMirrorMaker(Scene scene) throws Exception {
+        String topic = scene.topic("orders", 100);
+        String group = scene.name("billing");
+        scene.east.groups.commit(group, first(topic), 50);
+        Mirror mirror = Mirror.of(scene).withoutGroups().describingAllGroups();
+        mirror.withMirrorMaker().start().copies.awaitExact(topic);
         mirror.copies.awaitGroup(group, topic);
     }
 }

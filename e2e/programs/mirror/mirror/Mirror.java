@@ -1,5 +1,8 @@
 package mirror;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import harness.Acls;
 import harness.Broker;
 import harness.Child;
@@ -56,6 +59,7 @@ final class Mirror implements Scene.Subject {
 
     private final Set<List<Object>> granted = new HashSet<>();
     private final List<Child> processes = new ArrayList<>();
+    private boolean omitsGroups;
     private Child process;
     private volatile Instant started = Instant.MAX;
 
@@ -119,6 +123,19 @@ final class Mirror implements Scene.Subject {
         return this;
     }
 
+    /** Omits `spec.groups`. Its user on the source gets no ACL for groups. */
+    Mirror withoutGroups() throws Exception {
+        omitsGroups = true;
+        grant(target, Permissions.forAllGroups(name, AclOperation.READ));
+        return groups();
+    }
+
+    /** Does what `mirror permissions` prints for a mirror without `spec.groups`. */
+    Mirror describingAllGroups() throws Exception {
+        grant(source, Permissions.forAllGroups(user, AclOperation.DESCRIBE));
+        return this;
+    }
+
     /** Lets MirrorMaker copy on two workers, from the next start on. */
     Mirror withMirrorMaker() throws Exception {
         return withMirrorMaker(2, Listener.MTLS, List.of("-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
@@ -141,8 +158,24 @@ final class Mirror implements Scene.Subject {
         grant(source, Permissions.onSource(user, readable == null ? spec.topics : readable, spec.groups));
         grant(source, Permissions.hidingOtherScenarios(user, scenario));
         grant(target, Permissions.onTarget(name, spec));
-        Files.writeString(folder.resolve("settings.json"), spec.render());
+        Files.writeString(folder.resolve("settings.json"), settings());
         launch();
+        return this;
+    }
+
+    private String settings() throws IOException {
+        JsonNode settings = new ObjectMapper().readTree(spec.render());
+        if (omitsGroups) {
+            ((ObjectNode) settings.path("spec")).remove("groups");
+        }
+        return settings.toPrettyString();
+    }
+
+    /** Closes these topics of the source, as the manual says for a move from another Kafka. */
+    Mirror closeSource(String... topics) throws Exception {
+        for (String topic : topics) {
+            source.topics.set(topic, "max.message.bytes=0");
+        }
         return this;
     }
 

@@ -41,7 +41,7 @@ public final class OldSourceScenarios {
         Mirror mirror = Mirror.of(scene, "west", source, scene.west).start();
         mirror.copies.awaitExact(topic);
         mirror.copies.awaitGroup(group, topic);
-        mirror.role("Primary").start().status.awaitOpen();
+        mirror.closeSource(topic).role("Primary").start().status.awaitOpen();
         mirror.copies.expectGroup(group, topic);
     }
 

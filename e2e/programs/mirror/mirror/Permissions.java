@@ -17,7 +17,12 @@ import harness.Acls;
 import harness.Spec;
 import java.util.ArrayList;
 import java.util.List;
+import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
 
 /** The ACLs of a mirror. It gets no more than in production. */
 final class Permissions {
@@ -31,6 +36,12 @@ final class Permissions {
         acls.addAll(Acls.allowing(user, TOPIC, Mirror.PREFIX + "*", READ));
         acls.addAll(Acls.allowing(user, GROUP, Mirror.PREFIX + "*", DESCRIBE));
         return acls;
+    }
+
+    static List<AclBinding> forAllGroups(String user, AclOperation operation) {
+        var all = new ResourcePattern(GROUP, ResourcePattern.WILDCARD_RESOURCE, PatternType.LITERAL);
+        var entry = new AccessControlEntry("User:" + user, "*", operation, AclPermissionType.ALLOW);
+        return List.of(new AclBinding(all, entry));
     }
 
     /** What the operator grants. */

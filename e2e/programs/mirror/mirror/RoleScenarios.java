@@ -26,6 +26,7 @@ public final class RoleScenarios {
                     RoleScenarios::hiddenAfterSwitch),
             shared("roles: mirrors that name different topics don't switch", RoleScenarios::differentTopics),
             shared("roles: two pairs between the same clusters switch independently", RoleScenarios::twoPairs),
+            shared("roles: by default, a move waits until the source rejects writes", RoleScenarios::slowProducer),
             shared("roles: a record of a drill is reported", RoleScenarios::drill));
 
     /** More than a report lists. */
@@ -133,6 +134,19 @@ public final class RoleScenarios {
         pairs.get(0).west().copies.awaitExact(scene.name("a"));
         pairs.get(1).east().copies.awaitExact(scene.name("b"));
         expect(pairs.get(0).east().status.last().isOpen(), "the switch has closed the other pair's primary");
+    }
+
+    private static void slowProducer(Scene scene) throws Exception {
+        String topic = scene.topic("orders", 10);
+        Mirror mirror = Mirror.of(scene).start();
+        mirror.copies.awaitExact(topic);
+        mirror.role("Primary").start().status.expectClosed();
+        mirror.status.awaitProblem(topic, "still accepts writes");
+
+        scene.east.records.write(topic, 1);
+        mirror.closeSource(topic).status.awaitOpen();
+        mirror.copies.awaitEqual(topic);
+        scene.west.records.write(topic, 1);
     }
 
     private static void drill(Scene scene) throws Exception {

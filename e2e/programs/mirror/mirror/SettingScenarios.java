@@ -10,9 +10,14 @@ import harness.Scenario;
 import harness.Scene;
 import harness.Wait;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.resource.ResourceType;
 
 /** A copy keeps its records as long as the original, and accepts what the original has accepted. */
@@ -23,6 +28,7 @@ public final class SettingScenarios {
                     SettingScenarios::formerlyValid),
             shared("settings: a promotion restores a limit that was lifted", SettingScenarios::restoredAtPromotion),
             shared("settings: effective topic settings are copied and followed", SettingScenarios::followed),
+            shared("settings: by default, a removed retention doesn't shorten the copy", SettingScenarios::removed),
             shared("settings: no topic is created without its settings", SettingScenarios::unreadable),
             shared("settings: a setting that the mirror may not change is a problem", SettingScenarios::managed),
             shared("settings: DeleteRecords is followed", SettingScenarios::deleteRecords),
@@ -76,7 +82,7 @@ public final class SettingScenarios {
         String topic = outdated(scene, "keyless", record(0, null, 10), COMPACT);
         Mirror mirror = Mirror.of(scene).start();
         mirror.copies.awaitEqual(topic);
-        mirror.role("Primary").start().status.awaitOpen();
+        mirror.closeSource(topic).role("Primary").start().status.awaitOpen();
         scene.west.topics.awaitSettings(topic, COMPACT);
     }
 
@@ -90,6 +96,29 @@ public final class SettingScenarios {
         scene.west.topics.awaitSettings(topic, changed);
         scene.west.topics.set(topic, "retention.ms=" + DAY);
         scene.west.topics.awaitSettings(topic, changed);
+        mirror.status.awaitGreen();
+    }
+
+    private static void removed(Scene scene) throws Exception {
+        String topic = scene.topic("ledger", 100, "retention.ms=-1");
+        Mirror mirror = Mirror.of(scene).start();
+        mirror.copies.awaitExact(topic);
+
+        var removal = new AlterConfigOp(new ConfigEntry("retention.ms", null), AlterConfigOp.OpType.DELETE);
+        var changes = Map.<ConfigResource, Collection<AlterConfigOp>>of(
+                new ConfigResource(ConfigResource.Type.TOPIC, topic), List.of(removal));
+        scene.east.admin.incrementalAlterConfigs(changes).all().get();
+        scene.east.topics.awaitSettings(topic, "retention.ms=" + 90 * DAY);
+        scene.east.topics.deleteBefore(first(topic), 100);
+
+        mirror.status.awaitProblem(topic, "retention.ms is -1 here");
+        Wait.throughout(
+                Duration.ofSeconds(5),
+                () -> expectEqual("the start of the copy", 0L, scene.west.topics.start(first(topic))));
+        expectEqual("the copy's retention", "-1", scene.west.topics.setting(topic, "retention.ms"));
+
+        scene.east.topics.set(topic, "retention.ms=" + DAY);
+        scene.west.topics.awaitSettings(topic, "retention.ms=" + DAY);
         mirror.status.awaitGreen();
     }
 

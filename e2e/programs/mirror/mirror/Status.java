@@ -87,9 +87,13 @@ final class Status {
         await("accepts writes", Report::isOpen);
     }
 
-    void expectNoTakeover() throws Exception {
+    void expectClosed() throws Exception {
         await("reports", report -> true);
         Wait.throughout(TAKEOVER, () -> expect(!last().isOpen(), mirror.name + " has taken over"));
+    }
+
+    void expectNoTakeover() throws Exception {
+        expectClosed();
         await("says what blocks the switch", report -> report.json().hasNonNull("blocksSwitch"));
     }
 

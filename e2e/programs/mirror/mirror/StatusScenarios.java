@@ -45,7 +45,7 @@ public final class StatusScenarios {
         mirror.readable = List.of(visible);
         mirror.start().copies.awaitEqual(visible);
         mirror.status.awaitProblem(hidden, "isn't copied", "TopicAuthorizationFailed");
-        mirror.role("Primary").start().status.expectNoTakeover();
+        mirror.closeSource(visible, hidden).role("Primary").start().status.expectNoTakeover();
         scene.east.acls.add(Permissions.onSource(mirror.user, List.of(hidden), List.of()));
         mirror.status.awaitOpen();
         mirror.copies.awaitEqual(visible, hidden);

@@ -28,7 +28,7 @@ fn run(context: &Context) -> Result<Report> {
     }
     let mut program = program(context, "test")?;
     let folder = tempfile::tempdir()?;
-    if let Some(release) = released::operator(versions::THIRD_RELEASE, Purpose::Suites)? {
+    if let Some(release) = released::operator(versions::LAST_RELEASE, Purpose::Suites)? {
         program.arg("--released").arg(release.unpack_binary(folder.path())?);
     }
     let report = scenarios(program, report)?;

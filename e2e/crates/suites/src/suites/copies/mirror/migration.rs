@@ -68,6 +68,16 @@ fn migrate(sites: &Sites<'_>) -> Result<()> {
     follow(context, &secure, true)?;
 
     role(context, "Primary", &secure)?;
+    context.wait_until("the mirror waits for the old Kafka", Duration::from_mins(1), || {
+        let mirror: Mirror = context.get(WEST, &["pkm", OLD])?;
+        let is_waiting = mirror.status.problems.concat().contains("still accepts writes");
+        ensure!(is_waiting, "{}", mirror.summary());
+        Ok(Some(()))
+    })?;
+    old.run(
+        60,
+        &format!("{BIN}/kafka-configs.sh {local} --alter --add-config max.message.bytes=0"),
+    )?;
     wait_writes_allowed(context)?;
 
     let new = format!("{} --topic {MOVED}", connect());
@@ -156,7 +166,6 @@ fn role(context: &Context, role: &str, source: &Value) -> Result<()> {
         "role": role,
         "source": source,
         "topics": [{"name": MOVED}],
-        "groups": [{"name": GROUP}],
     }});
     context.apply(&mirror.to_string()).map(drop)
 }

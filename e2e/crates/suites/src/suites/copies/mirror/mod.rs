@@ -11,6 +11,7 @@ mod mirror_maker;
 mod recovery_point;
 mod rules;
 mod sites;
+mod stars;
 mod switchover;
 
 use anyhow::Result;
@@ -43,6 +44,7 @@ fn run(context: &Context) -> Result<Report> {
         rules::run(context, &mut report);
         copies::run(&sites, &mut report);
         managed_copy::run(&sites, &mut report);
+        stars::run(&sites, &mut report);
         recovery_point::run(&sites, &mut report);
         lost_node::run(&sites, &mut report);
         switchover::run(&sites, &mut report);

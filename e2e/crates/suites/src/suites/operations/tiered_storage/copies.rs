@@ -90,6 +90,7 @@ fn mirror(cluster: &TieredCluster<'_>) -> Result<()> {
         "cluster": CLUSTER,
         "source": {"bootstrapServers": [servers], "authentication": {"type": "ScramSha512", "secretName": "east"}},
         "topics": [{"name": TOPIC}],
+        "groups": [],
         "topicPrefix": "east.",
         "toleratedDelay": "10s",
     });
