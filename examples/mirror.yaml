@@ -12,7 +12,6 @@ spec:
     bootstrapServers: [bootstrap.kafka.west.example.com:9094]
     authentication: {type: ScramSha512, secretName: west}
   topics: [{name: payments, patternType: Prefixed}]
-  groups: [{name: payments, patternType: Prefixed}]
 ---
 apiVersion: productionkafka.dev/v1alpha1
 kind: KafkaMirror
@@ -26,4 +25,3 @@ spec:
     bootstrapServers: [bootstrap.kafka.east.example.com:9094]
     authentication: {type: ScramSha512, secretName: east}
   topics: [{name: payments, patternType: Prefixed}]
-  groups: [{name: payments, patternType: Prefixed}]
