@@ -2,6 +2,7 @@
 //! and prints what the operator's own functions decide. It must not change anything: its client sends only GET
 //! requests.
 
+mod changed_defaults;
 mod changes;
 mod kept_fields;
 pub(crate) mod lasting_edits;
@@ -153,8 +154,19 @@ async fn plan_manifests(args: &Args) -> Result<Summary, PlanError> {
     }
 
     for cluster in &input.clusters {
+        let key = ClusterKey::of(cluster);
+        let operator = OperatorFlags::find(&client, &key.namespace).await;
+        let preview = preview_cluster(args, &client, cluster, &operator).await?;
+
+        let version = operator.ok().and_then(|operator| operator.version);
+        if preview.exists && version.as_deref().is_some_and(changed_defaults::has_former_defaults) {
+            let lines = Box::pin(changed_defaults::of(&read_only, cluster)).await.into_iter();
+            let named = lines.map(|line| format!("{}/{}: {line}", key.namespace, key.name));
+            summary.changed_defaults.extend(named);
+        }
+
         summary.clusters.push(ClusterPlan {
-            preview: preview_cluster(args, &client, cluster).await?,
+            preview,
             spec_changes: spec_changes::of(&read_only, cluster)
                 .await
                 .map_err(|error| PlanError::Pass(error.chain()))?,
@@ -212,9 +224,13 @@ fn sort_by_kind(
     Ok(input)
 }
 
-async fn preview_cluster(args: &Args, client: &kube::Client, resource: &ProductionKafka) -> Result<Preview, PlanError> {
+async fn preview_cluster(
+    args: &Args,
+    client: &kube::Client,
+    resource: &ProductionKafka,
+    found: &Result<OperatorFlags, String>,
+) -> Result<Preview, PlanError> {
     let key = ClusterKey::of(resource);
-    let found = OperatorFlags::find(client, &key.namespace).await;
     let defaults = OperatorFlags::chart_defaults();
     let flags = found.as_ref().unwrap_or(&defaults);
 
@@ -225,7 +241,7 @@ async fn preview_cluster(args: &Args, client: &kube::Client, resource: &Producti
     let settings = Settings {
         operator_image: DEFAULT_OPERATOR_IMAGE.to_owned(),
         operator_namespace: None,
-        metrics_from: Vec::new(),
+        metrics_from: flags.metrics_from.clone(),
         cluster_domain: cluster_domain.to_owned(),
         may_delete_volumes: args.delete_volumes || flags.has("--delete-volumes"),
         protects: args.deletion_protection || flags.has("--deletion-protection"),

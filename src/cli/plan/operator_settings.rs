@@ -2,14 +2,27 @@
 
 use crate::k8s::request::bounded;
 use k8s_openapi::api::apps::v1::Deployment;
+use kube::ResourceExt as _;
 use kube::api::{Api, ListParams};
+use productionkafka_api::NetworkPeer;
 
-/// The command line of an operator.
-pub struct OperatorFlags(Vec<String>);
+const METRICS_FROM: &str = "METRICS_FROM";
+
+/// The command line of an operator, and what else its Deployment says.
+pub struct OperatorFlags {
+    words: Vec<String>,
+    /// `None` if the operator is this program.
+    pub version: Option<String>,
+    pub metrics_from: Vec<NetworkPeer>,
+}
 
 impl OperatorFlags {
     pub fn chart_defaults() -> Self {
-        Self(vec!["--deletion-protection".to_owned()])
+        Self {
+            words: vec!["--deletion-protection".to_owned()],
+            version: None,
+            metrics_from: Vec::new(),
+        }
     }
 
     /// Those of the operator that watches this namespace, or why they are unknown.
@@ -34,27 +47,43 @@ impl OperatorFlags {
     fn of_this_pod() -> Option<Self> {
         let line = std::fs::read_to_string("/proc/1/cmdline").ok()?;
         let flags = line.strip_prefix("/productionkafka\0run\0")?;
-        Some(Self(flags.split('\0').map(str::to_owned).collect()))
+        Some(Self {
+            words: flags.split('\0').map(str::to_owned).collect(),
+            version: None,
+            metrics_from: peers(std::env::var(METRICS_FROM).ok())?,
+        })
     }
 
     fn of_deployment(deployment: Deployment, namespace: &str) -> Option<Self> {
+        let version = deployment.labels().get("app.kubernetes.io/version").cloned();
         let container = deployment.spec?.template.spec?.containers.into_iter().next()?;
-        let variable = container
-            .env
-            .into_iter()
-            .flatten()
-            .find(|variable| variable.name == "WATCH_NAMESPACES");
-        let watched = variable.and_then(|variable| variable.value).unwrap_or_default();
+        let variables = container.env.unwrap_or_default();
+        let variable = |name: &str| variables.iter().find(|variable| variable.name == name)?.value.clone();
 
-        let is_watched = watched.is_empty() || watched.split(',').any(|name| name == namespace);
-        is_watched.then_some(Self(container.args?))
+        let watched = variable("WATCH_NAMESPACES").unwrap_or_default();
+        if !watched.is_empty() && watched.split(',').all(|name| name != namespace) {
+            return None;
+        }
+
+        Some(Self {
+            words: container.args?,
+            version,
+            metrics_from: peers(variable(METRICS_FROM))?,
+        })
     }
 
     pub fn has(&self, flag: &str) -> bool {
-        self.0.iter().any(|word| word == flag)
+        self.words.iter().any(|word| word == flag)
     }
 
     pub fn cluster_domain(&self) -> Option<&str> {
-        self.0.iter().find_map(|word| word.strip_prefix("--cluster-domain="))
+        self.words
+            .iter()
+            .find_map(|word| word.strip_prefix("--cluster-domain="))
     }
+}
+
+/// `None` for a value with which no operator starts.
+fn peers(json: Option<String>) -> Option<Vec<NetworkPeer>> {
+    json.map_or(Some(Vec::new()), |json| serde_json::from_str(&json).ok())
 }

@@ -23,6 +23,8 @@ pub struct Summary {
     /// `None` if the input has no topic and no user.
     pub others: Option<Comparison>,
     pub skipped_kinds: BTreeSet<String>,
+    /// What changes for the clusters if their operator is upgraded to this version.
+    pub changed_defaults: Vec<String>,
 }
 
 impl Summary {
@@ -99,6 +101,11 @@ impl Summary {
             "can't be undone, or takes something away",
             self.destructive_changes(),
         );
+        section(
+            &mut text,
+            "defaults that change when the operator is upgraded (CHANGELOG.md has the steps)",
+            self.changed_defaults.clone(),
+        );
         for cluster in &self.clusters {
             text.push_str(&report::of_manifest(
                 &cluster.preview,
@@ -154,6 +161,7 @@ impl Summary {
             ("exitCode", json!(report::code(self.verdict()))),
             ("problems", json!(self.problems)),
             ("destructive", json!(self.destructive_changes())),
+            ("changedDefaults", json!(self.changed_defaults)),
             ("clusters", json!(clusters)),
             ("topicsAndUsers", json!(self.others)),
             ("skippedKinds", json!(self.skipped_kinds)),

@@ -57,7 +57,7 @@ helm install productionkafka oci://{charts}/productionkafka --version {VERSION} 
 Without Helm: `kubectl apply --server-side -f install.yaml`. `dev.yaml` is a small cluster to begin with. The files
 `productionkafka-*` are the command line, which needs `chmod +x` after the download. `productionkafka.yaml` is its krew manifest.
 
-Before an upgrade, read `docs/upgrade-notes.md`.
+Before an upgrade, read `CHANGELOG.md`.
 
 The image `{image}:{VERSION}` and the charts are signed with cosign. `image.txt` has the image's digest.
 

@@ -177,6 +177,13 @@ fn start(context: &Context, report: &mut Report, release: &str, witness: Option<
         return Ok(is_up);
     }
 
+    if release == LAST_RELEASE {
+        report.test(
+            "the new version's plan names the defaults that the upgrade changes",
+            || changed_defaults(context),
+        );
+    }
+
     let is_upgraded = report.setup(
         "helm upgrade from a release keeps pods, identity, passwords, CAs and records",
         || {
@@ -194,6 +201,21 @@ fn start(context: &Context, report: &mut Report, release: &str, witness: Option<
         );
     }
     Ok(is_upgraded)
+}
+
+fn changed_defaults(context: &Context) -> Result<()> {
+    let plugin = e2e_harness::plugin::Plugin::install(context, NAMESPACE)?;
+    std::fs::write(
+        plugin.folder().join("cluster.json"),
+        manifest(CLUSTER, false)?.to_string(),
+    )?;
+
+    // The exit code says whether objects would change.
+    let plan = plugin.sh("kubectl productionkafka plan -f cluster.json || true")?;
+    for change in ["capacity.protectDisks is on", "may read its metrics", "no restart"] {
+        ensure!(plan.contains(change), "{change:?} isn't in {plan}");
+    }
+    Ok(())
 }
 
 fn manifest(name: &str, has_stacked_cas: bool) -> Result<Value> {
