@@ -17,10 +17,9 @@ partition, pause_ms, seed = map(int, sys.argv[4:7])
 outputs = sys.argv[7:]
 choices = random.Random(seed)
 
-connection = {"bootstrap.servers": brokers, "broker.address.family": "v4"}
-consumer = Consumer({**connection, "group.id": group, "enable.auto.commit": False})
+consumer = Consumer({"bootstrap.servers": brokers, "group.id": group, "enable.auto.commit": False})
 consumer.assign([TopicPartition(topic, partition, OFFSET_BEGINNING)])
-producer = Producer({**connection, "transactional.id": f"{group}-{partition}", "linger.ms": 0})
+producer = Producer({"bootstrap.servers": brokers, "transactional.id": f"{group}-{partition}", "linger.ms": 0})
 producer.init_transactions(TIMEOUT_SECONDS)
 
 
