@@ -42,9 +42,8 @@ pub fn one_disk_left(cluster: TestCluster<'_>) -> Result<()> {
     let mut processes = Processes::of(cluster.context, cluster.namespace, &lost)?;
     processes.stop()?;
     for pod in lost {
-        let claim = format!("pvc/data-0-{pod}");
-        cluster.annotate(&claim, "allow-deletion", cluster.name)?;
-        cluster.kubectl(&["delete", &claim, "--wait=false"])?;
+        let claim = format!("data-0-{pod}");
+        cluster.context.delete_claim(cluster.namespace, cluster.name, &claim)?;
     }
     cluster.kubectl(&[&["delete", "pod", "--grace-period=1"], &lost[..]].concat())?;
     wait_status(cluster, "cause", "QuorumLost")?;
