@@ -265,11 +265,11 @@ spec:
                     type: object
                 type: object
               retention:
-                default: 30d
-                description: >-
-                  Every point in time of this period can be restored. Objects that no such
-                  restore needs are deleted.
+                description: |-
+                  Every point in time of this period can be restored. Objects that no such restore needs are deleted. Default: 30d, or
+                  the bucket's former retention if that is longer.
                 maxLength: 12
+                nullable: true
                 pattern: ^[1-9][0-9]{0,9}(s|m|h|d|y)$
                 type: string
               storage:
@@ -1764,6 +1764,10 @@ spec:
                 type: array
               restorableFrom:
                 description: The earliest `until` of a KafkaRestore.
+                nullable: true
+                type: string
+              retention:
+                description: The retention that is in force.
                 nullable: true
                 type: string
               topics:

@@ -92,7 +92,8 @@ spec:
                   protectDisks:
                     description: |-
                       Slows producers down shortly before full volumes would cause an outage, and rejects writes if that isn't enough.
-                      Consumers go on. Default: false.
+                      Consumers go on. Default: true.
+                    nullable: true
                     type: boolean
                   rebalance:
                     description: |-
@@ -831,9 +832,9 @@ spec:
                   deletionProtection:
                     default: false
                     description: |-
-                      The API server rejects deletion of this resource, its volumes, CAs and cluster state. If the resource is deleted all the
-                      same, a finalizer keeps Kafka running. Deleting the namespace deletes everything. Needs the chart value
-                      `admissionPolicies.enabled`.
+                      The API server also rejects the deletion of this resource, its CAs, its cluster state and each of its volumes. The
+                      namespace and the volumes in use are protected without it. If the resource is deleted all the same, a finalizer keeps
+                      Kafka running. Needs the chart value `admissionPolicies.enabled`.
                     type: boolean
                   dnsCacheTime:
                     description: |-
@@ -912,7 +913,9 @@ spec:
                   PodMonitors for all clusters.
                 properties:
                   allowedPeers:
-                    description: "Who may read the metrics at port 9404, as NetworkPolicy peers. Empty: all pods of the Kubernetes cluster."
+                    description: |-
+                      Who may read the metrics at port 9404, as NetworkPolicy peers. Empty: the cluster's namespace, and the chart's
+                      `networkPolicy.metricsFrom`, which is the namespace `monitoring` by default.
                     items:
                       description: "A NetworkPolicy peer: pods by label, optionally in namespaces by label, or addresses."
                       properties:
@@ -3581,7 +3584,7 @@ spec:
                       type: string
                     type: array
                   writes:
-                    description: "`Denied` while `protectDisks` rejects writes, otherwise `Open`. Absent without `protectDisks`."
+                    description: "`Denied` while `protectDisks` rejects writes, otherwise `Open`. Absent with `protectDisks: false`."
                     enum:
                     - Open
                     - Denied
@@ -3899,6 +3902,12 @@ spec:
                 description: The metadata quorum.
                 nullable: true
                 properties:
+                  emptyNodes:
+                    description: "While there is no active controller: the nodes with both roles that have lost all their volumes."
+                    items:
+                      format: int32
+                      type: integer
+                    type: array
                   leaderEpoch:
                     description: Epoch of the quorum. It rises with every election.
                     format: int32
@@ -4279,6 +4288,13 @@ spec:
                     nullable: true
                     type: integer
                 type: object
+              unusedClaims:
+                description: >-
+                  PVCs that no node uses any more, at most 100. Only these can be deleted while
+                  the cluster exists.
+                items:
+                  type: string
+                type: array
               upgrade:
                 description: Feature levels that are behind the version of Kafka.
                 nullable: true

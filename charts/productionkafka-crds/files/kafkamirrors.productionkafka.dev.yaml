@@ -61,7 +61,9 @@ spec:
                 pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                 type: string
               groups:
-                description: "Consumer groups whose committed offsets are copied, so that their applications can continue here. `{name: \"*\"}` means all."
+                description: |-
+                  Consumer groups whose committed offsets are copied, so that their applications can continue here. Default: all, except
+                  those that have committed here themselves. `{name: "*"}` includes those, and `[]` means none.
                 items:
                   description: One name, or all names with a prefix.
                   properties:
@@ -81,6 +83,7 @@ spec:
                   - name
                   type: object
                 maxItems: 50
+                nullable: true
                 type: array
               mirrorMaker:
                 description: |-
@@ -1480,7 +1483,8 @@ spec:
                   sourceMustRejectWrites:
                     description: |-
                       For a source without a mirror of its own: take over as soon as all its topics have `max.message.bytes=0`, and not before.
-                      By default, ten seconds without a new record are enough.
+                      Default: true. With false, ten seconds without a new record are enough, and later records stay behind.
+                    nullable: true
                     type: boolean
                 type: object
               resources:

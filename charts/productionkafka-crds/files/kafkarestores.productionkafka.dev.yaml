@@ -214,8 +214,8 @@ spec:
                 type: array
               endAtCheckpoint:
                 description: |-
-                  Ends at the last checkpoint before that time, where the committed offsets match the records. Set it for applications
-                  with exactly-once.
+                  By default, transactions end at the last checkpoint before that time, where they are whole and match the committed
+                  offsets. With true, all other records end there, too. With false, none does, and transactions may be split.
                 nullable: true
                 type: boolean
               excludeTopics:
@@ -1708,16 +1708,16 @@ spec:
             - message: "what is restored can only be changed in a dry run: create another KafkaRestore"
               rule: "oldSelf.dryRun || (!self.dryRun && self.storage.url == oldSelf.storage.url && self.topics == oldSelf.topics && self.groups == oldSelf.groups && (has(self.until) ? has(oldSelf.until) && self.until == oldSelf.until : !has(oldSelf.until)) && (has(self.prefix) ? self.prefix : '') == (has(oldSelf.prefix) ? oldSelf.prefix : ''))"
             - message: "endAtCheckpoint can only be changed in a dry run: create another KafkaRestore"
-              rule: >-
-                oldSelf.dryRun || (has(self.endAtCheckpoint) && self.endAtCheckpoint) ==
-                (has(oldSelf.endAtCheckpoint) && oldSelf.endAtCheckpoint)
+              rule: "oldSelf.dryRun || (has(self.endAtCheckpoint) ? has(oldSelf.endAtCheckpoint) && self.endAtCheckpoint == oldSelf.endAtCheckpoint : !has(oldSelf.endAtCheckpoint))"
           status:
             default:
               observedGeneration: -1
             nullable: true
             properties:
               checkpoint:
-                description: Time of the checkpoint from which settings and committed offsets come.
+                description: >-
+                  Time of the checkpoint from which the committed offsets come, and at which
+                  transactions end.
                 nullable: true
                 type: string
               conditions:

@@ -63,8 +63,8 @@ spec:
                   maxProperties: 0
                   x-kubernetes-preserve-unknown-fields: true
                 description: |-
-                  Settings of the topic. If you remove one, the cluster's default applies again. Settings that were never listed here stay
-                  as they are. Numbers and booleans need no quotes.
+                  Settings of the topic. If you remove one, the cluster's default applies again, unless that keeps fewer records.
+                  Settings that were never listed here stay as they are. Numbers and booleans need no quotes.
                 maxProperties: 64
                 type: object
               deletionPolicy:

@@ -413,8 +413,8 @@ spec:
                 type: integer
               acls:
                 description: |-
-                  ACLs of `acls` and `roles`, such as `Allow Read Topic payments from *`. At most 50 are listed. While the spec is
-                  invalid, these are the last valid ones.
+                  ACLs of `acls` and `roles`, such as `Allow Read Topic payments from *`. At most 50 are listed. While a rule is
+                  invalid, these are the ones that the user gets instead.
                 items:
                   type: string
                 type: array
@@ -490,28 +490,6 @@ spec:
                 items:
                   type: string
                 type: array
-              passwordFrom:
-                description: |-
-                  A reference in `spec.authentication.passwordFrom` that still works although its Secret has no annotation for this user,
-                  because it is older than this rule.
-                nullable: true
-                properties:
-                  key:
-                    default: password
-                    description: |-
-                      Key whose value is the password: 16 to 256 printable ASCII characters. If the user already has this password in Kafka,
-                      it can be any.
-                    maxLength: 253
-                    minLength: 1
-                    type: string
-                  secretName:
-                    description: Name of the Secret.
-                    maxLength: 253
-                    minLength: 1
-                    type: string
-                required:
-                - secretName
-                type: object
               pendingAlias:
                 description: "`spec.secretAlias`, while a Secret of somebody else still has this name."
                 nullable: true
