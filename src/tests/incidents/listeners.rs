@@ -109,7 +109,7 @@ fn the_former_address_stays_while_a_rejected_user_has_it() {
         let former = address(&simulation);
 
         simulation.edit("kafkausers", "payments-app", |user| {
-            user["spec"]["acls"][0]["hosts"] = json!(["10.0.0.0/8"]);
+            user["spec"]["authentication"]["passwordFrom"] = json!({"secretName": "missing"});
         });
         spec(&simulation, |spec| spec["listeners"][0]["port"] = json!(9096));
         connect(&mut simulation, &former, 90).await;

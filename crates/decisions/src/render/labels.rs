@@ -51,6 +51,9 @@ pub const CERTIFICATE: &str = "productionkafka.dev/certificate";
 /// Annotation of a pod: the principal names by which it knows other nodes. Without it, these are the subjects of their
 /// certificates.
 pub const PRINCIPALS: &str = "productionkafka.dev/principals";
+/// Annotation of a node's StatefulSet, if the cluster gives librdkafka the partitioner of Java. A lost cluster state is
+/// restored from it.
+pub const PARTITIONER: &str = "productionkafka.dev/partitioner";
 pub const MANAGED_BY: &str = "app.kubernetes.io/managed-by";
 /// Value of `app.kubernetes.io/managed-by` for all objects, and of `app.kubernetes.io/name` for the operator's own
 /// pods.

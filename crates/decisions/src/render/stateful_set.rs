@@ -11,8 +11,13 @@ use k8s_openapi::api::apps::v1::{StatefulSet, StatefulSetSpec, StatefulSetUpdate
 pub(super) fn stateful_set(input: &Input<'_>, node: &Node<'_>, config_map: &str) -> DesiredObject {
     let names = &input.cluster.names;
     let name = &node.names.stateful_set;
+    let mut metadata = labels::owned(input.cluster, name, labels::node_labels(names, node));
+    if let Some((_, partitioner)) = input.state.partitioner.setting() {
+        metadata.annotations = Some([(labels::PARTITIONER.to_owned(), partitioner.to_owned())].into());
+    }
+
     let object = StatefulSet {
-        metadata: labels::owned(input.cluster, name, labels::node_labels(names, node)),
+        metadata,
         spec: Some(StatefulSetSpec {
             replicas: Some(i32::from(!input.cluster.maintenance.hibernated)),
             service_name: Some(names.nodes_service()),

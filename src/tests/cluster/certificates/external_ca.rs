@@ -383,7 +383,7 @@ fn an_external_ca_gets_a_warning_a_month_before_its_end_and_is_renewed_on_reques
 }
 
 #[test]
-fn workers_that_mount_the_secret_of_an_external_ca_already_keep_it() {
+fn workers_that_mount_the_secret_of_an_external_ca_already_get_no_further_pod() {
     on_one_thread(async {
         let (mut simulation, _) = given().await;
         let replicas =
@@ -398,14 +398,9 @@ fn workers_that_mount_the_secret_of_an_external_ca_already_keep_it() {
         });
         simulation.kill();
 
-        for wanted in [2, 3] {
-            simulation.put_spec(
-                "KafkaConnect",
-                "pipes",
-                &json!({"cluster": "orders", "replicas": wanted, "secrets": ["for-nodes"]}),
-            );
-            Simulation::pass_time(60);
-            assert!(simulation.until(|now| replicas(now) == Some(wanted)).await);
-        }
+        let spec = json!({"cluster": "orders", "replicas": 2, "secrets": ["for-nodes"]});
+        simulation.put_spec("KafkaConnect", "pipes", &spec);
+        crate::tests::connect::says(&mut simulation, "kafkaconnects", "pipes", "InvalidSpec").await;
+        assert_eq!(replicas(&simulation), Some(1));
     });
 }

@@ -26,6 +26,8 @@ pub struct RemainingNode {
     pub changes_quorum: bool,
     /// The principal names that the pod is configured for.
     pub principals: Principals,
+    /// The cluster gives librdkafka the partitioner of Java.
+    pub has_murmur2: bool,
     /// Names of the PVCs that the pod mounts.
     pub claims: Vec<String>,
 }
@@ -112,8 +114,11 @@ impl RemainingObjects<'_> {
             disks: self.disks(),
             formatted_by: BTreeMap::new(),
             principals: self.nodes.iter().map(|node| node.principals).min().unwrap_or_default(),
-            // No object of a node has it. Existing Secrets of users keep their own.
-            partitioner: Partitioner::default(),
+            partitioner: if self.nodes.iter().any(|node| node.has_murmur2) {
+                Partitioner::Murmur2
+            } else {
+                Partitioner::Crc32
+            },
             observed: ObservedState::default(),
         })
     }

@@ -364,7 +364,7 @@ suites:
     code: [protection/safe_defaults]
     harness: [setups/manual_manifests.rs]
     sources: [README.md, charts/productionkafka/templates, crates/decisions/src/planner/topics,
-      crates/decisions/src/planner/users, crates/decisions/src/render/settings/client_properties.rs]
+      crates/decisions/src/planner/users, crates/decisions/src/render/settings/client_properties.rs, e2e/inputs/safe-defaults]
 
   scale:
     # It runs only with `--full`.

@@ -75,6 +75,7 @@ fn remaining_node(set: &StatefulSet, topology: Option<&str>) -> Option<Remaining
         rack: topology.and_then(|topology| rack(pod, topology)),
         changes_quorum: variable(INITIAL_VOTERS).is_some() || variable(SOLE_VOTER).is_some(),
         principals: principals.and_then(|text| Principals::parse(text)).unwrap_or_default(),
+        has_murmur2: set.annotations().contains_key(labels::PARTITIONER),
         claims: claims.collect(),
     })
 }
