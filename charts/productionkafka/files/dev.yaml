@@ -9,6 +9,8 @@ metadata:
     # Argo CD and Flux never delete this namespace. That would erase the cluster with its volumes and CAs.
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
+    # kubectl may delete it while `dev` is the only cluster in it.
+    productionkafka.dev/allow-deletion: dev
   labels:
     pod-security.kubernetes.io/enforce: restricted
 ---

@@ -109,6 +109,12 @@ fn resources_with_every_field_of_the_last_release_lose_none() {
         KafkaUser,
         ProductionKafka
     );
-    // The schema doesn't list the phases, so the sample has one that no release writes.
-    assert_eq!(lost, ["ProductionKafka.status.nodes[0].phase"]);
+    let expected = [
+        // It only recorded that a reference was exempt from a rule, which none is any more.
+        "KafkaUser.status.passwordFrom.key",
+        "KafkaUser.status.passwordFrom.secretName",
+        // The schema doesn't list the phases, so the sample has one that no release writes.
+        "ProductionKafka.status.nodes[0].phase",
+    ];
+    assert_eq!(lost, expected);
 }

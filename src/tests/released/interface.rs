@@ -18,7 +18,9 @@ use std::time::Duration;
 const CHARTS: [&str; 3] = ["productionkafka", "productionkafka-crds", "productionkafka-node-tuning"];
 
 /// Differences that break no existing user.
-const HARMLESS: [&str; 13] = [
+const HARMLESS: [&str; 14] = [
+    // It only recorded that a reference was exempt from a rule. `CHANGELOG.md` has the step for such users.
+    "KafkaUser v1alpha1.status.passwordFrom: the field is gone",
     // Both sides are false for a released listener: the type `None`, `tls` and `exception` are new.
     "has(self.exception) == (self.authentication.type == 'None' || has(self.tls) && self.tls == 'Disabled')",
     // These rules replace released ones and accept more.

@@ -1,10 +1,9 @@
 //! The settings that decide what Kafka keeps, and which of two values keeps less.
 
 use super::config_values::TIME_SYNONYMS;
-use productionkafka_kafka_client::topics::topic_config::{
-    CLEANUP_POLICY, CleanupPolicy, RETENTION_BYTES, RETENTION_MS,
-};
 use std::collections::BTreeMap;
+
+const CLEANUP_POLICY: &str = "cleanup.policy";
 
 pub struct RetentionSetting {
     pub broker_key: &'static str,
@@ -19,13 +18,13 @@ pub struct RetentionSetting {
 pub static RETENTION_SETTINGS: [RetentionSetting; 6] = [
     RetentionSetting {
         broker_key: "log.retention.ms",
-        topic_key: Some(RETENTION_MS),
+        topic_key: Some("retention.ms"),
         default: "604800000",
         deletes: "older records",
     },
     RetentionSetting {
         broker_key: "log.retention.bytes",
-        topic_key: Some(RETENTION_BYTES),
+        topic_key: Some("retention.bytes"),
         default: "-1",
         deletes: "older records",
     },
@@ -83,7 +82,8 @@ impl RetentionSetting {
     /// Whether Kafka would delete something with `new` that it keeps with `old`. A value that can't be read may.
     pub fn keeps_less(&self, new: &str, old: &str) -> bool {
         if self.topic_key == Some(CLEANUP_POLICY) {
-            return CleanupPolicy::new(&new.replace(' ', "")).removes_records_kept_by(CleanupPolicy::new(old));
+            // Compaction and retention each remove records that the other one keeps.
+            return new.split(',').any(|policy| !old.contains(policy.trim()));
         }
 
         match (limit(new), limit(old)) {

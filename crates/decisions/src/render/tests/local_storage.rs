@@ -3,7 +3,7 @@
 
 use super::*;
 use crate::model::quantities::parse_bytes;
-use crate::model::validate::warnings;
+use crate::model::validate::validate;
 use productionkafka_api::{KafkaBackup, KafkaMirror, ProductionKafka};
 use serde_json::json;
 
@@ -167,7 +167,7 @@ fn a_raised_limit_is_not_part_of_the_revision() {
 }
 
 #[test]
-fn a_pool_gets_a_warning_if_its_own_limit_is_below_the_default_one() {
+fn a_pool_is_rejected_if_its_own_limit_is_below_the_default_one() {
     for has_tiered_storage in [false, true] {
         let storage = has_tiered_storage.then(tiered_storage);
         let objects = nodes(|cluster| {
@@ -180,20 +180,20 @@ fn a_pool_gets_a_warning_if_its_own_limit_is_below_the_default_one() {
             .max()
             .unwrap();
 
-        let warning = |limit: u64| {
+        let finding = |limit: u64| {
             let mut resource: ProductionKafka = crate::test_support::yaml::typed(COMBINED).unwrap();
             resource.spec.tiered_storage = parsed(json!(storage));
             resource.spec.node_pools[0].template = parsed(template());
             resource.spec.node_pools[0].resources = parsed(json!({"limits": {"ephemeral-storage": limit.to_string()}}));
 
-            let all = warnings(&resource.spec, &facts()).into_iter();
-            all.map(|warning| warning.message)
+            let all = validate(&resource, &facts()).err().unwrap_or_default().0.into_iter();
+            all.map(|finding| finding.to_string())
                 .find(|message| message.contains("limits.ephemeral-storage"))
         };
 
-        assert_eq!(warning(needed), None);
+        assert_eq!(finding(needed), None);
         assert!(
-            warning(needed - 1)
+            finding(needed - 1)
                 .unwrap()
                 .contains(&format!("at least {}Mi", needed / MIB))
         );

@@ -363,7 +363,7 @@ suites:
     estimated: true
     code: [protection/safe_defaults]
     harness: [setups/manual_manifests.rs]
-    sources: [README.md, charts/productionkafka/templates, crates/decisions/src/planner/topics,
+    sources: [README.md, charts/productionkafka/templates, crates/decisions/src/planner/topics, e2e/inputs/safe-defaults,
       crates/decisions/src/planner/users, crates/decisions/src/render/settings/client_properties.rs, e2e/inputs/safe-defaults]
 
   scale:

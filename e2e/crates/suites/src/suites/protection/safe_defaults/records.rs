@@ -1,11 +1,10 @@
 //! Records go only when somebody has asked for that: not with a removed line, and not with a routine deletion.
 
-use super::{CLUSTER, NAMESPACE};
 use anyhow::{Context as _, Result, bail, ensure};
 use e2e_harness::client_pod::{BIN, Client};
 use e2e_harness::objects::Resource;
 use e2e_harness::plugin::Plugin;
-use e2e_harness::setups::manual_manifests;
+use e2e_harness::setups::manual_manifests::{self, NAMESPACE, TARGET as CLUSTER};
 use e2e_harness::{Context, Report, resources};
 use serde_json::{Value, json};
 use std::time::Duration;
