@@ -4,7 +4,7 @@
 //! have the value itself, and the copy's value must be one that it has shared with the source. Otherwise a line that is
 //! removed there, or a deleted `KafkaTopic` here, would delete records of the copy.
 
-use super::topic_config::Originals;
+use super::topic_config::{Originals, limit, setting};
 use productionkafka_kafka_client::ConfigOp;
 use productionkafka_kafka_client::topics::topic_config::{
     CLEANUP_POLICY, CleanupPolicy, RETENTION_BYTES, RETENTION_MS, TopicConfig,
@@ -15,7 +15,7 @@ const DELETION_LIMITS: [&str; 2] = [RETENTION_MS, RETENTION_BYTES];
 const COMPACTION_LIMITS: [&str; 2] = ["delete.retention.ms", "min.compaction.lag.ms"];
 
 /// The settings that decide together which records a topic keeps.
-pub fn names() -> impl Iterator<Item = &'static str> {
+fn names() -> impl Iterator<Item = &'static str> {
     [CLEANUP_POLICY]
         .into_iter()
         .chain(DELETION_LIMITS)
@@ -82,19 +82,26 @@ pub fn shared_values(source: &TopicConfig, target: &TopicConfig, before: Origina
     shared
 }
 
-fn value<'a>(values: &'a Originals, name: &str) -> Option<&'a str> {
-    values.get(name)?.as_deref()
+/// Splits changes that Kafka has rejected together, so that one of them holds back no other. Those that decide which
+/// records are kept stay together: a new policy alone would apply the former retention.
+pub fn independent_parts(ops: Vec<ConfigOp>) -> Vec<Vec<ConfigOp>> {
+    let is_of_retention = |op: &ConfigOp| names().any(|name| name == setting(op).0);
+    let (of_retention, others): (Vec<_>, Vec<_>) = ops.into_iter().partition(is_of_retention);
+
+    let mut parts = vec![of_retention];
+    parts.extend(others.into_iter().map(|op| vec![op]));
+    parts.retain(|part| !part.is_empty());
+    parts
 }
 
-/// A negative value means that there is no limit.
-pub fn limit(value: &str) -> u64 {
-    value.parse().unwrap_or(u64::MAX)
+fn value<'a>(values: &'a Originals, name: &str) -> Option<&'a str> {
+    values.get(name)?.as_deref()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::mirror::topic_config::{setting, tests::config};
+    use crate::mirror::topic_config::tests::config;
 
     fn values(text: &str) -> Originals {
         shared_values(&config(text), &config(text), Originals::new())

@@ -3,7 +3,6 @@
 //! Values are compared as they are in effect, whether the topic or its broker has them. The essential settings always
 //! follow. Others do if one of the two topics has a value of its own.
 
-use super::retention::{self, limit};
 use productionkafka_kafka_client::ConfigOp;
 use productionkafka_kafka_client::topics::topic_config::{
     CLEANUP_POLICY, CleanupPolicy, ESSENTIAL, MAX_MESSAGE_BYTES, RETENTION_BYTES, RETENTION_MS, SEGMENT_BYTES,
@@ -143,18 +142,6 @@ pub fn plan(source: &TopicConfig, target: &TopicConfig, lifts: &BTreeSet<Lift>, 
     plan
 }
 
-/// Splits changes that Kafka has rejected together, so that one of them holds back no other. Those that decide which
-/// records are kept stay together: a new policy alone would apply the former retention.
-pub fn independent_parts(ops: Vec<ConfigOp>) -> Vec<Vec<ConfigOp>> {
-    let is_of_retention = |op: &ConfigOp| retention::names().any(|name| name == setting(op).0);
-    let (of_retention, others): (Vec<_>, Vec<_>) = ops.into_iter().partition(is_of_retention);
-
-    let mut parts = vec![of_retention];
-    parts.extend(others.into_iter().map(|op| vec![op]));
-    parts.retain(|part| !part.is_empty());
-    parts
-}
-
 /// The name of the setting that is changed, and its new value.
 pub fn setting(op: &ConfigOp) -> (String, Option<String>) {
     match op {
@@ -172,6 +159,11 @@ pub fn differences(target: &TopicConfig, ops: &[ConfigOp]) -> String {
         differences.push(format!("{name} is {current} here and should be {wanted}"));
     }
     differences.join(", ")
+}
+
+/// A negative value means that there is no limit.
+pub fn limit(value: &str) -> u64 {
+    value.parse().unwrap_or(u64::MAX)
 }
 
 /// Whether the copy deletes records without these changes that it would keep with them.

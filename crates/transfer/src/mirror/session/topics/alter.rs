@@ -1,7 +1,9 @@
 //! Changes the settings of copies. A change that Kafka rejects holds back no other.
 
-use super::{Pair, Topics, severity};
-use crate::mirror::report::problems::{Problem, Severity};
+use super::pair::Pair;
+use super::{Topics, severity, severity_of_difference};
+use crate::mirror::report::problems::Problem;
+use crate::mirror::retention;
 use crate::mirror::topic_config::{self, Plan};
 use productionkafka_kafka_client::topics::topic_config::TopicConfig;
 use productionkafka_kafka_client::{
@@ -68,7 +70,7 @@ impl Topics {
         let target = &self.shared.clients.target;
         let mut first_error = None;
 
-        for part in topic_config::independent_parts(std::mem::take(ops)) {
+        for part in retention::independent_parts(std::mem::take(ops)) {
             let outcomes = target
                 .incremental_alter_configs(vec![change_of(name, &part)], false)
                 .await?;
@@ -104,13 +106,4 @@ fn not_applied(name: &str, config: &TopicConfig, ops: &[ConfigOp], error: &Broke
 
     let lasting = severity_of_difference(config, ops);
     Problem::new(severity(error, lasting), format!("settings of {name}"), text)
-}
-
-/// A copy that keeps less than its original may have lost records, so it blocks a planned switch.
-pub fn severity_of_difference(config: &TopicConfig, missing: &[ConfigOp]) -> Severity {
-    if topic_config::keeps_less(config, missing) {
-        Severity::Missing
-    } else {
-        Severity::Difference
-    }
 }

@@ -1,6 +1,7 @@
 //! Creates the copies of topics, and lets their settings and their numbers of partitions follow.
 
 mod alter;
+mod pair;
 mod saved;
 
 use super::state::{Copies, CopyLimits, Drain, Part, SessionContext, SourceTopic, SourceTopics, State, pause};
@@ -8,6 +9,7 @@ use crate::mirror::report::problems::{Problem, Severity};
 use crate::mirror::retention;
 use crate::mirror::topic_config::{self, Lift, Plan};
 use jiff::Timestamp;
+use pair::Pair;
 use productionkafka_kafka_client::topics::topic_config::TopicConfig;
 use productionkafka_kafka_client::topics::topic_descriptions::describe_topics;
 use productionkafka_kafka_client::views::{NewPartitions, NewTopic};
@@ -40,16 +42,6 @@ struct Topics {
     unknown: BTreeSet<String>,
     /// The topics whose originals rejected all writes at their last check.
     closed: BTreeSet<String>,
-}
-
-/// A topic that exists on both sides.
-struct Pair<'a> {
-    name: &'a str,
-    copy: &'a TopicLayout,
-    target_config: TopicConfig,
-    /// `None` if the settings of the original can't be read, like `plan`.
-    source_config: Option<TopicConfig>,
-    plan: Option<Plan>,
 }
 
 pub async fn run(shared: Arc<SessionContext>) {
@@ -349,7 +341,7 @@ impl Topics {
             topic_config::differences(&followed, &withheld)
         );
 
-        let severity = alter::severity_of_difference(&followed, &withheld);
+        let severity = severity_of_difference(&followed, &withheld);
         self.note(name, Problem::new(severity, format!("retention of {name}"), text));
         followed
     }
@@ -437,5 +429,14 @@ fn severity(error: &BrokerError, lasting: Severity) -> Severity {
         Severity::Transient
     } else {
         lasting
+    }
+}
+
+/// A copy that keeps less than its original may have lost records, so it blocks a planned switch.
+fn severity_of_difference(config: &TopicConfig, missing: &[ConfigOp]) -> Severity {
+    if topic_config::keeps_less(config, missing) {
+        Severity::Missing
+    } else {
+        Severity::Difference
     }
 }

@@ -1,6 +1,6 @@
 //! Keeps what the mirror remembers about the settings of its copies up to date.
 
-use super::Pair;
+use super::pair::Pair;
 use crate::mirror::clients::Clients;
 use crate::mirror::saved_settings::{self, ByTopic, SavedSettings};
 use crate::mirror::session::state::SessionContext;
