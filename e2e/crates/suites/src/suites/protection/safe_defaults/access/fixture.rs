@@ -109,7 +109,8 @@ impl<'a> Librdkafka<'a> {
     const POD: &'static str = "trial-librdkafka";
 
     /// `conf` has the generated `librdkafka.conf`.
-    const PRELUDE: &'static str = "from confluent_kafka import *\nimport time\n\
+    const PRELUDE: &'static str = "import time\n\
+        from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaException, Producer, TopicPartition\n\
         conf = dict(line.split('=', 1) for line in open('/etc/kafka-credentials/librdkafka.conf').read().splitlines())\n";
 
     pub fn start(context: &'a Context, user: &str) -> Result<Self> {
