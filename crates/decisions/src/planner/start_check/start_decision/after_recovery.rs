@@ -5,72 +5,62 @@
 //! until Kafka has fenced the lost ones, and elects the fullest remaining replica where one of them has led last. The user
 //! has agreed to that with the recovery.
 
-use super::{FullerReplica, KafkaFacts, StartDecision, StartInput};
 use crate::planner::start_check::broker_start::StartObstacle;
-use productionkafka_kafka_client::{LogEnd, PartitionState};
+use productionkafka_kafka_client::{LogEnd, PartitionState, ReplicaLogs};
+use std::collections::BTreeSet;
 
-impl StartInput<'_> {
-    /// Whether Kafka hasn't run yet on the volumes that the recovery has given this broker.
-    pub(super) fn follows_recovery(&self) -> bool {
-        self.volumes.has_lost_one && self.abandoned.contains(&self.broker)
+/// The wait for one partition.
+pub enum Wait {
+    /// Kafka or another broker ends it.
+    Until(StartObstacle),
+    /// The election of this replica ends it.
+    ForElection {
+        broker: i32,
+        end: i64,
+        is_only_candidate: bool,
+    },
+}
+
+pub fn wait(partition: &PartitionState, abandoned: &BTreeSet<i32>, logs: &ReplicaLogs) -> Option<Wait> {
+    let name = partition.id().to_string();
+    let running = logs.get(&partition.id()).cloned().unwrap_or_default();
+    // An abandoned broker that runs has passed this check, and is an ordinary replica again.
+    let is_lost = |broker: &i32| abandoned.contains(broker) && !running.contains_key(broker);
+
+    let remaining: Vec<i32> = partition
+        .replicas
+        .iter()
+        .copied()
+        .filter(|broker| !is_lost(broker))
+        .collect();
+    if remaining.is_empty() {
+        return None;
     }
 
-    pub(super) fn check_after_recovery(
-        &self,
-        partition: &PartitionState,
-        kafka: &KafkaFacts,
-        decision: &mut StartDecision,
-    ) {
-        let name = partition.id().to_string();
-        let running = kafka.logs.get(&partition.id()).cloned().unwrap_or_default();
-        // An abandoned broker that runs has passed this check, and is an ordinary replica again.
-        let is_lost = |broker: &i32| self.abandoned.contains(broker) && !running.contains_key(broker);
+    let Some(last_leader) = partition.waits_for() else {
+        let could_lead = partition.isr.iter().any(is_lost);
+        return could_lead.then_some(Wait::Until(StartObstacle::InSync { partition: name }));
+    };
+    if !is_lost(&last_leader) {
+        return None;
+    }
 
-        let remaining: Vec<i32> = partition
-            .replicas
-            .iter()
-            .copied()
-            .filter(|broker| !is_lost(broker))
-            .collect();
-        if remaining.is_empty() {
-            return;
-        }
-
-        let Some(last_leader) = partition.waits_for() else {
-            if partition.isr.iter().any(is_lost) {
-                decision.obstacles.push(StartObstacle::InSync { partition: name });
-            }
-            return;
-        };
-        if !is_lost(&last_leader) {
-            return;
-        }
-
-        // A silent replica may have more records, and Kafka elects an eligible one by itself.
-        let is_eligible = |broker: &i32| partition.elr.iter().flatten().any(|id| id == broker);
-        let awaited = remaining
-            .iter()
-            .find(|broker| !running.contains_key(broker) || is_eligible(broker));
-        if let Some(&broker) = awaited {
-            return decision.obstacles.push(StartObstacle::ReplicaUnknown {
-                partition: name,
-                broker,
-            });
-        }
-
-        let Some((broker, end)) = LogEnd::fullest(running.iter().map(|(broker, log)| (*broker, log.end))) else {
-            return;
-        };
-        decision.obstacles.push(StartObstacle::FewerRecords {
+    // A silent replica may have more records, and Kafka elects an eligible one by itself.
+    let is_eligible = |broker: &i32| partition.elr.iter().flatten().any(|id| id == broker);
+    let awaited = remaining
+        .iter()
+        .find(|broker| !running.contains_key(broker) || is_eligible(broker));
+    if let Some(&broker) = awaited {
+        return Some(Wait::Until(StartObstacle::ReplicaUnknown {
             partition: name,
-            own_end: 0,
             broker,
-            end: end.offset,
-        });
-        decision.elections.push(FullerReplica {
-            partition: partition.clone(),
-            broker,
-            is_only_candidate: remaining.len() == 1 && partition.first_online() == Some(broker),
-        });
+        }));
     }
+
+    let (broker, end) = LogEnd::fullest(running.iter().map(|(broker, log)| (*broker, log.end)))?;
+    Some(Wait::ForElection {
+        broker,
+        end: end.offset,
+        is_only_candidate: remaining.len() == 1 && partition.first_online() == Some(broker),
+    })
 }

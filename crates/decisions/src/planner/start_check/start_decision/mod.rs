@@ -28,6 +28,7 @@ mod peers;
 mod tests;
 
 use super::broker_start::{self, LocalLog, StartObstacle, WaitingReplica, WaitingReplicas};
+use after_recovery::Wait;
 pub use peers::{KnownLogs, MissingRecords, Peer, StoredLog, StoredLogs};
 use productionkafka_kafka_client::{LogEnd, PartitionState, ReplicaLogs};
 use std::collections::BTreeSet;
@@ -211,6 +212,35 @@ impl StartInput<'_> {
             decision.obstacles.extend(copying);
         }
         decision
+    }
+
+    /// Whether Kafka hasn't run yet on the volumes that a recovery of the quorum has given this broker.
+    fn follows_recovery(&self) -> bool {
+        self.volumes.has_lost_one && self.abandoned.contains(&self.broker)
+    }
+
+    fn check_after_recovery(&self, partition: &PartitionState, kafka: &KafkaFacts, decision: &mut StartDecision) {
+        match after_recovery::wait(partition, &self.abandoned, &kafka.logs) {
+            None => {}
+            Some(Wait::Until(obstacle)) => decision.obstacles.push(obstacle),
+            Some(Wait::ForElection {
+                broker,
+                end,
+                is_only_candidate,
+            }) => {
+                decision.obstacles.push(StartObstacle::FewerRecords {
+                    partition: partition.id().to_string(),
+                    own_end: 0,
+                    broker,
+                    end,
+                });
+                decision.elections.push(FullerReplica {
+                    partition: partition.clone(),
+                    broker,
+                    is_only_candidate,
+                });
+            }
+        }
     }
 
     /// Kafka can't run without a quorum, and can't offer its logs while it waits a minute for one. If the other nodes have

@@ -1,10 +1,10 @@
 //! Producers and other programs fill the disks. These tests replace the cluster by the same one on small, bounded volumes.
 
-use super::{CLUSTER, NAMESPACE, PODS, TIMEOUT, expect_records, wait_status, with_records};
+use super::fixture::{PODS, TIMEOUT, expect_records, wait_status, with_records};
 use anyhow::{Context as _, Result, ensure};
 use e2e_harness::client_pod::{BIN, Client};
 use e2e_harness::kafka_tools::Admin;
-use e2e_harness::setups::manual_manifests;
+use e2e_harness::setups::manual_manifests::{self, NAMESPACE, TARGET as CLUSTER};
 use e2e_harness::{Context, Processes, Report, TestCluster, resources, say};
 use serde_json::json;
 use std::time::Duration;

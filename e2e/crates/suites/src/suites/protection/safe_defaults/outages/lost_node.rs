@@ -1,6 +1,6 @@
 //! The admission policy lets the operator replace the pod of a mirror or a worker on a lost Kubernetes node.
 
-use super::TIMEOUT;
+use super::fixture::TIMEOUT;
 use anyhow::{Context as _, Result, bail, ensure};
 use e2e_harness::client_pod::Client;
 use e2e_harness::{Context, TestCluster, install, resources};

@@ -1,6 +1,6 @@
 //! All nodes crash, and two of three lose their disks.
 
-use super::{PODS, TIMEOUT, expect_records, wait_status, with_records};
+use super::fixture::{PODS, TIMEOUT, expect_records, wait_status, with_records};
 use anyhow::{Result, ensure};
 use e2e_harness::objects::Cluster;
 use e2e_harness::plugin::Plugin;
