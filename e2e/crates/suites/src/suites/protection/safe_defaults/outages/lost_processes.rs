@@ -48,12 +48,10 @@ pub fn one_disk_left(cluster: TestCluster<'_>) -> Result<()> {
     cluster.kubectl(&[&["delete", "pod", "--grace-period=1"], &lost[..]].concat())?;
     wait_status(cluster, "cause", "QuorumLost")?;
 
-    let recovery = format!(
-        "quorum {} -n {} --go-on-with 0 --accept-metadata-loss",
-        cluster.name, cluster.namespace
-    );
-    plugin.eventually(&format!("quorum {}", cluster.name), 0, &[&recovery])?;
-    plugin.eventually(&recovery, 0, &["requested"])?;
+    let command = format!("quorum {}", cluster.name);
+    let flags = "--go-on-with 0 --accept-metadata-loss";
+    plugin.eventually(&command, 0, &[flags])?;
+    plugin.eventually(&format!("{command} {flags}"), 0, &["requested"])?;
 
     wait_until_whole(cluster)?;
     expect_records(&admin, TOPIC)?;
