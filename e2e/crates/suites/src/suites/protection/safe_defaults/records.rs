@@ -184,7 +184,7 @@ fn removed_from_cluster(context: &Context, client: &Client<'_>) -> Result<()> {
 
     apply_cluster(context, &json!({"log.retention.hours": 168}))?;
     expect_settings(context, client, KEPT, &["retention.ms=604800000"])?;
-    apply_cluster(context, &json!({}))?;
+    context.apply(&manual_manifests::readme_cluster()?.to_string())?;
     resources::wait_ready(context, NAMESPACE, &cluster, TIMEOUT).map(drop)
 }
 
