@@ -34,7 +34,7 @@ use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use productionkafka_api::{EgressRule, NetworkPeer, OAuth, ObjectStorage};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The namespace that may read metrics unless the operator is told of others. The chart has the same default.
+/// The namespace that may read metrics unless the chart names others. The chart has the same default.
 const MONITORING_NAMESPACE: &str = "monitoring";
 
 /// `operator_namespace` is the namespace of the operator, if it's known. `metrics_from`: see [`super::Input`].
