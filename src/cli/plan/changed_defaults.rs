@@ -1,6 +1,7 @@
 //! Names the defaults that change for a cluster when its operator is upgraded to this version. `CHANGELOG.md` has a step for
 //! each.
 
+use crate::controller::mirror::ownership;
 use crate::error::ReconcileError;
 use crate::k8s::request::bounded;
 use crate::k8s::resource_status::Written;
@@ -19,6 +20,7 @@ use productionkafka_decisions::planner::topics;
 use productionkafka_decisions::planner::users::acl::bindings::bindings;
 use productionkafka_decisions::planner::users::acl::declared_topics;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 /// The major and minor version that has changed them.
 const SINCE: (u32, u32) = (0, 6);
@@ -129,7 +131,7 @@ impl Dependents {
             line(
                 &self.users,
                 |user| !stars::of_user(&user.spec).errors.0.is_empty(),
-                "a star within a name is an error",
+                "a star within a name is an error, and a Deny with one covers all names with that beginning",
             ),
             line(
                 &self.workers,
@@ -152,8 +154,19 @@ impl Dependents {
             let findings = stars::of_selection(&backup.spec.topics, &backup.spec.groups);
             !findings.0.is_empty()
         };
+        let mirrors: Vec<Arc<KafkaMirror>> = self.mirrors.iter().cloned().map(Arc::new).collect();
+        let owners = ownership::of(&mirrors);
+        let overlaps = |mirror: &KafkaMirror| {
+            let mut rejected = owners.iter().filter(|owner| owner.rejection.is_some());
+            rejected.any(|owner| owner.mirror.metadata.name == mirror.metadata.name)
+        };
 
         let lines = [
+            line(
+                &self.mirrors,
+                overlaps,
+                "topics that another mirror copies, too, aren't copied",
+            ),
             line(
                 &self.topics,
                 has_retention,
@@ -240,7 +253,7 @@ mod tests {
         };
         let mirror = |name: &str, groups: Value| {
             let source = json!({"bootstrapServers": ["east:9092"], "authentication": {"type": "None"}});
-            let spec = json!({"cluster": "orders", "source": source, "topics": [{"name": "*"}], "groups": groups});
+            let spec = json!({"cluster": "orders", "source": source, "topics": [{"name": name}], "groups": groups});
             resource(name, &spec)
         };
         let dependents = Dependents {

@@ -12,11 +12,12 @@ use super::{cached, released, remove};
 use crate::{exec, paths, versions};
 
 /// The releases that suites upgrade from.
-const RELEASES: [&str; 5] = [
+const RELEASES: [&str; 6] = [
     versions::FIRST_RELEASE,
     versions::SECOND_RELEASE,
     versions::THIRD_RELEASE,
     versions::FOURTH_RELEASE,
+    versions::FIFTH_RELEASE,
     versions::LAST_RELEASE,
 ];
 

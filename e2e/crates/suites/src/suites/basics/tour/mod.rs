@@ -17,7 +17,9 @@ use e2e_harness::setups::{backup, debezium};
 use e2e_harness::suite::Suite;
 use e2e_harness::witness::Witness;
 use e2e_harness::{Context, Report, resources};
-use local_cluster::versions::{DEFAULT_KAFKA, FOURTH_RELEASE, LAST_RELEASE, SECOND_RELEASE, THIRD_RELEASE};
+use local_cluster::versions::{
+    DEFAULT_KAFKA, FIFTH_RELEASE, FOURTH_RELEASE, LAST_RELEASE, SECOND_RELEASE, THIRD_RELEASE,
+};
 use serde_json::{Value, json};
 use std::time::Duration;
 
@@ -34,7 +36,7 @@ pub const SUITE: Suite = Suite {
 
 pub const UPGRADE: Suite = Suite {
     name: "upgrade",
-    about: "the upgrades from version 0.3.0 and from both releases of 0.2.0, of which the first accepted stacked CAs",
+    about: "the upgrades from 0.4.0, 0.3.0 and both releases of 0.2.0, of which the first accepted stacked CAs",
     run: upgrade_from_earlier_releases,
     ..SUITE
 };
@@ -46,7 +48,7 @@ fn upgrade_from_earlier_releases(context: &Context) -> Result<Report> {
         return Ok(report);
     }
 
-    for release in [SECOND_RELEASE, THIRD_RELEASE, FOURTH_RELEASE] {
+    for release in [SECOND_RELEASE, THIRD_RELEASE, FOURTH_RELEASE, FIFTH_RELEASE] {
         println!("  from {release:.8}:");
         resources::clean(context, NAMESPACE)?;
         start(context, &mut report, release, None)?;
