@@ -26,8 +26,8 @@ record Bookings(Scene scene, String group, String input, List<String> outputs) {
     Wait.Step startJava(int number, int pauseMillis, long seed) {
         Random random = new Random(seed);
         var partition = new TopicPartition(input, number);
-        var consumer = scene.east.records.consumer(
-                READ_COMMITTED, Map.of("group.id", group, "enable.auto.commit", "false"));
+        var consumer =
+                scene.east.records.consumer(READ_COMMITTED, Map.of("group.id", group, "enable.auto.commit", "false"));
         consumer.assign(List.of(partition));
         var producer = scene.east.records.producer("transactional.id=" + group + "-" + number, "linger.ms=0");
         producer.initTransactions();

@@ -80,7 +80,8 @@ public final class SampleScenarios {
         var storage = Map.of("url", sample.toString());
         String prefix = sample.getFileName() + ".";
 
-        BackupPods all = restore(scene, bucket).storage(storage).of("recorded-*").prefix(prefix);
+        BackupPods all =
+                restore(scene, bucket).storage(storage).of("recorded-*").prefix(prefix);
         String notes = all.start().awaitRestored().awaitText("notes", "former topic");
         Row.expectSame(prefix + ORDERS, orders, scene.west.records.read(prefix + ORDERS));
         expectEqual("the group", 7L, scene.west.groups.position(prefix + GROUP, first(prefix + ORDERS)));

@@ -55,8 +55,10 @@ public final class TransactionScenarios {
         load.add(summing.startJava(0, 0, random.nextInt()));
         load.add(summing.startLibrdkafka(1, 0, random.nextInt()));
         Wait.until("all producers have committed", () -> {
-            expectEqual("booking", 6, scene.east.groups.positions(booking.group()).size());
-            expectEqual("summing", 2, scene.east.groups.positions(summing.group()).size());
+            expectEqual(
+                    "booking", 6, scene.east.groups.positions(booking.group()).size());
+            expectEqual(
+                    "summing", 2, scene.east.groups.positions(summing.group()).size());
         });
 
         BackupPods backup = BackupPods.backup(scene, scene.east, bucket).start();
@@ -102,7 +104,8 @@ public final class TransactionScenarios {
         scene.notes.add("orders that each restore has booked: " + booked);
         scene.notes.add(reports.get(0).expectText("notes", "each transaction is whole"));
 
-        long checkpoints = reports.stream().map(it -> it.time("checkpoint")).distinct().count();
+        long checkpoints =
+                reports.stream().map(it -> it.time("checkpoint")).distinct().count();
         expect(checkpoints >= RESTORES / 3, "only " + checkpoints + " checkpoints could be used");
     }
 
@@ -160,7 +163,10 @@ public final class TransactionScenarios {
         expectEqual("the credits", List.of("fast"), values(scene, credits));
         expectEqual("all credits", List.of("fast", "slow"), values(scene, "all." + credits));
         expectEqual("all debits", 3, values(scene, "all." + debits).size());
-        expectEqual("the debits that were asked for", 3, values(scene, "split." + debits).size());
+        expectEqual(
+                "the debits that were asked for",
+                3,
+                values(scene, "split." + debits).size());
     }
 
     private static void send(Producer<byte[], byte[]> producer, String topic, String value) throws Exception {

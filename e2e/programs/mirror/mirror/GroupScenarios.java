@@ -146,7 +146,8 @@ public final class GroupScenarios {
         mirror.status.awaitProblem("consumer groups may be missing", "GroupAuthorizationFailed");
         JsonNode report = mirror.status.last().json();
         expect(report.hasNonNull("blocksSwitch"), "a switch would lose the offsets");
-        expectEqual("the number of copied groups", 0, report.at("/copied/groups").asInt());
+        expectEqual(
+                "the number of copied groups", 0, report.at("/copied/groups").asInt());
 
         mirror.describingAllGroups().copies.awaitGroup(group, topic);
         mirror.status.awaitGreen();
