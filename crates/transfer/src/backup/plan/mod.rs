@@ -10,12 +10,13 @@
 //! `Timeline` and `Planner` decide without a clock or I/O. [`Plan::new`] reads the checkpoints that they need.
 
 mod planner;
+mod restore_plan;
 mod selection;
 mod timeline;
 mod transactions;
 
-pub use planner::Plan;
 pub(super) use planner::Planner;
+pub use restore_plan::Plan;
 pub use selection::Selection;
 pub(super) use timeline::Timeline;
 pub use timeline::last_moment;

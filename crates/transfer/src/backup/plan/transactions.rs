@@ -1,7 +1,7 @@
 //! Ends the transactions of a plan, and its groups' offsets, at the cut of one checkpoint. Records outside of transactions
 //! stay as they were planned. This module does no I/O.
 
-use super::planner::Plan;
+use super::restore_plan::Plan;
 use super::selection::Selection;
 use crate::backup::checkpoint::{Checkpoint, Partition, PartitionCut, Transactions};
 use jiff::Timestamp;

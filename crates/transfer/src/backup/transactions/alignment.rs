@@ -4,7 +4,7 @@
 //! the markers of all commits that were completed before the scan, and of none that was prepared after it. The two
 //! limits may come from different scans, and so may those of other producers. So nothing has to pause.
 
-use super::CutError;
+use super::error::CutError;
 use super::window::{Scan, Window, Writes, has};
 use productionkafka_kafka_client::TopicPartition;
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,7 +1,7 @@
 //! Divides the transactions of a window into those before one of its scans, and the rest.
 
-use super::CutError;
 use super::alignment::{EarlierMarkers, align};
+use super::error::CutError;
 use super::window::{Offsets, Scan, Window, has};
 use productionkafka_kafka_client::TopicPartition;
 use productionkafka_kafka_client::records::OffsetCommit;

@@ -1,7 +1,7 @@
 //! Reads a window from Kafka, and stores its cut in a checkpoint. The order of the requests is what makes it exact.
 
-use super::CutError;
 use super::cut::{self, Cut};
+use super::error::CutError;
 use super::window::{LoggedOffsetCommit, Offsets, Scan, Window};
 use crate::backup::checkpoint::{Checkpoint, Cuts, GroupPosition, PartitionCut};
 use crate::backup::clients::Clients;

@@ -1,8 +1,8 @@
 //! Plays producers, their coordinators and an observer in a random order, one write or one answer at a time. As with
 //! librdkafka, nothing in a batch names its transaction.
 
-use super::CutError;
 use super::cut::{Cut, find};
+use super::error::CutError;
 use super::window::{LoggedOffsetCommit, Offsets, Scan, Window};
 use productionkafka_kafka_client::TopicPartition;
 use productionkafka_kafka_client::records::{OffsetCommit, TransactionChange, TransactionPart, TransactionStep};

@@ -1,6 +1,6 @@
 //! What producers and their coordinators have written during a short time, and how far the logs were at moments of it.
 
-use super::CutError;
+use super::error::CutError;
 use productionkafka_kafka_client::TopicPartition;
 use productionkafka_kafka_client::records::{OffsetCommit, TransactionChange, TransactionPart, TransactionStep};
 use std::collections::{BTreeMap, BTreeSet};
