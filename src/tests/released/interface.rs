@@ -18,7 +18,9 @@ use std::time::Duration;
 const CHARTS: [&str; 3] = ["productionkafka", "productionkafka-crds", "productionkafka-node-tuning"];
 
 /// Differences that break no existing user.
-const HARMLESS: [&str; 14] = [
+const HARMLESS: [&str; 15] = [
+    // A backup without the field still keeps 30 days, or more if its bucket did.
+    "KafkaBackup v1alpha1.spec.retention: `default` was \"30d\" and is null",
     // It only recorded that a reference was exempt from a rule. `CHANGELOG.md` has the step for such users.
     "KafkaUser v1alpha1.status.passwordFrom: the field is gone",
     // Both sides are false for a released listener: the type `None`, `tls` and `exception` are new.
