@@ -2,5 +2,5 @@
 #![forbid(unsafe_code)]
 
 fn main() -> std::process::ExitCode {
-    productionkafka::cli::main()
+    productionkafka::main()
 }

@@ -29,8 +29,6 @@ pub(crate) mod status;
 mod validate;
 mod verify;
 
-pub use crate::released_paths::cli::*;
-
 /// Runs hardened Apache Kafka clusters on Kubernetes.
 #[derive(Debug, Parser)]
 #[command(name = "productionkafka", version = productionkafka_runtime::version::VERSION.as_str(), about)]

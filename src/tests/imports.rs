@@ -54,12 +54,6 @@ impl<'ast> Visit<'ast> for File {
         leaves(&item.tree, &[], &mut found);
 
         for (name, path) in found {
-            // Such a glob only offers released names to other programs.
-            let is_released = path.iter().any(|word| word == "released_paths");
-            if is_released && name == "*" && matches!(item.vis, syn::Visibility::Public(_)) {
-                continue;
-            }
-
             if !matches!(item.vis, syn::Visibility::Inherited) {
                 self.reexports.insert(name, path.clone());
             }

@@ -62,7 +62,7 @@ pub const OWNED_KEYS: [(&str, &str); 29] = [
     ("transaction.state.log.replication.factor", REPLICATION_FACTOR),
     (
         "unclean.leader.election.enable",
-        "highAvailability.uncleanLeaderElection",
+        "nothing: it would lose acknowledged writes",
     ),
 ];
 
@@ -161,51 +161,6 @@ fn none(condition: &str, advice: &str) -> Rule {
 fn quoted(texts: impl IntoIterator<Item = &'static str>) -> String {
     let all: Vec<String> = texts.into_iter().map(|text| format!("'{text}'")).collect();
     format!("[{}]", all.join(", "))
-}
-
-/// A rule for a map of broker settings: none of [`OWNED_KEYS`], and no retention or roll time in hours or minutes.
-///
-/// The CRDs don't use this rule and the next three: their rules can't read `tuning.config`, whose values have no fixed
-/// type. The four are for programs that have a map of strings in a CRD of their own.
-pub fn owned_keys() -> Rule {
-    let mut keys = Vec::new();
-    for (key, _) in OWNED_KEYS {
-        keys.push(key);
-        if key == "log.dirs" {
-            keys.extend(COARSE_TIME_KEYS);
-        }
-    }
-
-    none(
-        &format!("k in {}", quoted(keys)),
-        "can only be set by the operator: remove it and use the field that it follows from",
-    )
-}
-
-/// A rule for a map of broker settings: no key begins with one of [`OWNED_PREFIXES`].
-pub fn owned_families() -> Rule {
-    let families = quoted(OWNED_PREFIXES);
-    none(
-        &format!("{families}.exists(family, k.startsWith(family))"),
-        "belongs to the operator: it follows from listeners, nodePools and security",
-    )
-}
-
-/// A rule for a map of broker settings: no key names a class.
-pub fn class_keys() -> Rule {
-    let ends = quoted(CLASS_KEYS);
-    none(
-        &format!("k.startsWith('plugin.') || {ends}.exists(end, k.endsWith(end))"),
-        "loads code into the broker, which is not allowed: remove it",
-    )
-}
-
-/// A rule for a map of broker settings: no value that a configuration provider would replace.
-pub fn references() -> Rule {
-    none(
-        "self[k].contains('${')",
-        "has a reference to something outside the configuration: write the value itself",
-    )
 }
 
 /// `tuning.jvm.options`.

@@ -1,7 +1,8 @@
 //! The custom resources: what a user may write and what the operator answers in `status`.
 //!
-//! Rust programs can rely on this crate: a public path in it stays, and a type keeps its fields and variants. Only items
-//! with `#[doc(hidden)]` are internal. It needs no C compiler, and `productionkafka` exports it as `api`.
+//! Rust programs can rely on the kinds, their types and the names of annotations. A release may add fields and variants.
+//! The public modules are only for the operator's other crates. This crate needs no C compiler, and `productionkafka`
+//! exports it as `api`.
 //!
 //! Each kind, such as [`ProductionKafka`], [`KafkaTopic`] or [`KafkaUser`], implements `kube::Resource`, so it works
 //! with `kube::Api`.
@@ -20,14 +21,13 @@
 
 mod backup;
 mod cluster;
-#[doc(hidden)]
 pub mod conditions;
 mod connect;
 mod connector;
 pub mod forbidden_settings;
 mod immutable;
-#[doc(hidden)]
 pub mod json;
+mod kind;
 pub mod metadata;
 mod mirror;
 pub mod node_status;
@@ -78,23 +78,23 @@ pub use connect::{InstalledPlugin, KafkaConnect, KafkaConnectSpec, KafkaConnectS
 pub use connector::{
     ConnectorState, KafkaConnector, KafkaConnectorSpec, KafkaConnectorStatus, OnDeniedWrite, TaskState, TaskStatus,
 };
-/// Another name of [`forbidden_settings`], for programs that use it.
-#[doc(hidden)]
-pub use forbidden_settings as refused;
+pub use kind::{KafkaResource, ResourceStatus};
 pub use metadata::ExtraMetadata;
 pub use mirror::{
     CREDENTIALS_OF, CopiedCounts, KafkaMirror, KafkaMirrorSpec, KafkaMirrorStatus, MirrorAuthentication,
     MirrorAuthenticationType, MirrorMaker, MirrorPhase, MirrorRole, MirrorSource, MirrorStart, MirrorTls, MirrorWrites,
     Promotion, PromotionEffect, PromotionLoss, SkippedRecords, TopicBehind,
 };
-pub use node_status::{LoadPercent, NodePhase, NodeStatus, VolumeStatus};
+pub use node_status::{LoadPercent, NodePhase, NodeReason, NodeStatus, VolumeStatus};
 pub use plugin::{Archive, EgressRule, Plugin};
 pub use quantity::{DurationText, Quantity};
 pub use restore::{KafkaRestore, KafkaRestoreSpec, KafkaRestoreStatus, RestorePhase, RestoredTopic};
+pub use status::broker_count::BrokerCount;
+pub use status::data_loss::{DataLossEntry, DataLossReason, DataLossStatus, LostOffsets};
 pub use status::exceptions::{ExceptionStatus, ExceptionType};
 pub use status::tiered_storage::TieredStorageStatus;
 pub use status::{
-    AnsweredRestart, BrokerLoadStatus, CapacityStatus, Condition, ConditionStatus, DataLossStatus, LaggingGroup,
+    AnsweredRestart, BrokerLoadStatus, CapacityStatus, CertificateProblems, Condition, ConditionStatus, LaggingGroup,
     ListenerStatus, NotReadyStatus, ObserverStatus, PartitionProblem, ProductionKafkaStatus, QuorumStatus,
     RebalanceGoal, RebalancePhase, RebalanceStatus, ReplicationStatus, RolloutPhase, RolloutPod, RolloutStatus,
     SurvivorStatus, TopicShare, UpgradeStatus, VoterStatus, Writes,
@@ -107,7 +107,6 @@ pub use user::{
 };
 
 // Only for the operator's other crates.
-#[doc(hidden)]
 pub use {connect::LEAST_WORKER_GRACE_PERIOD, user::has_password_of};
 
 /// API group of every kind.

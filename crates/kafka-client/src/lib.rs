@@ -49,8 +49,7 @@ pub use connection::tls::{ClientIdentity, TlsError};
 pub use errors::{BrokerError, ErrorCode, KafkaError, Outcomes, ProtocolFault, ResourceConfigs};
 pub use features::{FeatureChange, FeatureUpgrade};
 pub use log::{
-    ClusterMetadata, CommittedOffset, FetchedPartition, Layout, Leader, LogPart, LogPosition, Position, Positions,
-    Producer, ReadFrom, TopicLayout,
+    ClusterMetadata, CommittedOffset, FetchedPartition, Leader, LogPosition, Positions, Producer, ReadFrom, TopicLayout,
 };
 pub use partition::{LogDir, LogDirReplica, LogEnd, LogEnds, Reassignment, ReplicaLog, ReplicaLogs, TopicPartition};
 pub use topics::topic_id::TopicId;

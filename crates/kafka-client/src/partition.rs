@@ -75,12 +75,10 @@ pub struct LogEnd {
 }
 
 impl LogEnd {
-    #[doc(hidden)]
     pub const UNKNOWN_EPOCH: i32 = -1;
 
     /// Compares two replicas by the leader epoch and the offset of their last batch. A longer log of an earlier epoch
     /// ends with records that were never acknowledged (KIP-966). A log without records has no epoch.
-    #[doc(hidden)]
     pub fn is_after(self, other: Self) -> bool {
         if self.epoch < 0 || other.epoch < 0 {
             self.offset > other.offset
@@ -90,7 +88,6 @@ impl LogEnd {
     }
 
     /// The broker with the fullest log. Of equal ones, it is the first.
-    #[doc(hidden)]
     pub fn fullest(logs: impl IntoIterator<Item = (i32, Self)>) -> Option<(i32, Self)> {
         logs.into_iter()
             .reduce(|best, next| if next.1.is_after(best.1) { next } else { best })

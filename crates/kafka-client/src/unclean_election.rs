@@ -15,7 +15,6 @@ pub fn with_first(replicas: &[i32], leader: i32) -> Vec<i32> {
 
 impl KafkaClient {
     /// Returns Kafka's reason if it rejects a step.
-    #[doc(hidden)]
     pub async fn force_leader(
         &self,
         partition: &PartitionState,

@@ -132,7 +132,6 @@ pub struct PartitionState {
 
 impl PartitionState {
     /// The partitions of each topic, from a list in which they are next to each other.
-    #[doc(hidden)]
     pub fn by_topic(partitions: &[Self]) -> impl Iterator<Item = &[Self]> {
         partitions.chunk_by(|left, right| left.topic == right.topic)
     }

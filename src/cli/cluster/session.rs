@@ -189,12 +189,8 @@ async fn as_user(args: &ClusterArgs, name: &str) -> Result<KafkaClient, CommandE
         };
         Transport::Tunnel(identity.client_config_with(trust)?, dialer)
     } else {
-        // The Secrets of version 0.2.0 have the mechanism only in this file.
-        let is_second = text("kcat.conf")
-            .lines()
-            .any(|line| line == "sasl.mechanism=SCRAM-SHA-256");
         let login = Login::Scram {
-            mechanism: if is_second {
+            mechanism: if text("sasl.mechanism") == "SCRAM-SHA-256" {
                 ScramMechanism::Sha256
             } else {
                 ScramMechanism::Sha512

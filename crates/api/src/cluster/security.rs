@@ -95,7 +95,6 @@ pub struct Tls {
 
 impl Tls {
     /// Whether this Secret has the key of an external CA.
-    #[doc(hidden)]
     pub fn has_ca_in(&self, secret: &str) -> bool {
         self.cluster_authority
             .iter()

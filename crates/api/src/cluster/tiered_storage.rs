@@ -62,7 +62,6 @@ pub struct TieredStorage {
 
 impl TieredStorage {
     /// All Secrets that the brokers mount for the plugin.
-    #[doc(hidden)]
     pub fn secret_names(&self) -> impl Iterator<Item = &String> {
         self.secrets.iter().chain(&self.ca_secret_name)
     }

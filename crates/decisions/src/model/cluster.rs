@@ -166,7 +166,6 @@ pub struct MountedVolume {
 
 impl Cluster {
     /// Whether the resource has a listener with this authentication, and with the name if one is given.
-    #[doc(hidden)]
     pub fn has_listener(&self, wanted: &ClientAuth, named: Option<&str>) -> bool {
         self.listeners
             .iter()
@@ -202,7 +201,6 @@ impl Cluster {
 
     /// Those of [`Self::nodes`] that have the role controller. Each node's configuration lists them, so pools of
     /// brokers are skipped, unless a node may be giving up that role.
-    #[doc(hidden)]
     pub fn controller_nodes<'a>(&'a self, state: &'a ClusterState) -> Vec<Node<'a>> {
         self.pools
             .iter()

@@ -108,13 +108,11 @@ impl ClusterNames {
     }
 
     /// ConfigMap with the restores from Git that have succeeded.
-    #[doc(hidden)]
     pub fn finished_restores(&self) -> String {
         format!("{}-finished-restores", self.cluster)
     }
 
     /// ConfigMap with the users that were deleted while the cluster had no resource.
-    #[doc(hidden)]
     pub fn deleted_users(&self) -> String {
         format!("{}-deleted-users", self.cluster)
     }

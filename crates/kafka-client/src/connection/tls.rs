@@ -70,7 +70,6 @@ impl ClientIdentity {
     }
 
     /// A server that presents this certificate, and requires one of the same CA from its clients.
-    #[doc(hidden)]
     pub fn server_config(&self) -> Result<ServerConfig, TlsError> {
         let refused = |source| TlsError::Refused {
             what: "server certificate and key",

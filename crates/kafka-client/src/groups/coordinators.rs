@@ -66,7 +66,6 @@ pub type GroupPositions = BTreeMap<String, Result<Positions, KafkaError>>;
 
 impl KafkaClient {
     /// Uses up the producer id that this broker would give to its next client.
-    #[doc(hidden)]
     pub async fn next_producer_id(&self, broker: i32) -> Result<i64, KafkaError> {
         self.caller.call(Target::Node(broker), NextProducerId).await
     }

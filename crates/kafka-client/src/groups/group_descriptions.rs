@@ -86,7 +86,6 @@ impl KafkaClient {
     }
 
     /// The records that a share group hasn't finished, in the partitions for which Kafka knows that.
-    #[doc(hidden)]
     pub async fn share_lags(&self, group: &str) -> Result<ShareLags, KafkaError> {
         let broker = self.coordinator_of(group).await?;
         let mut lags = self.for_groups(broker, &[group.to_owned()], ReadShareLags).await;
@@ -117,7 +116,6 @@ impl KafkaClient {
     }
 
     /// Deletes the group with its offsets. Kafka rejects this while the group has members.
-    #[doc(hidden)]
     pub async fn delete_group(&self, group: &str) -> Result<(), KafkaError> {
         self.coordinated(&mut Coordinator::of_group(group), DeleteGroup(group.to_owned()))
             .await

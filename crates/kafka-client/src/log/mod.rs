@@ -128,12 +128,3 @@ pub struct Producer {
     pub id: i64,
     pub epoch: i16,
 }
-
-/// The former name of [`FetchedPartition`].
-pub type LogPart = FetchedPartition;
-
-/// The former name of [`CommittedOffset`].
-pub type Position = CommittedOffset;
-
-/// The former name of [`ClusterMetadata`].
-pub type Layout = ClusterMetadata;

@@ -55,7 +55,6 @@ impl EpochSearch {
 
 impl KafkaClient {
     /// The ends of a broker's logs, with the records that aren't replicated yet.
-    #[doc(hidden)]
     pub async fn log_ends(&self, broker: i32, partitions: &[TopicPartition]) -> Result<LogEnds, KafkaError> {
         self.list_ends(broker, OffsetQuery::LogEnd, partitions).await
     }

@@ -48,7 +48,6 @@ pub enum TransactionPart {
 
 impl StoredBatch {
     /// `bytes` are one whole batch, with its offset and length.
-    #[doc(hidden)]
     pub fn parse(mut bytes: Bytes) -> Result<Self, Unreadable> {
         let first = bytes.clone().get_i64();
         let damaged = Unreadable::Damaged { last: first };

@@ -71,12 +71,10 @@ pub struct TieredLog {
 }
 
 impl TieredLog {
-    #[doc(hidden)]
     pub const fn has_remote_records(&self) -> bool {
         self.start < self.local_start
     }
 
-    #[doc(hidden)]
     pub fn record_at(&self, offset: i64) -> ReadFrom {
         ReadFrom {
             partition: self.partition.clone(),
@@ -88,7 +86,6 @@ impl TieredLog {
 
     /// A record that is only in the bucket. Round 0 has the oldest. Each later one is far from those before it, so that
     /// a plugin's cache doesn't have it: at a half, a quarter, three quarters, and so on.
-    #[doc(hidden)]
     pub fn remote_record(&self, round: u32) -> ReadFrom {
         let count = i128::from(self.local_start) - i128::from(self.start);
         let distance = (count * i128::from(round.reverse_bits())) >> u32::BITS;

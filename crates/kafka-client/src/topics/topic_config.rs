@@ -52,7 +52,6 @@ impl<'a> CleanupPolicy<'a> {
     }
 
     /// Whether records beyond the retention are deleted.
-    #[doc(hidden)]
     pub fn applies_retention(self) -> bool {
         self.0.contains("delete")
     }
@@ -122,7 +121,6 @@ impl TopicConfig {
     }
 
     /// The names of the settings that the topic has itself.
-    #[doc(hidden)]
     pub fn own_names(&self) -> impl Iterator<Item = &str> {
         self.own.iter().map(String::as_str)
     }
@@ -150,7 +148,6 @@ impl TopicConfig {
     }
 
     /// Forgets a size limit that closes the source for a move, so that the copy keeps its own.
-    #[doc(hidden)]
     pub fn ignore_write_block(&mut self) {
         if self.largest_batch().is_some_and(|limit| limit <= MARKER_BYTES) {
             self.values.remove(MAX_MESSAGE_BYTES);
@@ -162,13 +159,11 @@ impl TopicConfig {
         self.get(MIN_IN_SYNC)?.parse().ok()
     }
 
-    #[doc(hidden)]
     pub fn cleanup_policy(&self) -> Option<CleanupPolicy<'_>> {
         CleanupPolicy::of(&self.values)
     }
 
     /// Whether records beyond the retention are deleted. An empty policy keeps them.
-    #[doc(hidden)]
     pub fn applies_retention(&self) -> bool {
         self.cleanup_policy().is_some_and(CleanupPolicy::applies_retention)
     }

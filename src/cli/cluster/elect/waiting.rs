@@ -77,7 +77,6 @@ pub async fn brokers(cluster: &SelectedCluster) -> Result<Vec<WaitingBroker>, Co
                 id,
                 pod: pod.name,
                 replicas,
-                // Pods of version 0.3.0 don't log them.
                 reasons: last_report(&log, REASONS_PREFIX).unwrap_or_default(),
             });
         }

@@ -1,1 +1,0 @@
-//! The released names of `unsafe_recovery`.
