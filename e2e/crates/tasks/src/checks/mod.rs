@@ -14,6 +14,7 @@ pub(crate) mod kubernetes_schemas;
 mod languages;
 mod makefile;
 pub(crate) mod manifests;
+mod messages;
 pub(crate) mod prose;
 pub(crate) mod workflows;
 mod workspace;

@@ -1,5 +1,6 @@
 //! Checks that the documentation and the operator's messages use the terms of Kafka and Kubernetes.
 
+use super::messages;
 use anyhow::{Context as _, Result, bail};
 use local_cluster::paths;
 use std::fs;
@@ -30,10 +31,7 @@ const ALLOWED_PHRASES: [&str; 3] = ["certificate authority", "certificate author
 /// Checks all pages of the documentation and all messages of the operator.
 pub fn check() -> Result<()> {
     let root = paths::repository();
-    let mut pages = vec![
-        root.join("README.md"),
-        root.join("src/tests/snapshots/productionkafka__tests__messages__messages_read_well_from_top_to_bottom.snap"),
-    ];
+    let mut pages = vec![root.join("README.md")];
     for folder in ["docs", "docs/runbooks"] {
         for entry in fs::read_dir(root.join(folder))? {
             let path = entry?.path();
@@ -48,6 +46,9 @@ pub fn check() -> Result<()> {
         let text = fs::read_to_string(&page).with_context(|| format!("read {}", page.display()))?;
         let found = problems(&text).into_iter();
         wrong.extend(found.map(|problem| format!("{}:{problem}", shown(&page))));
+    }
+    for (file, message) in messages::all()? {
+        wrong.extend(avoided_words(&message).map(|problem| format!("{}: {problem}", shown(&file))));
     }
 
     if wrong.is_empty() {
@@ -75,18 +76,22 @@ fn problems(text: &str) -> Vec<String> {
             continue;
         }
 
-        let mut words = format!(" {} ", words_of(line));
-        for phrase in ALLOWED_PHRASES {
-            words = words.replace(&format!(" {phrase} "), " ");
-        }
-
-        for (word, better) in GLOSSARY {
-            if words.contains(&format!(" {word} ")) {
-                found.push(format!("{}: {word:?}: write {better}", index + 1));
-            }
-        }
+        found.extend(avoided_words(line).map(|problem| format!("{}: {problem}", index + 1)));
     }
     found
+}
+
+/// The words of the glossary in a line, each with what to write instead.
+fn avoided_words(line: &str) -> impl Iterator<Item = String> + use<> {
+    let mut words = format!(" {} ", words_of(line));
+    for phrase in ALLOWED_PHRASES {
+        words = words.replace(&format!(" {phrase} "), " ");
+    }
+
+    GLOSSARY
+        .into_iter()
+        .filter(move |(word, _)| words.contains(&format!(" {word} ")))
+        .map(|(word, better)| format!("{word:?}: write {better}"))
 }
 
 /// Removes placeholders such as `{value}` from a message.
