@@ -24,11 +24,29 @@ const KUBERNETES_FIELDS: [&str; 5] = [
     "namespaceSelector",
 ];
 
+/// The schema without the fields that the operator rejects for this kind. They stay in the CRD, because the API server
+/// would otherwise drop them in silence, or reject a manifest that has their harmless value.
+fn documented_schema(definition: &CustomResourceDefinition) -> Value {
+    let rejected: &[&str] = match definition.spec.names.kind.as_str() {
+        "KafkaConnect" => &[],
+        "KafkaRestore" => &["valueFrom", "kmsKeyId"],
+        _ => &["valueFrom", "uncleanLeaderElection"],
+    };
+    without_keys(schema_of(definition), rejected)
+}
+
+fn without_keys(value: Value, keys: &[&str]) -> Value {
+    let Value::Object(fields) = value else { return value };
+
+    let kept = fields.into_iter().filter(|(key, _)| !keys.contains(&key.as_str()));
+    Value::Object(kept.map(|(key, field)| (key, without_keys(field, keys))).collect())
+}
+
 /// One page for all kinds.
 pub fn markdown<'a>(definitions: impl IntoIterator<Item = &'a CustomResourceDefinition>) -> String {
     let mut text = HEAD.to_owned();
     for definition in definitions {
-        let schema = schema_of(definition);
+        let schema = documented_schema(definition);
         for part in ["spec", "status"] {
             let _ = write!(text, "\n## {} {part}\n\n{TABLE_HEAD}", definition.spec.names.kind);
             fields(property(&schema, part), "", &mut text);
@@ -43,7 +61,7 @@ pub fn page_name(definition: &CustomResourceDefinition) -> String {
 
 /// The page of one kind. Each field of its spec or status that has fields itself gets a heading.
 pub fn page(definition: &CustomResourceDefinition) -> String {
-    let schema = schema_of(definition);
+    let schema = documented_schema(definition);
     let mut text = format!(
         "# {}\n\n<!-- `make crds` generates this page from the types in crates/api/src. -->\n\n{}\n\n\
          The [API reference](../reference.md) explains the notation.\n",

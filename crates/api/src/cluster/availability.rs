@@ -26,8 +26,8 @@ pub struct HighAvailability {
     #[serde(default = "one")]
     #[schemars(range(min = 1, max = 100))]
     pub max_unavailable: i32,
-    /// `unclean.leader.election.enable`. Not available yet: it would lose acknowledged writes.
-    #[serde(default)]
+    /// `unclean.leader.election.enable`. It can only be false, because it would lose acknowledged writes.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub unclean_leader_election: bool,
 }
 

@@ -32,6 +32,12 @@ pub fn check(spec: &ProductionKafkaSpec, facts: &ValidationFacts, findings: &mut
             "equals replicationFactor: the loss of any one broker would stop all writes; lower it by one",
         );
     }
+    if ha.unclean_leader_election {
+        findings.add(
+            "spec.highAvailability.uncleanLeaderElection",
+            "isn't available, because acknowledged writes would be lost: remove it",
+        );
+    }
 
     let Some(rack) = &ha.rack else { return };
     if !is_label_key(&rack.topology_key) {

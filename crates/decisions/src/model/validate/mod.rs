@@ -19,7 +19,6 @@ mod names;
 mod pools;
 pub mod security;
 mod tiered_storage;
-mod unsupported_fields;
 pub mod workers;
 
 mod disks;
@@ -47,7 +46,6 @@ pub fn validate(resource: &ProductionKafka, facts: &ValidationFacts) -> Result<C
     let mut findings = Findings::default();
     let spec = &resource.spec;
 
-    unsupported_fields::check(spec, &mut findings);
     let version = checked_kafka_version(resource, &mut findings);
     let upgrade = changes::upgrade::check(&spec.upgrade, version, facts, &mut findings);
     let maintenance = maintenance::check(spec, facts, &mut findings);
