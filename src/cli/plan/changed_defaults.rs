@@ -1,15 +1,14 @@
 //! Names the defaults that change for a cluster when its operator is upgraded to this version. `CHANGELOG.md` has a step for
 //! each.
 
+use super::topics_and_users::list;
 use crate::controller::mirror::ownership;
 use crate::error::ReconcileError;
-use crate::k8s::request::bounded;
 use crate::k8s::resource_status::Written;
 use kube::ResourceExt;
-use kube::api::{Api, ListParams};
 use productionkafka_api::{
-    KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaTopic, KafkaUser, MirrorRole, ProductionKafka,
-    TeamResource,
+    KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaResource as _, KafkaRestore, KafkaTopic, KafkaUser,
+    MirrorRole, ProductionKafka, TeamResource, Tls,
 };
 use productionkafka_decisions::model::names::ClusterKey;
 use productionkafka_decisions::model::settings::retention::{self, RetentionSetting};
@@ -33,6 +32,7 @@ struct Dependents {
     users: Vec<KafkaUser>,
     mirrors: Vec<KafkaMirror>,
     backups: Vec<KafkaBackup>,
+    restores: Vec<KafkaRestore>,
     workers: Vec<KafkaConnect>,
     connectors: Vec<KafkaConnector>,
 }
@@ -47,7 +47,7 @@ pub async fn of(client: &kube::Client, cluster: &ProductionKafka) -> Vec<String>
     let mut lines = of_cluster(cluster);
     match Dependents::read(client, cluster).await {
         Ok(dependents) => {
-            lines.extend(dependents.of_access());
+            lines.extend(dependents.of_access(&cluster.spec.security.tls));
             lines.extend(dependents.of_records());
         }
         Err(error) => lines.push(format!("those of its other resources aren't known: {}", error.chain())),
@@ -80,6 +80,7 @@ impl Dependents {
         let mut all = Self {
             mirrors: list(client, &key.namespace).await?,
             backups: list(client, &key.namespace).await?,
+            restores: list(client, &key.namespace).await?,
             workers: list(client, &key.namespace).await?,
             connectors: list(client, &key.namespace).await?,
             ..Self::default()
@@ -95,6 +96,7 @@ impl Dependents {
         all.users.retain(|user| ClusterKey::named_by(user) == key);
         all.mirrors.retain(|mirror| mirror.spec.cluster == key.name);
         all.backups.retain(|backup| backup.spec.cluster == key.name);
+        all.restores.retain(|restore| restore.spec.cluster == key.name);
         all.workers.retain(|workers| workers.spec.cluster == key.name);
         let workers: BTreeSet<String> = all.workers.iter().map(ResourceExt::name_any).collect();
         all.connectors
@@ -102,7 +104,7 @@ impl Dependents {
         Ok(all)
     }
 
-    fn of_access(&self) -> impl Iterator<Item = String> {
+    fn of_access(&self, tls: &Tls) -> impl Iterator<Item = String> {
         let declared: BTreeSet<String> = self.topics.iter().map(topics::name_of).collect();
         let loses_topics = |user: &KafkaUser| {
             let principal = format!("User:{}", user.full_name());
@@ -137,6 +139,11 @@ impl Dependents {
                 &self.workers,
                 |workers| has_password(&workers.spec.config),
                 literal_password,
+            ),
+            line(
+                &self.workers,
+                |workers| workers.spec.secrets.iter().any(|secret| tls.has_ca_in(secret)),
+                "the key of a CA is no longer mounted",
             ),
             line(
                 &self.connectors,
@@ -191,15 +198,14 @@ impl Dependents {
             ),
             line(&self.backups, has_misplaced_star, "a star within a name is an error"),
             line(&self.backups, |_| true, "a restore ends transactions at a checkpoint"),
+            line(
+                &self.restores,
+                |restore| !restore.is_ready() && restore.spec.end_at_checkpoint.is_none(),
+                "it hasn't finished, and restores now end transactions at a checkpoint",
+            ),
         ];
         lines.into_iter().flatten()
     }
-}
-
-async fn list<K: Written>(client: &kube::Client, namespace: &str) -> Result<Vec<K>, ReconcileError> {
-    let api: Api<K> = Api::namespaced(client.clone(), namespace);
-    let listed = bounded("list", K::named_kind(), namespace, "", api.list(&ListParams::default())).await?;
-    Ok(listed.items)
 }
 
 /// Names the affected resources, if there are any.

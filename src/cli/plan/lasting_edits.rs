@@ -2,9 +2,7 @@
 
 use productionkafka_api::{NodePool, ProductionKafkaSpec, Quotas};
 use productionkafka_decisions::model::quantities;
-
-const OFFSETS_RETENTION: &str = "offsets.retention.minutes";
-const KAFKAS_OFFSETS_RETENTION_MINUTES: u64 = 7 * 24 * 60;
+use productionkafka_decisions::model::settings::retention::RETENTION_SETTINGS;
 
 pub fn between(live: &ProductionKafkaSpec, wanted: &ProductionKafkaSpec) -> Vec<String> {
     let mut lines = Vec::new();
@@ -21,11 +19,15 @@ pub fn between(live: &ProductionKafkaSpec, wanted: &ProductionKafkaSpec) -> Vec<
         ));
     }
 
-    let minutes = offsets_retention_minutes(wanted);
-    if minutes < offsets_retention_minutes(live) {
-        lines.push(format!(
-            "{OFFSETS_RETENTION} falls to {minutes}: groups that are idle for longer lose their offsets"
-        ));
+    let offsets = RETENTION_SETTINGS.iter().filter(|setting| setting.topic_key.is_none());
+    for setting in offsets {
+        let minutes = setting.value_in(&wanted.tuning.config);
+        if setting.keeps_less(&minutes, &setting.value_in(&live.tuning.config)) {
+            lines.push(format!(
+                "{} falls to {minutes}: groups that are idle for longer lose their offsets",
+                setting.broker_key
+            ));
+        }
     }
 
     // Without the field, the default quotas belong to whoever sets them with Kafka's tools.
@@ -52,13 +54,6 @@ pub fn between(live: &ProductionKafkaSpec, wanted: &ProductionKafkaSpec) -> Vec<
         ));
     }
     lines
-}
-
-fn offsets_retention_minutes(spec: &ProductionKafkaSpec) -> u64 {
-    let given = spec.tuning.config.get(OFFSETS_RETENTION);
-    given
-        .and_then(|text| text.trim().parse().ok())
-        .unwrap_or(KAFKAS_OFFSETS_RETENTION_MINUTES)
 }
 
 fn larger_volumes(live: &NodePool, wanted: &NodePool) -> Vec<String> {
@@ -100,7 +95,10 @@ mod tests {
     fn only_a_shorter_retention_of_offsets_is_named() {
         let default = valid_resource().spec;
         let mut short = default.clone();
-        short.tuning.config.insert(OFFSETS_RETENTION.into(), "60".into());
+        short
+            .tuning
+            .config
+            .insert("offsets.retention.minutes".into(), "60".into());
 
         assert_eq!(between(&default, &short).len(), 1);
         assert!(between(&short, &default).is_empty());

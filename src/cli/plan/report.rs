@@ -60,7 +60,7 @@ pub(crate) fn text(plan: &Preview) -> String {
         .iter()
         .map(|finding| format!("{}: {}", finding.path, finding.message));
     section(&mut text, "invalid", findings);
-    section(&mut text, "warnings", plan.warnings.iter().cloned());
+    section(&mut text, "warnings", plan.warnings.iter().map(ToString::to_string));
 
     section(&mut text, "objects", plan.objects.iter().map(object));
     text + &effect_sections(plan)
@@ -124,6 +124,12 @@ fn effect_sections(plan: &Preview) -> String {
         .map(|restart| format!("{}: {}", restart.pod, why(restart)));
     section(&mut text, "restarts that are blocked", blocked);
 
+    let others = plan.other_restarts.iter().map(|restart| {
+        let pods = restart.pods.join(", ");
+        format!("{} {}: {pods} ({})", restart.kind, restart.name, restart.reason)
+    });
+    section(&mut text, "other pods that restart or stop", others);
+
     let disks = plan.disks.iter().map(|id| format!("node {id}"));
     section(&mut text, "new volumes, one node at a time, each with a restart", disks);
 
@@ -148,10 +154,11 @@ fn effect_sections(plan: &Preview) -> String {
         None => hold.why.clone(),
     });
     section(&mut text, "what blocks now", holds);
+    let warnings: Vec<String> = plan.warnings.iter().map(ToString::to_string).collect();
     let unknown = plan
         .notes
         .iter()
-        .filter(|note| !plan.lost_access.contains(note) && !plan.warnings.contains(note));
+        .filter(|note| !plan.lost_access.contains(note) && !warnings.contains(note));
     section(&mut text, "not known", unknown.cloned());
     text
 }
@@ -230,6 +237,7 @@ fn summary_line(plan: &Preview) -> String {
     }
 
     let pods = plan.restarts.iter().map(|step| step.pods.len()).sum::<usize>() + plan.left.len();
+    let other_pods = plan.other_restarts.iter().map(|restart| restart.pods.len()).sum();
     let parts = [
         (!plan.exists).then(|| "a new cluster".to_owned()),
         counted(plan.objects.len(), "object", "objects"),
@@ -246,6 +254,7 @@ fn summary_line(plan: &Preview) -> String {
             "replicas change their volume",
         ),
         Some(counted(pods, "restart", "restarts").unwrap_or_else(|| "no restart".to_owned())),
+        counted(other_pods, "other pod restarts or stops", "other pods restart or stop"),
         (plan.verdict() == Verdict::Held).then(|| "held".to_owned()),
     ];
     parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
