@@ -2,22 +2,22 @@
 
 use crate::controller::dry_run::SettingChange;
 use productionkafka_api::{DeletionPolicy, KafkaTopic, KafkaUser};
+use productionkafka_decisions::model::Finding;
 use productionkafka_decisions::model::settings::config_values::is_same;
+use productionkafka_decisions::model::settings::retention::RetentionSetting;
 use productionkafka_decisions::planner::topics::config_edit::TopicSettings;
 use productionkafka_decisions::planner::topics::{self, topic_config};
 use productionkafka_decisions::planner::users::acl::bindings::{bindings, lines};
 use productionkafka_decisions::planner::users::credentials::credentials_input::rotation_request;
 use productionkafka_decisions::planner::users::foreign_access::was_applied;
 use productionkafka_kafka_client::{AclBinding, AclOperation, AclPermission};
-use serde::Serialize;
+use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
 type Config = BTreeMap<String, String>;
 
 const NOT_SET: &str = "(not set)";
-const MINUTE_MS: i64 = 60_000;
-const KAFKAS_RETENTION_MS: i64 = 7 * 24 * 60 * MINUTE_MS;
 const IMMUTABLE: [&str; 5] = [
     "cluster",
     "clusterNamespace",
@@ -37,7 +37,12 @@ pub struct ResourceChange {
     /// All others.
     pub changes: Vec<String>,
     /// Why the edit would be rejected.
-    pub findings: Vec<String>,
+    #[serde(serialize_with = "as_sentences")]
+    pub findings: Vec<Finding>,
+}
+
+fn as_sentences<S: Serializer>(findings: &[Finding], serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.collect_seq(findings.iter().map(ToString::to_string))
 }
 
 /// One value that differs.
@@ -68,8 +73,9 @@ impl ResourceChange {
             .iter()
             .filter(|difference| IMMUTABLE.contains(&difference.field.as_str()))
         {
-            self.findings.push(format!(
-                "spec.{field}: can't be changed any more: create another resource"
+            self.findings.push(Finding::error(
+                format!("spec.{field}"),
+                "can't be changed any more: create another resource",
             ));
         }
     }
@@ -89,14 +95,9 @@ impl Difference {
         all.filter(|difference| difference.old != difference.new).collect()
     }
 
-    fn lowers_limit(&self, default: Option<i64>) -> bool {
+    fn lowers_limit(&self) -> bool {
         // Kafka has no limit for a negative value.
-        let limit = |value: &Option<String>| {
-            number(value.as_ref())
-                .or(default)
-                .filter(|limit| *limit >= 0)
-                .unwrap_or(i64::MAX)
-        };
+        let limit = |value: &Option<String>| number(value.as_ref()).filter(|limit| *limit >= 0).unwrap_or(i64::MAX);
         limit(&self.new) < limit(&self.old)
     }
 }
@@ -152,8 +153,9 @@ pub fn of_topic(live: &KafkaTopic, wanted: &KafkaTopic, brokers: &Config) -> Res
     if let Some((has, asked)) = status.partitions.zip(new.partitions)
         && asked < has
     {
-        change.findings.push(format!(
-            "spec.partitions: Kafka can't remove partitions: keep at least {has}"
+        change.findings.push(Finding::error(
+            "spec.partitions",
+            format!("Kafka can't remove partitions: keep at least {has}"),
         ));
     }
 
@@ -169,7 +171,7 @@ pub fn of_topic(live: &KafkaTopic, wanted: &KafkaTopic, brokers: &Config) -> Res
             "partitions" if new.partitions > old.partitions => {
                 Some("Kafka can't remove partitions, and keys go to other partitions than before")
             }
-            "replicationFactor" if difference.lowers_limit(None) => Some("replicas are deleted"),
+            "replicationFactor" if difference.lowers_limit() => Some("replicas are deleted"),
             "deletionPolicy" if new.deletion_policy == DeletionPolicy::Delete => {
                 Some("deleting or replacing the resource deletes its records")
             }
@@ -183,7 +185,7 @@ pub fn of_topic(live: &KafkaTopic, wanted: &KafkaTopic, brokers: &Config) -> Res
 /// The edits of settings that the operator wouldn't make.
 struct HeldSettings {
     keys: BTreeSet<String>,
-    reason: Option<String>,
+    reason: Option<Finding>,
 }
 
 fn held_settings(live: &KafkaTopic, wanted: &Config, brokers: &Config) -> HeldSettings {
@@ -203,9 +205,14 @@ fn held_settings(live: &KafkaTopic, wanted: &Config, brokers: &Config) -> HeldSe
     let all = topic_config::topic_edits(wanted, &current, &applied);
     let held = all.iter().filter(|op| !edit.ops.contains(op));
 
+    let reason = edit.held.as_ref().map(|state| match state.finding() {
+        Some(finding) => finding.clone(),
+        None => Finding::error("spec.config", state.message()),
+    });
+
     HeldSettings {
         keys: held.map(|op| op.name().to_owned()).collect(),
-        reason: edit.held.as_ref().map(|state| state.message().to_owned()),
+        reason,
     }
 }
 
@@ -228,29 +235,21 @@ pub fn of_default(setting: &SettingChange) -> Option<String> {
 }
 
 fn harm_of_setting(difference: &Difference, brokers: &Config) -> Option<&'static str> {
-    let default = |name: &str, unit: i64| number(brokers.get(name)).map(|value| value.saturating_mul(unit));
-    let retention = default("log.retention.ms", 1)
-        .or(default("log.retention.minutes", MINUTE_MS))
-        .or(default("log.retention.hours", 60 * MINUTE_MS))
-        .unwrap_or(KAFKAS_RETENTION_MS);
-
-    let gains_policy = |word: &str| {
-        let has = |value: &Option<String>| {
-            value
-                .as_ref()
-                .or(brokers.get("log.cleanup.policy"))
-                .map_or("delete", String::as_str)
-                .contains(word)
-        };
-        has(&difference.new) && !has(&difference.old)
+    let key = difference.field.strip_prefix("config.")?;
+    let in_force = |value: &Option<String>| {
+        let inherited = || Some(RetentionSetting::of_topic_key(key)?.value_in(brokers));
+        value.clone().or_else(inherited).unwrap_or_default()
     };
+    let (old, new) = (in_force(&difference.old), in_force(&difference.new));
+
+    let keeps_less = RetentionSetting::of_topic_key(key).is_some_and(|setting| setting.keeps_less(&new, &old));
+    let gains_deletion = new.contains("delete") && !old.contains("delete");
     let is_true = |value: &Option<String>| value.as_ref().is_some_and(|value| is_same("true", value));
 
-    Some(match difference.field.strip_prefix("config.")? {
-        "retention.ms" if difference.lowers_limit(Some(retention)) => "older records are deleted",
-        "retention.bytes" if difference.lowers_limit(default("log.retention.bytes", 1)) => "older records are deleted",
-        "cleanup.policy" if gains_policy("delete") => "records beyond the retention are deleted",
-        "cleanup.policy" if gains_policy("compact") => "only the newest record of each key stays",
+    Some(match key {
+        "retention.ms" | "retention.bytes" if keeps_less => "older records are deleted",
+        "cleanup.policy" if gains_deletion => "records beyond the retention are deleted",
+        "cleanup.policy" if keeps_less => "only the newest record of each key stays",
         "remote.storage.enable" if is_true(&difference.old) && !is_true(&difference.new) => {
             "records in the bucket are deleted"
         }
@@ -301,7 +300,7 @@ pub fn of_user(live: Option<&KafkaUser>, wanted: &KafkaUser) -> ResourceChange {
             field if field.starts_with("authentication.passwordFrom.") && difference.new.is_some() => {
                 Some("if that is another password, the present one stops working")
             }
-            field if field.starts_with("quotas.") && difference.old.is_some() && difference.lowers_limit(None) => {
+            field if field.starts_with("quotas.") && difference.old.is_some() && difference.lowers_limit() => {
                 Some("the quota is lower")
             }
             _ => None,
@@ -372,7 +371,8 @@ mod tests {
         ] {
             let change = of_topic(&live, &topic(&format!("config: {{{config}}}")), &Config::new());
 
-            assert!(change.findings.concat().contains(expected), "{config}: {change:?}");
+            let findings: String = change.findings.iter().map(ToString::to_string).collect();
+            assert!(findings.contains(expected), "{config}: {change:?}");
             assert_eq!(change.findings.is_empty(), expected.is_empty(), "{config}");
             assert!(change.destructive.is_empty(), "{config}");
         }

@@ -1,12 +1,11 @@
 //! Joins what `validate` finds with what only a plan can find, each with its file and line.
 
 use super::summary::Summary;
-use super::topics_and_users::repetition_warning;
 use crate::cli::manifests::Manifests;
 use crate::cli::validate::Validation;
 use crate::cli::validate::problem::{Problem, Problems, ResourceId, Severity};
 use crate::cli::validate::report::Entry;
-use crate::cli::validate::resources::{IN_OTHER_FILE, REPEATED};
+use crate::cli::validate::resources::Resources;
 use std::collections::{BTreeMap, HashSet};
 
 /// What `validate` reports, except where the plan knows better.
@@ -43,15 +42,14 @@ pub fn add_those_of_plan(summary: &mut Summary, validation: &Validation) {
             problems.add(id, Severity::Error, &finding.path, &finding.message);
         }
         for warning in &plan.warnings {
-            problems.add_message(id, Severity::Warning, "spec", warning);
+            problems.add_finding(id, Severity::Warning, warning);
         }
     }
 
     for change in summary.others.iter().flat_map(|others| &others.changes) {
         let Some(&id) = ids.get(&change.resource) else { continue };
         for finding in &change.findings {
-            let (field, message) = finding.split_once(": ").unwrap_or(("spec", finding));
-            problems.add(id, Severity::Error, field, message);
+            problems.add_finding(id, Severity::Error, finding);
         }
     }
 
@@ -65,40 +63,17 @@ pub fn add_those_of_plan(summary: &mut Summary, validation: &Validation) {
         .sort_by(|left, right| (&left.file, left.line).cmp(&(&right.file, right.line)));
 
     if let Some(others) = &mut summary.others {
-        drop_known_repetitions(&mut others.warnings, &summary.problems);
+        others.warnings.extend(repeated_topics_and_users(&validation.resources));
     }
 }
 
-/// `validate` reports a resource that one folder has twice, and knows its file and line.
-fn drop_known_repetitions(warnings: &mut Vec<String>, problems: &[Entry]) {
-    let is_repetition = |entry: &&Entry| entry.message == REPEATED || entry.message.ends_with(IN_OTHER_FILE);
-    let repetitions = problems.iter().filter(is_repetition);
-    let resources = repetitions.filter_map(|entry| entry.resource.as_deref());
+/// `validate` accepts copies in other folders, but a plan is for one Kubernetes cluster.
+fn repeated_topics_and_users(resources: &Resources) -> Vec<String> {
+    let is_compared = |id: &&ResourceId| resources.topics.contains_key(id) || resources.users.contains_key(id);
+    let copies = resources.unreported_copies.iter().filter(is_compared);
 
-    let known: HashSet<String> = resources.map(repetition_warning).collect();
-    warnings.retain(|warning| !known.contains(warning));
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_repeated_resource_is_reported_once() {
-        for message in [REPEATED.to_owned(), format!("a.yaml {IN_OTHER_FILE}")] {
-            let problem = Entry {
-                file: "b.yaml".to_owned(),
-                line: 1,
-                severity: Severity::Warning,
-                resource: Some("KafkaTopic kafka/a".to_owned()),
-                field: Some("metadata.name".to_owned()),
-                message,
-            };
-            let mut warnings = Vec::from(["KafkaTopic kafka/a", "KafkaTopic kafka/b"].map(repetition_warning));
-
-            drop_known_repetitions(&mut warnings, &[problem]);
-
-            assert_eq!(warnings, [repetition_warning("KafkaTopic kafka/b")]);
-        }
-    }
+    copies
+        .filter_map(|id| resources.identities.get(*id))
+        .map(|resource| format!("{resource}: the input has this resource twice, and the last one counts"))
+        .collect()
 }

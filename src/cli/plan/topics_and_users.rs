@@ -4,7 +4,7 @@ use super::changes::{self, ResourceChange};
 use crate::cli::validate::api_server::ApiServer;
 use crate::cli::validate::operator;
 use crate::cli::validate::problem::{Problems, ResourceId, Severity};
-use crate::cli::validate::resources::{OfKind, REPEATED, Resources};
+use crate::cli::validate::resources::{OfKind, Resources};
 use crate::error::ReconcileError;
 use crate::k8s::request::bounded;
 use crate::k8s::resource_status::Written;
@@ -12,6 +12,7 @@ use jiff::Timestamp;
 use kube::ResourceExt as _;
 use kube::api::{Api, ListParams};
 use productionkafka_api::{KafkaTopic, KafkaUser, ProductionKafka};
+use productionkafka_decisions::model::Finding;
 use productionkafka_decisions::model::names::ClusterKey;
 use productionkafka_decisions::model::text::short_list;
 use productionkafka_decisions::planner::dependents::{Readiness, Stage};
@@ -57,18 +58,12 @@ pub async fn compare(
     let mut changes = comparison.compare_with_live(client, &resources, &clusters).await?;
     // The clusters have plans of their own.
     for problem in problems.0.iter().filter(|problem| problem.resource < count) {
-        let line = format!("{}: {}", problem.field, problem.message);
+        let finding = Finding::error(&problem.field, &problem.message);
         match problem.severity {
-            // The files aren't known here, so this also finds copies in other folders, which `validate` accepts.
-            Severity::Error | Severity::Warning if problem.message == REPEATED => {
-                comparison
-                    .warnings
-                    .push(repetition_warning(&name(&resources, problem.resource)));
-            }
-            Severity::Error => changes.entry(problem.resource).or_default().findings.push(line),
+            Severity::Error => changes.entry(problem.resource).or_default().findings.push(finding),
             Severity::Warning => comparison
                 .warnings
-                .push(format!("{}: {line}", name(&resources, problem.resource))),
+                .push(format!("{}: {finding}", name(&resources, problem.resource))),
             Severity::NotChecked => {}
         }
     }
@@ -83,16 +78,18 @@ pub async fn compare(
     Ok(comparison)
 }
 
-pub fn repetition_warning(resource: &str) -> String {
-    format!("{resource}: the input has this resource twice, and the last one counts")
-}
-
 fn name(resources: &Resources, id: ResourceId) -> String {
     resources
         .identities
         .get(id)
         .map(ToString::to_string)
         .unwrap_or_default()
+}
+
+pub(super) async fn list<K: Written>(client: &kube::Client, namespace: &str) -> Result<Vec<K>, ReconcileError> {
+    let api: Api<K> = Api::namespaced(client.clone(), namespace);
+    let listed = bounded("list", K::named_kind(), namespace, "", api.list(&ListParams::default())).await?;
+    Ok(listed.items)
 }
 
 /// The existing resources with the same names, or else with the same names in Kafka. It sends one request for each
@@ -107,15 +104,7 @@ async fn find_live_resources<K: Written>(
 
     let mut all = BTreeMap::new();
     for namespace in namespaces {
-        let api: Api<K> = Api::namespaced(client.clone(), &namespace);
-        let listed = bounded(
-            "list",
-            K::named_kind(),
-            &namespace,
-            "",
-            api.list(&ListParams::default()),
-        )
-        .await?;
+        let listed: Vec<K> = list(client, &namespace).await?;
         all.extend(listed.into_iter().map(|resource| (key(&resource), resource)));
     }
 

@@ -114,6 +114,7 @@ pub fn errors<'a>(generated: impl Iterator<Item = &'a Value>, namespace: &str) -
             resources.add(&mut api_server, &file, resource, &mut problems);
         }
     }
+    problems.0.append(&mut resources.repetitions.0);
     operator::check(&resources, &mut problems);
 
     let mut errors: BTreeMap<ResourceId, Vec<String>> = BTreeMap::new();
@@ -150,6 +151,7 @@ impl Validation {
                 let mut resource = manifest.resource.clone();
                 set_default_namespace(&mut resource, namespace);
                 resources.add(api_server, &manifest.origin.file, resource, &mut of_api_server);
+                of_api_server.0.append(&mut resources.repetitions.0);
                 origins.push(manifest.origin.clone());
             }
         }

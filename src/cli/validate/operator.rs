@@ -52,7 +52,7 @@ fn validate_cluster(id: ResourceId, resource: &ProductionKafka, problems: &mut P
     let zone_count = zones.len();
     let facts = offline::facts("cluster.local", zones);
     for warning in warnings(&resource.spec, &facts) {
-        problems.add_message(id, Severity::Warning, "spec", &warning.message);
+        problems.add_finding(id, Severity::Warning, &warning);
     }
     for finding in stars::of_cluster(&resource.spec).warnings.0 {
         problems.add(id, Severity::Warning, finding.path, finding.message);
@@ -207,7 +207,7 @@ impl<'a> Check<'a> {
                     .cluster
                     .and_then(|cluster| topics::blocks_restarts(topic, cluster))
                 {
-                    self.problems.add_message(id, Severity::Warning, "spec", &warning);
+                    self.problems.add_finding(id, Severity::Warning, &warning);
                 }
             }
         }
@@ -244,7 +244,7 @@ impl<'a> Check<'a> {
                     .add_rejection(id, "spec", validation::own_rejection(user, &group.members));
                 self.problems.add_findings(id, stars::of_user(&user.spec).errors);
                 if let Some(warning) = bindings::warning(&user.spec) {
-                    self.problems.add_message(id, Severity::Warning, "spec.acls", &warning);
+                    self.problems.add_finding(id, Severity::Warning, &warning);
                 }
 
                 let Some(cluster) = group.cluster else { continue };
@@ -295,7 +295,7 @@ impl<'a> Check<'a> {
 
                 let owner = owners.iter().find(|owner| Arc::ptr_eq(&owner.mirror, mirror));
                 if let Some(overlap) = owner.and_then(|owner| owner.rejection.as_ref()) {
-                    self.problems.add_message(id, severity, "spec.topics", overlap);
+                    self.problems.add_finding(id, severity, overlap);
                 }
             }
         }

@@ -1,6 +1,6 @@
 //! What the checks find.
 
-use productionkafka_decisions::model::Findings;
+use productionkafka_decisions::model::{Finding, Findings};
 use productionkafka_decisions::planner::ready_state::ReadyState;
 use serde::Serialize;
 
@@ -48,23 +48,22 @@ impl Problems {
 
     /// A finding about a missing Secret is left out, because no Secret is known.
     pub fn add_findings(&mut self, resource: ResourceId, findings: Findings) {
-        for finding in findings.0.into_iter().filter(|finding| !finding.awaited) {
-            self.add(resource, Severity::Error, finding.path, finding.message);
+        for finding in findings.0.iter().filter(|finding| !finding.is_awaited()) {
+            self.add_finding(resource, Severity::Error, finding);
         }
     }
 
-    /// Most messages of the operator begin with their field. `field` is for the others.
-    pub fn add_message(&mut self, resource: ResourceId, severity: Severity, field: &str, message: &str) {
-        let parts = message
-            .split_once(": ")
-            .filter(|(start, _)| start.starts_with("spec.") && !start.contains(' '));
-        let (field, message) = parts.unwrap_or((field, message));
-        self.add(resource, severity, field, message);
+    pub fn add_finding(&mut self, resource: ResourceId, severity: Severity, finding: &Finding) {
+        self.add(resource, severity, &finding.path, &finding.message);
     }
 
+    /// `field` is for a rejection that names none.
     pub fn add_rejection(&mut self, resource: ResourceId, field: &str, rejection: Option<ReadyState>) {
-        if let Some(state) = rejection {
-            self.add_message(resource, Severity::Error, field, state.message());
+        let Some(state) = rejection else { return };
+
+        match state.finding() {
+            Some(finding) => self.add_finding(resource, Severity::Error, finding),
+            None => self.add(resource, Severity::Error, field, state.message()),
         }
     }
 }

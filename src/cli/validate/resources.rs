@@ -16,10 +16,6 @@ use std::sync::Arc;
 
 const MAX_LISTED_NAMES: usize = 3;
 
-pub const REPEATED: &str = "the file has this resource twice, and the last one counts: rename or remove one";
-/// It follows the name of the other file.
-pub const IN_OTHER_FILE: &str = "has this resource too, and the file that is applied last counts: rename or remove one";
-
 /// It also exists for a resource that is invalid.
 pub struct Identity {
     pub file: Arc<Path>,
@@ -44,6 +40,10 @@ pub struct Resources {
     pub identities: Vec<Identity>,
     /// By namespace and kind, and then by name. A repository can have a resource once for each environment.
     names: BTreeMap<String, BTreeMap<String, Vec<ResourceId>>>,
+    /// The problems of resources that one file or folder has twice.
+    pub repetitions: Problems,
+    /// The other resources that the input has twice. They may be for several environments.
+    pub unreported_copies: Vec<ResourceId>,
     pub clusters: OfKind<ProductionKafka>,
     pub topics: OfKind<KafkaTopic>,
     pub users: OfKind<KafkaUser>,
@@ -98,16 +98,21 @@ impl Resources {
         if let Some(other) = previous.filter(|other| other.file == *file) {
             // An exact copy loses nothing.
             let is_copy = other.hash == identity.hash;
-            problems.add(
+            self.repetitions.add(
                 id,
                 if is_copy { Severity::Warning } else { Severity::Error },
                 "metadata.name",
-                REPEATED,
+                "the file has this resource twice, and the last one counts: rename or remove one",
             );
         } else if let Some(other) = previous.filter(|other| other.hash != identity.hash) {
             // No error, because each file of a folder may be meant for another Kubernetes cluster.
-            let message = format!("{} {IN_OTHER_FILE}", other.file.display());
-            problems.add(id, Severity::Warning, "metadata.name", message);
+            let message = format!(
+                "{} has this resource too, and the file that is applied last counts: rename or remove one",
+                other.file.display()
+            );
+            self.repetitions.add(id, Severity::Warning, "metadata.name", message);
+        } else if !copies.is_empty() {
+            self.unreported_copies.push(id);
         }
         copies.push(id);
         self.identities.push(identity);

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::controller::dry_run::{Hold, LevelChange, NodeChange, Problem, RestartStep};
+use productionkafka_decisions::model::Finding;
 
 fn setting_of(key: &str, old: Option<&str>, new: Option<&str>) -> SettingChange {
     SettingChange {
@@ -197,10 +198,10 @@ fn the_json_document_contains_the_whole_plan() {
 
 #[test]
 fn a_warning_comes_first_and_once() {
-    let notes = vec!["the plugin doesn't load".to_owned()];
+    let warning = Finding::warning("PluginIncompatible", "spec.version", "the plugin doesn't load");
     let plan = Preview {
-        warnings: notes.clone(),
-        notes,
+        notes: vec![warning.to_string()],
+        warnings: vec![warning],
         ..full()
     };
 

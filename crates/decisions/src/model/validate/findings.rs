@@ -8,8 +8,49 @@ pub struct Finding {
     /// Field path, for example `spec.nodePools[brokers].replicas`.
     pub path: String,
     pub message: String,
-    /// The problem is a missing object that somebody else creates, perhaps soon.
-    pub awaited: bool,
+    pub severity: Severity,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Severity {
+    /// The resource can't be applied until somebody corrects it.
+    Error,
+    /// An object is missing that somebody else creates, perhaps soon.
+    Awaited,
+    /// The field can't be applied, but the rest of the resource is.
+    FieldError,
+    /// It is probably a mistake, but everything is applied. `reason` is that of the event.
+    Warning { reason: &'static str },
+}
+
+impl Finding {
+    pub fn new(severity: Severity, path: impl Into<String>, message: impl Into<String>) -> Self {
+        Self {
+            path: path.into(),
+            message: message.into(),
+            severity,
+        }
+    }
+
+    pub fn error(path: impl Into<String>, message: impl Into<String>) -> Self {
+        Self::new(Severity::Error, path, message)
+    }
+
+    pub fn warning(reason: &'static str, path: impl Into<String>, message: impl Into<String>) -> Self {
+        Self::new(Severity::Warning { reason }, path, message)
+    }
+
+    pub fn is_awaited(&self) -> bool {
+        self.severity == Severity::Awaited
+    }
+
+    /// The reason of the event that reports it.
+    pub const fn event_reason(&self) -> &'static str {
+        match self.severity {
+            Severity::Warning { reason } => reason,
+            Severity::Error | Severity::Awaited | Severity::FieldError => "InvalidSpec",
+        }
+    }
 }
 
 impl fmt::Display for Finding {
@@ -18,31 +59,22 @@ impl fmt::Display for Finding {
     }
 }
 
-/// What is probably a mistake, but doesn't make the resource invalid.
-pub struct Warning {
-    /// The reason of the event.
-    pub reason: &'static str,
-    /// It begins with the field.
-    pub message: String,
-}
-
 /// All problems, in the order of the resource's fields.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Findings(pub Vec<Finding>);
 
 impl Findings {
     pub fn add(&mut self, path: impl Into<String>, message: impl Into<String>) {
-        self.insert(path.into(), message.into(), false);
+        self.insert(Finding::error(path, message));
     }
 
     /// Adds a finding about a missing object that somebody else creates, perhaps soon.
     pub(crate) fn wait(&mut self, path: impl Into<String>, message: impl Into<String>) {
-        self.insert(path.into(), message.into(), true);
+        self.insert(Finding::new(Severity::Awaited, path, message));
     }
 
     /// Adds the finding unless it's there already.
-    fn insert(&mut self, path: String, message: String, awaited: bool) {
-        let finding = Finding { path, message, awaited };
+    fn insert(&mut self, finding: Finding) {
         if !self.0.contains(&finding) {
             self.0.push(finding);
         }
@@ -50,7 +82,7 @@ impl Findings {
 
     /// True if there are findings and all of them are about missing objects that somebody else creates.
     pub fn are_awaited(&self) -> bool {
-        !self.0.is_empty() && self.0.iter().all(|finding| finding.awaited)
+        !self.0.is_empty() && self.0.iter().all(Finding::is_awaited)
     }
 
     /// All findings in one text of at most `limit` bytes, for the message of a condition.

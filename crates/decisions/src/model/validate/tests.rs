@@ -19,7 +19,7 @@ fn a_summary_is_limited_and_says_how_many_findings_are_left_out() {
             .map(|number| Finding {
                 path: format!("spec.f{number}"),
                 message: "x".repeat(60),
-                awaited: false,
+                severity: findings::Severity::Error,
             })
             .collect(),
     );

@@ -81,9 +81,17 @@ fn check_pool(pool: &NodePool, spec: &ProductionKafkaSpec, facts: &ValidationFac
         .get("memory")
         .and_then(quantities::bytes)
         .unwrap_or(LEAST_MEMORY);
-    let (heap_size, heap_path) = match &pool.jvm.heap {
-        Some(own) => (own.clone(), format!("{path}.jvm.heap")),
-        None => (spec.tuning.jvm.heap.clone(), format!("spec.tuning.jvm.heap ({path})")),
+    let heap = match &pool.jvm.heap {
+        Some(own) => HeapField {
+            size: own,
+            path: format!("{path}.jvm.heap"),
+            inheriting_pool: None,
+        },
+        None => HeapField {
+            size: &spec.tuning.jvm.heap,
+            path: "spec.tuning.jvm.heap".to_owned(),
+            inheriting_pool: Some(&path),
+        },
     };
 
     Pool {
@@ -95,7 +103,7 @@ fn check_pool(pool: &NodePool, spec: &ProductionKafkaSpec, facts: &ValidationFac
         volumes: checked_volume_claims(pool, &path, facts, findings),
         claim_metadata: pool.storage.persistent_volume_claims.clone(),
         reclaim: volumes::reclaim(pool, &path, facts, findings),
-        heap_mib: checked_heap_mib(&heap_size, memory, &heap_path, findings),
+        heap_mib: checked_heap_mib(&heap, memory, findings),
         jvm_options: jvm::of_pool(&pool.jvm.options, &format!("{path}.jvm"), findings),
         resources,
         template: pool.template.clone(),
@@ -254,9 +262,18 @@ fn checked_resources(given: &Resources, path: &str, findings: &mut Findings) -> 
     resources
 }
 
+/// The field from which a pool gets the size of its heap.
+struct HeapField<'a> {
+    size: &'a str,
+    path: String,
+    /// The pool's path, if the field is for all pools.
+    inheriting_pool: Option<&'a str>,
+}
+
 /// Heap in MiB. `auto` is a quarter of the memory, at least 256 MiB and at most 6 GiB. A configured heap may have up
-/// to three quarters of the memory. `at`: the field, with the pool in brackets if the field is for all pools.
-fn checked_heap_mib(text: &str, memory: u64, at: &str, findings: &mut Findings) -> u64 {
+/// to three quarters of the memory.
+fn checked_heap_mib(field: &HeapField<'_>, memory: u64, findings: &mut Findings) -> u64 {
+    let text = field.size;
     let memory_mib = memory / MIB;
     if text == "auto" {
         return (memory_mib / 4).clamp(256, LARGEST_HEAP_MIB);
@@ -264,15 +281,16 @@ fn checked_heap_mib(text: &str, memory: u64, at: &str, findings: &mut Findings) 
 
     let Some(asked) = heap_mib(text) else {
         findings.add(
-            at.split(" (").next().unwrap_or_default(),
+            &field.path,
             format!("{text:?} isn't a size: write auto, or for example 4g or 512m"),
         );
         return 0;
     };
 
     if asked < 128 || asked > memory_mib / 4 * 3 {
+        let pool = field.inheriting_pool.map(|pool| format!(" ({pool})"));
         findings.add(
-            at,
+            format!("{}{}", field.path, pool.unwrap_or_default()),
             format!("{text} doesn't fit: between 128m and three quarters of the {memory_mib} MiB memory limit"),
         );
     }

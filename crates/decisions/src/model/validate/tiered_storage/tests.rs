@@ -37,7 +37,7 @@ fn what_is_known_to_fail_gets_a_warning() {
     ] {
         let warnings = warnings(&spec(version, &more), &ValidationFacts::default());
 
-        let reasons: Vec<&str> = warnings.iter().map(|warning| warning.reason).collect();
+        let reasons: Vec<&str> = warnings.iter().map(crate::model::Finding::event_reason).collect();
         assert_eq!(reasons, expected, "{version} {more}");
     }
 }
