@@ -224,7 +224,7 @@ fn convert_exposure(kafka: &mut Source, path: &str, name: &str) -> Value {
             ["nodeport", "NodePort"],
         ],
     );
-    let exposure = match exposure_type {
+    match exposure_type {
         Some("LoadBalancer") => {
             json!({"type": "LoadBalancer", "loadBalancer": load_balancer(kafka, &at("configuration"))})
         }
@@ -232,18 +232,17 @@ fn convert_exposure(kafka: &mut Source, path: &str, name: &str) -> Value {
             "addressType": kafka.take(&at("configuration/preferredNodePortAddressType")),
             "externalTrafficPolicy": kafka.take(&at("configuration/externalTrafficPolicy")),
         }}),
-        _ => Value::Null,
-    };
-    kafka.leave_out(
-        Weight::Breaks,
-        &at("type"),
-        format!(
-            "listener {name} can only be reached inside Kubernetes: set its exposure to LoadBalancer, NodePort or \
-             Gateway (docs/expose.md)"
-        ),
-    );
-
-    exposure
+        Some(_internal) => Value::Null,
+        // Routes, Ingresses and Services for single brokers have no equivalent.
+        None => {
+            let message = format!(
+                "listener {name} can only be reached inside Kubernetes: set its exposure to LoadBalancer, NodePort or \
+                 Gateway (docs/expose.md)"
+            );
+            kafka.leave_out(Weight::Breaks, &at("type"), message);
+            Value::Null
+        }
+    }
 }
 
 /// Annotations often make a load balancer private, so they are kept. Those for DNS and fixed addresses would take the names

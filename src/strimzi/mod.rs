@@ -14,7 +14,6 @@ pub mod output;
 mod pods;
 mod remedies;
 mod replication;
-mod schema;
 mod security;
 mod selectors;
 #[cfg(test)]

@@ -2,9 +2,10 @@
 //! note.
 
 use super::fields::Source;
-use super::schema::SchemaCheck;
 use super::weight::Weight;
+use kube::CustomResourceExt as _;
 use productionkafka_api::{KafkaConnect, KafkaConnector, KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka};
+use productionkafka_decisions::model::crd_schema::{self, Patterns, SchemaCheck};
 use productionkafka_decisions::model::settings::broker_keys;
 use productionkafka_decisions::model::validate::workers;
 use productionkafka_decisions::model::version::CATALOGUE;
@@ -12,6 +13,22 @@ use productionkafka_decisions::model::{Finding, Findings, ValidationFacts, valid
 use productionkafka_decisions::planner::users::acl::bindings;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
+/// By kind.
+static SCHEMAS: LazyLock<BTreeMap<String, Value>> = LazyLock::new(|| {
+    let definitions = [
+        ProductionKafka::crd(),
+        KafkaTopic::crd(),
+        KafkaUser::crd(),
+        KafkaConnect::crd(),
+        KafkaConnector::crd(),
+        KafkaMirror::crd(),
+    ];
+    let schemas = definitions.map(|crd| (crd.spec.names.kind.clone(), crd_schema::of(&crd)));
+    schemas.into()
+});
 
 /// The resource works without an entry of these.
 const OPTIONAL: [&str; 9] = [
@@ -28,34 +45,54 @@ const OPTIONAL: [&str; 9] = [
 
 /// Returns why the resource can't be used.
 pub fn repair(kind: &str, resource: &mut Value, source: &mut Source) -> Vec<String> {
-    let mut check = resource
-        .get_mut("spec")
-        .map(|spec| SchemaCheck::of(kind, spec))
-        .unwrap_or_default();
-    for field in check.removed {
-        source.note(
-            Weight::Lost,
-            "/spec",
-            format!("{field} doesn't exist in a {kind}, and is left out: look for an equivalent in docs/reference.md"),
-        );
+    let mut violations = Vec::new();
+    if let Some(spec) = resource.get_mut("spec") {
+        quote_fractional_quantities(spec, false);
+
+        let schema = SCHEMAS.get(kind).and_then(|schema| schema.pointer("/properties/spec"));
+        let mut patterns = Patterns::default();
+        let check = SchemaCheck::without_defaults(spec, schema.unwrap_or_default(), "spec", &mut patterns);
+
+        violations.extend(check.violations.0.iter().map(ToString::to_string));
+        for field in check.unknown.into_iter().map(|field| field.path) {
+            let message = format!(
+                "{field} doesn't exist in a {kind}, and is left out: look for an equivalent in docs/reference.md"
+            );
+            source.note(Weight::Lost, "/spec", message);
+        }
     }
 
     loop {
         let found = validation_findings(kind, resource).unwrap_or_else(|why| {
-            check.violations.push(why);
+            violations.push(why);
             Vec::new()
         });
         let Some(removed) = found
             .iter()
             .find(|finding| remove_optional_entry(resource, &finding.path).is_some())
         else {
-            let all = check
-                .violations
-                .into_iter()
-                .chain(found.iter().map(ToString::to_string));
+            let all = violations.into_iter().chain(found.iter().map(ToString::to_string));
             return all.map(|why| rejection(kind, &why)).collect();
         };
         source.note(Weight::Lost, "/spec", format!("left out of the {kind}: {removed}"));
+    }
+}
+
+/// Strimzi takes `cpu: 0.5`, but a quantity must be a text or a whole number.
+fn quote_fractional_quantities(value: &mut Value, is_in_resources: bool) {
+    match value {
+        Value::Array(items) => {
+            for item in items {
+                quote_fractional_quantities(item, is_in_resources);
+            }
+        }
+        Value::Object(fields) => {
+            for (name, field) in fields {
+                quote_fractional_quantities(field, is_in_resources || name == "resources");
+            }
+        }
+        Value::Number(number) if is_in_resources && number.is_f64() => *value = number.to_string().into(),
+        _ => {}
     }
 }
 
@@ -101,7 +138,7 @@ fn validation_findings(kind: &str, resource: &Value) -> Result<Vec<Finding>, Str
         "KafkaConnect" => {
             let connect = parsed::<KafkaConnect>(resource, 40)?;
             let found = workers::connect(&connect.spec, &facts).0;
-            return Ok(found.into_iter().filter(|finding| !finding.awaited).collect());
+            return Ok(found.into_iter().filter(|finding| !finding.is_awaited()).collect());
         }
         "KafkaUser" => {
             let user = parsed::<KafkaUser>(resource, 60)?;

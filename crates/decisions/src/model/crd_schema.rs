@@ -38,18 +38,31 @@ pub struct SchemaCheck<'a> {
     pub unknown: Vec<UnknownField>,
     pub violations: Findings,
     patterns: &'a mut Patterns,
+    adds_defaults: bool,
 }
 
 impl<'a> SchemaCheck<'a> {
     /// Afterwards, `value` has its defaults, and no empty or unknown fields.
     pub fn of(value: &mut Value, schema: &Value, path: &str, patterns: &'a mut Patterns) -> Self {
-        let mut check = Self {
+        let mut check = Self::new(patterns, true);
+        check.walk(value, schema, path);
+        check
+    }
+
+    /// Like [`Self::of`], for a manifest that people will read and keep.
+    pub fn without_defaults(value: &mut Value, schema: &Value, path: &str, patterns: &'a mut Patterns) -> Self {
+        let mut check = Self::new(patterns, false);
+        check.walk(value, schema, path);
+        check
+    }
+
+    fn new(patterns: &'a mut Patterns, adds_defaults: bool) -> Self {
+        Self {
             unknown: Vec::new(),
             violations: Findings::default(),
             patterns,
-        };
-        check.walk(value, schema, path);
-        check
+            adds_defaults,
+        }
     }
 
     fn walk(&mut self, value: &mut Value, schema: &Value, path: &str) {
@@ -122,7 +135,9 @@ impl<'a> SchemaCheck<'a> {
         fields.retain(|name, value| known.contains_key(name) && !value.is_null());
 
         for (name, schema) in known {
-            if let Some(default) = schema.get("default").filter(|default| !default.is_null()) {
+            if self.adds_defaults
+                && let Some(default) = schema.get("default").filter(|default| !default.is_null())
+            {
                 fields.entry(name).or_insert_with(|| default.clone());
             }
             if let Some(value) = fields.get_mut(name) {
@@ -174,7 +189,7 @@ fn type_violation(value: &Value, schema: &Value) -> Option<String> {
 }
 
 /// Checks the pattern, the length and the range of one value.
-pub fn limit_violation(value: &Value, schema: &Value, patterns: &mut Patterns) -> Option<String> {
+fn limit_violation(value: &Value, schema: &Value, patterns: &mut Patterns) -> Option<String> {
     if let Some((text, pattern)) = value.as_str().zip(schema.get("pattern").and_then(Value::as_str))
         && !patterns.is_match(pattern, text)
     {
