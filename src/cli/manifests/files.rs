@@ -100,7 +100,7 @@ fn find_manifest_files(folder: &Path) -> Result<Vec<File>, FileError> {
     Ok(paths.into_iter().map(with_role).collect())
 }
 
-/// For kubectl, the name `.yaml` has that extension, too.
+/// Compares the end of the name, because kubectl also applies a file that is named only `.yaml`.
 fn has_manifest_extension(entry: &DirEntry) -> bool {
     let name = entry.file_name().to_string_lossy().to_lowercase();
     [".yaml", ".yml", ".json"]

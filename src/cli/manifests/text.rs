@@ -3,36 +3,25 @@
 
 /// Why a file can't be read as text.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum TextError {
-    #[error("line {0} isn't UTF-8: save the file as UTF-8")]
-    Encoding(usize),
-    #[error("the file begins like UTF-16 and isn't: save it as UTF-8")]
-    Utf16,
+#[error("line {line} isn't {encoding}: save the file as UTF-8")]
+pub struct TextError {
+    line: usize,
+    encoding: &'static str,
 }
 
 pub fn decode(bytes: &[u8]) -> Result<String, TextError> {
-    if let Some(rest) = bytes.strip_prefix(&[0xff, 0xfe]) {
-        return utf16(rest, u16::from_le_bytes);
-    }
-    if let Some(rest) = bytes.strip_prefix(&[0xfe, 0xff]) {
-        return utf16(rest, u16::from_be_bytes);
+    let (text, encoding, is_malformed) = encoding_rs::UTF_8.decode(bytes);
+    if !is_malformed {
+        return Ok(text.into_owned());
     }
 
-    let bytes = bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(bytes);
-    std::str::from_utf8(bytes).map(str::to_owned).map_err(|error| {
-        let valid = bytes.iter().take(error.valid_up_to());
-        TextError::Encoding(valid.filter(|byte| **byte == b'\n').count() + 1)
+    let valid_lines = text
+        .lines()
+        .take_while(|line| !line.contains(char::REPLACEMENT_CHARACTER));
+    Err(TextError {
+        line: valid_lines.count() + 1,
+        encoding: encoding.name(),
     })
-}
-
-fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, TextError> {
-    let (pairs, rest) = bytes.as_chunks::<2>();
-    if !rest.is_empty() {
-        return Err(TextError::Utf16);
-    }
-
-    let units: Vec<u16> = pairs.iter().copied().map(unit).collect();
-    String::from_utf16(&units).map_err(|_| TextError::Utf16)
 }
 
 /// Finds characters that look like spaces but aren't spaces in YAML. They come from text that was copied from a web
@@ -79,9 +68,11 @@ mod tests {
 
     #[test]
     fn an_unknown_encoding_is_reported_with_its_line() {
-        assert_eq!(decode(b"a: 1\nb: \xe4\n"), Err(TextError::Encoding(2)));
-        assert_eq!(decode(b"\xff\xfea"), Err(TextError::Utf16));
-        assert_eq!(decode(b"\xff\xfe\x00\xd8"), Err(TextError::Utf16));
+        let error = |line, encoding| Err(TextError { line, encoding });
+
+        assert_eq!(decode(b"a: 1\nb: \xe4\n"), error(2, "UTF-8"));
+        assert_eq!(decode(b"\xff\xfea"), error(1, "UTF-16LE"));
+        assert_eq!(decode(b"\xff\xfe\x00\xd8"), error(1, "UTF-16LE"));
     }
 
     #[test]
