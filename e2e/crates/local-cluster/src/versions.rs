@@ -8,19 +8,6 @@ pub const FIRST_RELEASE: &str = "ae72b07fa6ed70a55a24f23023ad4a6441e05e0a";
 /// Commit of the last release, version 0.5.0. The suite `tour` upgrades from it.
 pub const LAST_RELEASE: &str = "1ac45cb5463e16c720a347122db4a1c8c9662259";
 
-/// Commit of version 0.4.0. The suite `upgrade` upgrades from it.
-pub const FIFTH_RELEASE: &str = "7cca4a6150d275f81e77937484533e132b150da6";
-
-/// Commit of version 0.3.0. It doesn't spread pods without zones. The suites `upgrade` and `platforms` upgrade from it.
-pub const FOURTH_RELEASE: &str = "2010b85c64d11152b7427917bd18a146884a8a9c";
-
-/// Commit of the second release with version 0.2.0. It wrote the present formats of mirrors and backups first. The suite
-/// `upgrade` upgrades from it.
-pub const THIRD_RELEASE: &str = "d667b2b998cb387d2d44b9a5ce7584eb4f1379da";
-
-/// Commit of the first release with version 0.2.0. The suite `upgrade` upgrades from it.
-pub const SECOND_RELEASE: &str = "95f8c4d279d9ef4fb196e994ba1c0fe0a7b20cbe";
-
 /// The newest minor release on conda-forge. Later ones would have to be compiled.
 pub const KUBERNETES: &str = "1.34.0";
 /// Packages of conda-forge with the programs of [`KUBERNETES`].

@@ -12,14 +12,7 @@ use super::{cached, released, remove};
 use crate::{exec, paths, versions};
 
 /// The releases that suites upgrade from.
-const RELEASES: [&str; 6] = [
-    versions::FIRST_RELEASE,
-    versions::SECOND_RELEASE,
-    versions::THIRD_RELEASE,
-    versions::FOURTH_RELEASE,
-    versions::FIFTH_RELEASE,
-    versions::LAST_RELEASE,
-];
+const RELEASES: [&str; 2] = [versions::FIRST_RELEASE, versions::LAST_RELEASE];
 
 /// Holds the cache entries of these releases.
 const RELEASED_FOLDER: &str = "released";

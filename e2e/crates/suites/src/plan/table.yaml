@@ -445,15 +445,8 @@ suites:
     sources: [images/operator/metrics-agent, crates/decisions/src/render/settings/jmx_exporter.rs,
       e2e/programs/ledger/UsedTopics.java]
 
-  upgrade:
-    minutes: 11
-    code: [basics/tour/mod.rs]
-    harness: [setups/backup.rs, setups/certificates, setups/debezium.rs, setups/six_nodes]
-    sources: [crates/decisions/src/pki, crates/decisions/src/planner/cluster/state, crates/decisions/src/render, crds,
-      e2e/crates/local-cluster/src/build/released.rs]
-
 # No suite runs these. `cargo e2e check` compiles or tests them.
-checks: [src/released_paths, src/tests, e2e/README.md, e2e/programs/go/actionlint, e2e/inputs/rules, e2e/crates/tasks/src/checks,
+checks: [src/tests, e2e/README.md, e2e/programs/go/actionlint, e2e/inputs/rules, e2e/crates/tasks/src/checks,
   e2e/crates/tasks/src/demo, e2e/crates/suites/src/checkout.rs, e2e/crates/suites/src/lib.rs, e2e/crates/suites/src/plan,
   e2e/crates/suites/src/results, e2e/crates/suites/src/suites/independence.rs,
   e2e/crates/suites/src/suites/monitoring/screenshots.rs, e2e/programs/dashboards, e2e/scripts/check-computer.sh]

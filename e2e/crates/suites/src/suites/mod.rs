@@ -25,16 +25,6 @@ use protection::{access, certificates, operator_rbac, own_certificates, safe_def
 pub use installation::readme;
 pub use monitoring::screenshots;
 
-/// Names of suites in version 0.1.0. They still work.
-const FORMER_NAMES: [(&str, &str); 6] = [
-    ("cluster", "local-cluster"),
-    ("first-light", "smoke"),
-    ("insight", "observability"),
-    ("rights", "operator-rbac"),
-    ("safe-change", "rolling-updates"),
-    ("trust", "certificates"),
-];
-
 /// Names that select several suites.
 const GROUPS: [(&str, &[&str]); 2] = [
     ("gitops", &[gitops::ARGO_CD.name, gitops::FLUX.name]),
@@ -50,11 +40,8 @@ const GROUPS: [(&str, &[&str]); 2] = [
     ),
 ];
 
-/// The suite with this current or former name, or the suites of this group. Empty if the name is unknown.
+/// The suite with this name, or the suites of this group. Empty if the name is unknown.
 pub fn find(name: &str) -> Vec<&'static Suite> {
-    let current = FORMER_NAMES.iter().find(|(former, _)| *former == name);
-    let name = current.map_or(name, |(_, current)| current);
-
     let group = GROUPS.iter().find(|(group, _)| *group == name);
     let members = group.map(|(_, members)| *members).unwrap_or_default();
 
@@ -84,7 +71,6 @@ pub const ALL: &[Suite] = &[
     install::SUITE,
     release::SUITE,
     tour::SUITE,
-    tour::UPGRADE,
     tour::rollback::SUITE,
     ledger::SUITE,
     smoke::SUITE,
@@ -157,10 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn former_names_of_suites_still_work() {
-        for (former, current) in FORMER_NAMES {
-            assert_eq!(names(former), [current]);
-        }
+    fn a_suite_is_found_by_its_whole_name() {
         assert_eq!(names("mirror"), ["mirror"]);
         assert!(names("nothing").is_empty());
     }

@@ -17,9 +17,7 @@ use e2e_harness::setups::{backup, debezium};
 use e2e_harness::suite::Suite;
 use e2e_harness::witness::Witness;
 use e2e_harness::{Context, Report, resources};
-use local_cluster::versions::{
-    DEFAULT_KAFKA, FIFTH_RELEASE, FOURTH_RELEASE, LAST_RELEASE, SECOND_RELEASE, THIRD_RELEASE,
-};
+use local_cluster::versions::{DEFAULT_KAFKA, LAST_RELEASE};
 use serde_json::{Value, json};
 use std::time::Duration;
 
@@ -34,28 +32,6 @@ pub const SUITE: Suite = Suite {
     bench: None,
 };
 
-pub const UPGRADE: Suite = Suite {
-    name: "upgrade",
-    about: "the upgrades from 0.4.0, 0.3.0 and both releases of 0.2.0, of which the first accepted stacked CAs",
-    run: upgrade_from_earlier_releases,
-    ..SUITE
-};
-
-fn upgrade_from_earlier_releases(context: &Context) -> Result<Report> {
-    let mut report = Report::of(context);
-    if !context.is_local() {
-        report.skip("the upgrade", "needs the images of the local cluster");
-        return Ok(report);
-    }
-
-    for release in [SECOND_RELEASE, THIRD_RELEASE, FOURTH_RELEASE, FIFTH_RELEASE] {
-        println!("  from {release:.8}:");
-        resources::clean(context, NAMESPACE)?;
-        start(context, &mut report, release, None)?;
-    }
-    resources::end(context, NAMESPACE, report)
-}
-
 fn run(context: &Context) -> Result<Report> {
     let mut report = Report::of(context);
     if context.audit.is_none() {
@@ -65,7 +41,7 @@ fn run(context: &Context) -> Result<Report> {
     resources::clean(context, NAMESPACE)?;
 
     let witness = Witness::new(context);
-    if start(context, &mut report, LAST_RELEASE, Some(&witness))? {
+    if start(context, &mut report, &witness)? {
         steps(context, &mut report, &witness)?;
     }
     witness.judge(&mut report);
@@ -102,6 +78,8 @@ pub fn steps(context: &Context, report: &mut Report, witness: &Witness<'_>) -> R
         "a listener gets another port while clients connect to the former and the new address",
         || listeners::other_port(context, &application),
     );
+
+    report.unless_quick("a new cluster with stacked CAs is rejected", || stacked_cas(context));
 
     report.test("a broker joins, gets replicas, and is decommissioned", || {
         decommission(context)
@@ -151,23 +129,21 @@ pub fn end(context: &Context, report: Report) -> Result<Report> {
     Ok(report)
 }
 
-/// Starts the cluster with the release of this commit, and upgrades the operator. A witness starts before the upgrade.
-fn start(context: &Context, report: &mut Report, release: &str, witness: Option<&Witness<'_>>) -> Result<bool> {
+/// Starts the cluster with the last release, and the witness. Then it upgrades the operator.
+fn start(context: &Context, report: &mut Report, witness: &Witness<'_>) -> Result<bool> {
     let cluster = test_cluster(context);
-    let has_stacked_cas = release == SECOND_RELEASE;
     context.restricted_namespace(NAMESPACE)?;
 
     let mut is_released = false;
     let is_up = report.setup("three controllers and three brokers are Ready", || {
-        context.apply(&external_ca::stacked(NAMESPACE, "upper", "lower")?.to_string())?;
-        is_released = operator_upgrade::start(context, release, &manifest(CLUSTER, has_stacked_cas)?)?;
+        is_released = operator_upgrade::start(context, LAST_RELEASE, &manifest(CLUSTER)?)?;
         if is_released {
             Ok(())
         } else {
-            six_nodes::start_as(context, &manifest(CLUSTER, false)?)
+            six_nodes::start_as(context, &manifest(CLUSTER)?)
         }
     });
-    if is_up && let Some(witness) = witness {
+    if is_up {
         report.setup("the witness writes and reads", || witness.watch(NAMESPACE, CLUSTER));
     }
 
@@ -179,12 +155,10 @@ fn start(context: &Context, report: &mut Report, release: &str, witness: Option<
         return Ok(is_up);
     }
 
-    if release == LAST_RELEASE {
-        report.test(
-            "the new version's plan names the defaults that the upgrade changes",
-            || changed_defaults(context),
-        );
-    }
+    report.test(
+        "the new version's plan names the defaults that the upgrade changes",
+        || changed_defaults(context),
+    );
 
     let is_upgraded = report.setup(
         "helm upgrade from a release keeps pods, identity, passwords, CAs and records",
@@ -195,22 +169,12 @@ fn start(context: &Context, report: &mut Report, release: &str, witness: Option<
             Ok(())
         },
     );
-
-    if has_stacked_cas {
-        report.test(
-            "stacked CAs are reported for a running cluster, and rejected for a new one",
-            || stacked_cas(context),
-        );
-    }
     Ok(is_upgraded)
 }
 
 fn changed_defaults(context: &Context) -> Result<()> {
     let plugin = e2e_harness::plugin::Plugin::install(context, NAMESPACE)?;
-    std::fs::write(
-        plugin.folder().join("cluster.json"),
-        manifest(CLUSTER, false)?.to_string(),
-    )?;
+    std::fs::write(plugin.folder().join("cluster.json"), manifest(CLUSTER)?.to_string())?;
 
     // The exit code says whether objects would change.
     let plan = plugin.sh("kubectl productionkafka plan -f cluster.json || true")?;
@@ -220,7 +184,7 @@ fn changed_defaults(context: &Context) -> Result<()> {
     Ok(())
 }
 
-fn manifest(name: &str, has_stacked_cas: bool) -> Result<Value> {
+fn manifest(name: &str) -> Result<Value> {
     let mut resource = resource_to_apply();
     *resource.pointer_mut("/metadata/name").context("a name")? = json!(name);
     let spec = resource
@@ -228,22 +192,17 @@ fn manifest(name: &str, has_stacked_cas: bool) -> Result<Value> {
         .and_then(Value::as_object_mut)
         .context("a spec")?;
     spec.insert("version".into(), json!(DEFAULT_KAFKA));
-    let tls = json!({"clusterAuthority": {"secretName": "upper"}, "clientsAuthority": {"secretName": "lower"}});
-    spec.extend(has_stacked_cas.then(|| ("security".to_owned(), json!({"tls": tls}))));
     Ok(resource)
 }
 
 fn stacked_cas(context: &Context) -> Result<()> {
     let cluster = test_cluster(context);
-    let running = cluster.resource()?;
-    let reason = running.reason("Secure");
-    ensure!(
-        reason == Some("StackedCertificateAuthorities") && running.holds("Ready"),
-        "{}",
-        running.summary()
-    );
+    context.apply(&external_ca::stacked(NAMESPACE, "upper", "lower")?.to_string())?;
 
-    context.apply(&manifest("second", true)?.to_string())?;
+    let mut resource = manifest("second")?;
+    let tls = json!({"clusterAuthority": {"secretName": "upper"}, "clientsAuthority": {"secretName": "lower"}});
+    resources::merge(&mut resource, &json!({"spec": {"security": {"tls": tls}}}));
+    context.apply(&resource.to_string())?;
     context.wait_until("the new cluster is rejected", Duration::from_mins(1), || {
         let second: Cluster = context.get(NAMESPACE, &["pk", "second"])?;
         Ok(second.to_string().contains("isn't independent").then_some(()))

@@ -27,7 +27,7 @@ fn run(context: &Context) -> Result<Report> {
 
     resources::clean(context, NAMESPACE)?;
     let is_up = report.setup("the last release has created a cluster", || {
-        let is_released = operator_upgrade::start(context, LAST_RELEASE, &manifest(CLUSTER, false)?)?;
+        let is_released = operator_upgrade::start(context, LAST_RELEASE, &manifest(CLUSTER)?)?;
         ensure!(is_released, "the repository has no history");
         Ok(())
     });
@@ -84,7 +84,7 @@ fn operator_before_crds(context: &Context) -> Result<()> {
 
 fn roll_back(context: &Context) -> Result<()> {
     context.sh(&documented::commands(GUIDE, "\n## Go back to the last release\n").join("\n"))?;
-    expect_version(context, "0.4.0")
+    expect_version(context, "0.5.0")
 }
 
 /// Waits until the only pod of the operator has this version.

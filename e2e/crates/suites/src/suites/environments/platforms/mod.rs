@@ -43,8 +43,8 @@ fn tests(context: &Context, mut report: Report) -> Result<Report> {
     placement::load_two_machines(context)?;
 
     report.test(
-        "an upgrade leaves brokers on their one machine, and the status warns of it",
-        || placement::after_upgrade(context),
+        "brokers stay on the one machine of their volumes, and the status warns of it",
+        || placement::on_one_machine(context),
     );
     resources::clean(context, NAMESPACE)?;
 

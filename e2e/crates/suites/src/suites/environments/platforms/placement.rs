@@ -3,10 +3,9 @@
 use anyhow::{Result, ensure};
 use e2e_harness::plugin::Plugin;
 use e2e_harness::resources::{self, SMALL_JVM};
-use e2e_harness::setups::six_nodes::{CLUSTER, NAMESPACE, READY, operator_upgrade, test_cluster};
+use e2e_harness::setups::six_nodes::{CLUSTER, NAMESPACE, READY, test_cluster};
 use e2e_harness::{Context, install};
 use local_cluster::build::system;
-use local_cluster::versions::FOURTH_RELEASE;
 use serde_json::json;
 use std::collections::BTreeSet;
 
@@ -28,23 +27,26 @@ pub fn load_two_machines(context: &Context) -> Result<()> {
     Ok(())
 }
 
-/// Version 0.3.0 puts all nodes on the idle machine, where their local volumes then keep them.
-pub fn after_upgrade(context: &Context) -> Result<()> {
+/// All nodes start while only one machine takes pods, and their local volumes then keep them there.
+pub fn on_one_machine(context: &Context) -> Result<()> {
     let mut pool = resources::pool("nodes", "Broker", 3);
     resources::merge(&mut pool, &json!({"roles": ["Controller", "Broker"]}));
     let listener = json!({"name": "scram", "port": 9094, "authentication": {"type": "ScramSha512"}});
     let spec = json!({"nodePools": [pool], "listeners": [listener], "tuning": {"jvm": {"options": SMALL_JVM}}});
     let cluster = resources::resource("ProductionKafka", NAMESPACE, CLUSTER, &spec);
 
-    let is_released = operator_upgrade::start(context, FOURTH_RELEASE, &cluster)?;
-    ensure!(is_released, "the checkout has no history to compile version 0.3.0 from");
+    install::operator(context, "")?;
+    context.kubectl(&["cordon", "node-2", "node-3"])?;
+    let created = test_cluster(context).create(&cluster.to_string(), READY);
+    context.kubectl(&["uncordon", "node-2", "node-3"])?;
+    created?;
+
     let topic = json!({"cluster": CLUSTER, "partitions": 3});
     context.apply(&resources::resource("KafkaTopic", NAMESPACE, "carts", &topic).to_string())?;
     let before = machines(context, "broker")?;
-    ensure!(before.len() == 1, "version 0.3.0 has used {before:?}");
+    ensure!(before.len() == 1, "the brokers run on {before:?}");
     let pods = test_cluster(context).pod_uids()?;
 
-    install::operator(context, "")?;
     let generation = test_cluster(context).change(&json!({"upgrade": {"soak": "6s"}}))?;
     test_cluster(context).wait_for("the status has the warning", READY, |resource| {
         resource.is_settled_at(generation) && resource.to_string().contains(WARNING)
