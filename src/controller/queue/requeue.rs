@@ -12,11 +12,6 @@ pub const RECHECK_INTERVAL: Duration = Duration::from_secs(3);
 /// The same while a request is being carried out.
 pub const PENDING_REQUEST_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The former name of [`RECHECK_INTERVAL`].
-pub const SOON: Duration = RECHECK_INTERVAL;
-/// The former name of [`PENDING_REQUEST_INTERVAL`].
-pub const PENDING: Duration = PENDING_REQUEST_INTERVAL;
-
 /// How a reconciliation ended, and when the next one starts if no event triggers it earlier.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Requeue {

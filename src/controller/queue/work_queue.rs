@@ -9,13 +9,13 @@ use productionkafka_decisions::model::names::ClusterKey;
 use productionkafka_runtime::metrics::Outcome;
 use productionkafka_runtime::mutex::lock;
 use productionkafka_runtime::server::Heartbeat;
-use productionkafka_runtime::shutdown::Shutdown;
 use std::collections::{HashMap, HashSet};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 use tokio::sync::Notify;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
 
 /// Triggers of a cluster within this time cause one reconciliation.
 const DEBOUNCE: Duration = Duration::from_millis(40);
@@ -73,11 +73,16 @@ struct Slot {
 }
 
 /// Runs reconciliations until the process is asked to stop or loses leadership, then waits for those that still run.
-pub async fn run(reconcilers: Arc<Reconcilers>, triggers: WorkQueue, shutdown: Shutdown, heartbeat: Heartbeat) {
+pub async fn run(
+    reconcilers: Arc<Reconcilers>,
+    triggers: WorkQueue,
+    shutdown: CancellationToken,
+    heartbeat: Heartbeat,
+) {
     let mut slots: HashMap<WorkItem, Slot> = HashMap::new();
     let mut running: JoinSet<(WorkItem, Option<NextReconciliation>)> = JoinSet::new();
 
-    while !shutdown.is_requested() && reconcilers.context.leads() {
+    while !shutdown.is_cancelled() && reconcilers.context.leads() {
         heartbeat.beat();
         let now = Instant::now();
         start_due(&reconcilers, &mut slots, &mut running, now);
@@ -85,7 +90,7 @@ pub async fn run(reconcilers: Arc<Reconcilers>, triggers: WorkQueue, shutdown: S
         let latest = now + Duration::from_secs(5);
         let wake = next_due(&slots, now).map_or(latest, |due| due.min(latest));
         tokio::select! {
-            () = shutdown.requested() => break,
+            () = shutdown.cancelled() => break,
             items = triggers.take() => items.into_iter().for_each(|item| schedule(&mut slots, item)),
             Some(Ok((key, next))) = running.join_next(), if !running.is_empty() => finish_item(&mut slots, key, next),
             () = tokio::time::sleep_until(wake) => {}

@@ -11,10 +11,10 @@ use futures::StreamExt;
 use productionkafka_decisions::planner::cluster::snapshot::kafka::KafkaSnapshot;
 use productionkafka_kafka_client::KafkaAdmin;
 use productionkafka_kafka_client::views::ClusterView;
-use productionkafka_runtime::shutdown::Shutdown;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
+use tokio_util::sync::CancellationToken;
 
 /// Time between polls. A fenced broker is reported within this time and one reconciliation.
 const POLL_INTERVAL: Duration = Duration::from_millis(2_500);
@@ -24,10 +24,10 @@ const POLL_TIMEOUT: Duration = Duration::from_secs(2);
 const MAX_CONCURRENT_POLLS: usize = 16;
 
 /// Polls until the process is asked to stop or loses leadership.
-pub async fn run(reconcilers: Arc<Reconcilers>, triggers: WorkQueue, shutdown: Shutdown) {
-    while !shutdown.is_requested() && reconcilers.context.leads() {
+pub async fn run(reconcilers: Arc<Reconcilers>, triggers: WorkQueue, shutdown: CancellationToken) {
+    while !shutdown.is_cancelled() && reconcilers.context.leads() {
         tokio::select! {
-            () = shutdown.requested() => return,
+            () = shutdown.cancelled() => return,
             () = tokio::time::sleep(POLL_INTERVAL) => poll_once(&reconcilers, &triggers).await,
         }
     }

@@ -2,11 +2,11 @@
 
 use super::config::LeaseError;
 use super::election::{Attempt, LeaderElection};
-use crate::shutdown::Shutdown;
 use crate::telemetry::with_causes;
 use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
+use tokio_util::sync::CancellationToken;
 
 /// How leadership ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -45,7 +45,7 @@ pub struct Leadership {
 impl LeaderElection {
     /// Waits until this process leads. API server errors are logged and retried; only a shutdown request ends the wait
     /// without leadership.
-    pub async fn acquire(mut self, shutdown: &Shutdown) -> Result<Leadership, LeaseError> {
+    pub async fn acquire(mut self, shutdown: &CancellationToken) -> Result<Leadership, LeaseError> {
         loop {
             let attempt = async {
                 timeout(self.config().renew_deadline, self.attempt())
@@ -54,7 +54,7 @@ impl LeaderElection {
             };
             let result = tokio::select! {
                 biased;
-                () = shutdown.requested() => return Err(LeaseError::ShuttingDown),
+                () = shutdown.cancelled() => return Err(LeaseError::ShuttingDown),
                 result = attempt => result,
             };
 
@@ -76,7 +76,7 @@ impl LeaderElection {
             }
 
             tokio::select! {
-                () = shutdown.requested() => return Err(LeaseError::ShuttingDown),
+                () = shutdown.cancelled() => return Err(LeaseError::ShuttingDown),
                 () = sleep(pause) => {}
             }
         }

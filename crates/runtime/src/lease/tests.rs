@@ -10,9 +10,9 @@ use k8s_openapi::api::coordination::v1::Lease;
 use kube::client::Body;
 use serde_json::{Value, json};
 use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
 
 use super::*;
-use crate::shutdown::Shutdown;
 
 mod announced;
 
@@ -203,7 +203,7 @@ fn candidate(server: &Server, identity: &str) -> LeaderElection {
 }
 
 async fn leader(server: &Server, identity: &str) -> Leadership {
-    let (_trigger, shutdown) = Shutdown::manual();
+    let shutdown = CancellationToken::new();
     within(candidate(server, identity).acquire(&shutdown)).await.unwrap()
 }
 
@@ -231,10 +231,11 @@ async fn a_released_lease_is_taken_over_as_a_transition() {
     let server = Server::default();
     let first = leader(&server, "a").await;
     let fence = first.fence();
-    let (stop, stopped) = Shutdown::manual();
-    let holding = tokio::spawn(first.hold(async move { stopped.requested().await }));
+    let stopped = CancellationToken::new();
+    let stop = stopped.clone();
+    let holding = tokio::spawn(first.hold(async move { stopped.cancelled().await }));
 
-    let (_trigger, shutdown) = Shutdown::manual();
+    let shutdown = CancellationToken::new();
     let second = candidate(&server, "b");
     let waiting = tokio::spawn(async move { second.acquire(&shutdown).await });
 
@@ -243,7 +244,7 @@ async fn a_released_lease_is_taken_over_as_a_transition() {
     assert!(!waiting.is_finished());
     assert!(fence.is_valid());
 
-    stop.request();
+    stop.cancel();
     assert_eq!(within(holding).await.unwrap(), Outcome::Released);
     assert!(!fence.is_valid());
     assert!(within(waiting).await.unwrap().unwrap().is_valid());
@@ -307,7 +308,8 @@ async fn a_conflict_on_the_write_means_not_leader() {
     server.put_record("");
     server.set(Fault::Interleave);
 
-    let (trigger, shutdown) = Shutdown::manual();
+    let shutdown = CancellationToken::new();
+    let trigger = shutdown.clone();
     let waiting = {
         let candidate = candidate(&server, "a");
         tokio::spawn(async move { candidate.acquire(&shutdown).await.map(drop) })
@@ -319,7 +321,7 @@ async fn a_conflict_on_the_write_means_not_leader() {
         "it must have tried"
     );
 
-    trigger.request();
+    trigger.cancel();
     assert!(matches!(within(waiting).await.unwrap(), Err(LeaseError::ShuttingDown)));
     assert_eq!(server.holder().as_deref(), Some(""));
 }
@@ -327,7 +329,8 @@ async fn a_conflict_on_the_write_means_not_leader() {
 #[tokio::test]
 async fn only_one_of_many_candidates_leads() {
     let server = Server::default();
-    let (trigger, shutdown) = Shutdown::manual();
+    let shutdown = CancellationToken::new();
+    let trigger = shutdown.clone();
     let tasks: Vec<_> = (0..5)
         .map(|number| {
             // So long that no other candidate can take over from the first, however slow this machine is.
@@ -347,7 +350,7 @@ async fn only_one_of_many_candidates_leads() {
         .collect();
 
     tokio::time::sleep(Duration::from_millis(300)).await;
-    trigger.request();
+    trigger.cancel();
 
     let mut leaders = 0;
     for task in tasks {

@@ -19,9 +19,9 @@ use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
 use tokio::net::{TcpListener, TcpSocket};
 use tokio::task::{AbortHandle, JoinSet};
+use tokio_util::sync::CancellationToken;
 
 use super::metrics::Metrics;
-use super::shutdown::Shutdown;
 
 mod health;
 
@@ -74,7 +74,6 @@ impl AdminServer {
     }
 
     /// For a protocol other than HTTP.
-    #[doc(hidden)]
     pub fn into_listener(self) -> TcpListener {
         self.listener
     }
@@ -84,12 +83,12 @@ impl AdminServer {
     }
 
     /// Serves requests until a shutdown is requested.
-    pub async fn serve(self, health: Health, metrics: Metrics, shutdown: Shutdown) {
+    pub async fn serve(self, health: Health, metrics: Metrics, shutdown: CancellationToken) {
         self.serve_routes(routes(health, metrics), shutdown).await;
     }
 
     /// Serves other routes, with the same limits.
-    pub async fn serve_routes(self, routes: Router, shutdown: Shutdown) {
+    pub async fn serve_routes(self, routes: Router, shutdown: CancellationToken) {
         let service = TowerToHyperService::new(routes);
         let mut http = http1::Builder::new();
         http.timer(TokioTimer::new())
@@ -101,7 +100,7 @@ impl AdminServer {
         loop {
             let accepted = tokio::select! {
                 accepted = self.listener.accept() => accepted,
-                () = shutdown.requested() => return,
+                () = shutdown.cancelled() => return,
             };
             let Ok((stream, _)) = accepted else {
                 tokio::time::sleep(ACCEPT_RETRY_INTERVAL).await;

@@ -93,9 +93,10 @@ async fn the_server_stops_on_request() {
     let taken = AdminServer::bind(server.local_addr().unwrap()).await.unwrap_err();
     assert!(matches!(taken, ServerError::Bind { .. }), "{taken}");
 
-    let (trigger, shutdown) = Shutdown::manual();
+    let shutdown = CancellationToken::new();
+    let trigger = shutdown.clone();
     let running = tokio::spawn(server.serve(Health::default(), Metrics::new("1"), shutdown));
-    trigger.request();
+    trigger.cancel();
     tokio::time::timeout(Duration::from_secs(5), running)
         .await
         .unwrap()
@@ -107,7 +108,8 @@ async fn the_server_stops_on_request() {
 async fn unfinished_requests_do_not_block_other_clients() {
     let server = AdminServer::bind("127.0.0.1:0".parse().unwrap()).await.unwrap();
     let address = server.local_addr().unwrap();
-    let (trigger, shutdown) = Shutdown::manual();
+    let shutdown = CancellationToken::new();
+    let trigger = shutdown.clone();
     let running = tokio::spawn(server.serve(Health::default(), Metrics::new("1"), shutdown));
 
     let mut held = Vec::new();
@@ -126,6 +128,6 @@ async fn unfinished_requests_do_not_block_other_clients() {
     let closed = tokio::time::timeout(Duration::from_secs(4), oldest.read(&mut [0; 64])).await;
     assert!(closed.is_ok(), "the oldest connection is still open");
 
-    trigger.request();
+    trigger.cancel();
     running.await.unwrap();
 }

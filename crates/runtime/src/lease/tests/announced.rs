@@ -19,7 +19,7 @@ fn server() -> Server {
 }
 
 async fn leads(server: &Server, identity: &str) -> Leadership {
-    let (_trigger, shutdown) = Shutdown::manual();
+    let shutdown = CancellationToken::new();
     within(announcing(server, identity).acquire(&shutdown)).await.unwrap()
 }
 
