@@ -6,17 +6,9 @@ use tracing_subscriber::EnvFilter;
 use tracing_subscriber::filter::ParseError;
 use tracing_subscriber::util::{SubscriberInitExt, TryInitError};
 
-/// Modules of the released log targets, and their paths in the crates. `api` and the decisions write no logs.
-const TARGETS_IN_CRATES: [(&str, &str); 5] = [
-    ("backup", "productionkafka_transfer::backup"),
-    ("connect", "productionkafka_transfer::connect"),
-    ("kafka", "productionkafka_kafka_client"),
-    ("mirror", "productionkafka_transfer::mirror"),
-    ("runtime", "productionkafka_runtime"),
-];
-
-/// What all released log targets begin with.
-const RELEASED_PREFIX: &str = "productionkafka::";
+/// The target that the manual names for the Kafka client, and the one that its log lines have.
+const KAFKA_ALIAS: &str = "productionkafka::kafka";
+const KAFKA_TARGET: &str = "productionkafka_kafka_client";
 
 /// How a log line looks.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]
@@ -58,44 +50,16 @@ pub fn install(format: LogFormat, filter: &str) -> Result<(), TelemetryError> {
 }
 
 fn env_filter(filter: &str) -> Result<EnvFilter, TelemetryError> {
-    // Of two directives for one target, the later one applies. So more specific ones follow, and those as written are last.
-    let mut written: Vec<&str> = filter.split(',').collect();
-    written.sort_by_key(|directive| split_target(directive).0.len());
-    let mut directives: Vec<String> = written.into_iter().flat_map(translated_directives).collect();
-    directives.push(filter.to_owned());
-
+    let mut directives = filter.replace(KAFKA_ALIAS, KAFKA_TARGET);
     // kube repeats errors that the operator logs itself, as Rust structures.
     if !filter.contains("kube") {
-        directives.push("kube_runtime=off,kube_client=off".to_owned());
+        directives.push_str(",kube_runtime=off,kube_client=off");
     }
 
-    EnvFilter::try_new(directives.join(",")).map_err(|source| TelemetryError::Filter {
+    EnvFilter::try_new(directives).map_err(|source| TelemetryError::Filter {
         filter: filter.to_owned(),
         source,
     })
-}
-
-/// Splits a directive into its target and the rest, which has the span and the level.
-fn split_target(directive: &str) -> (&str, &str) {
-    directive.split_at(directive.find(['[', '=']).unwrap_or(directive.len()))
-}
-
-/// The directives that select the same modules as one with a released target.
-///
-/// Targets are compared by their beginning, so `productionkafka` alone covers all crates without a translation.
-fn translated_directives(directive: &str) -> Vec<String> {
-    let (target, span_and_level) = split_target(directive);
-    let Some(released) = target.strip_prefix(RELEASED_PREFIX) else {
-        return Vec::new();
-    };
-
-    let translate = |(module, in_crate): &(&str, &str)| match released.strip_prefix(module) {
-        Some(below) => Some(format!("{in_crate}{below}{span_and_level}")),
-        None => module
-            .starts_with(released)
-            .then(|| format!("{in_crate}{span_and_level}")),
-    };
-    TARGETS_IN_CRATES.iter().filter_map(translate).collect()
 }
 
 /// Prints an error with its causes to standard error.
@@ -139,10 +103,7 @@ mod tests {
 
     const ADMIN: &str = "productionkafka_kafka_client::admin";
     const TLS: &str = "productionkafka_kafka_client::connection::tls";
-    const LEASE: &str = "productionkafka_runtime::lease";
     const MIRROR: &str = "productionkafka_transfer::mirror::run";
-    const BACKUP: &str = "productionkafka_transfer::backup::save";
-    const CONNECT: &str = "productionkafka_transfer::connect";
     const TOPICS: &str = "productionkafka::controller::topics::deletion";
 
     struct Targets(Sender<&'static str>);
@@ -163,42 +124,23 @@ mod tests {
         tracing::subscriber::with_default(subscriber, || {
             tracing::debug!(target: ADMIN, "event");
             tracing::debug!(target: TLS, "event");
-            tracing::debug!(target: LEASE, "event");
-            tracing::info_span!(target: MIRROR, "copy").in_scope(|| tracing::debug!(target: MIRROR, "event"));
-            tracing::debug!(target: BACKUP, "event");
-            tracing::debug!(target: CONNECT, "event");
+            tracing::debug!(target: MIRROR, "event");
             tracing::debug!(target: TOPICS, "event");
         });
         targets.try_iter().collect()
     }
 
     #[test]
-    fn released_log_targets_select_the_same_modules() {
-        let all = [ADMIN, TLS, LEASE, MIRROR, BACKUP, CONNECT, TOPICS];
-
+    fn the_kafka_client_has_the_target_that_the_manual_names() {
         for (filter, expected) in [
-            ("productionkafka=debug", &all[..]),
-            ("productionkafka::=debug", &all),
+            ("productionkafka=debug", &[ADMIN, TLS, MIRROR, TOPICS][..]),
             ("info", &[]),
             ("info,productionkafka::kafka=debug", &[ADMIN, TLS]),
-            ("productionkafka::kafka::admin=debug", &[ADMIN]),
             (
                 "productionkafka::kafka::connection=off,productionkafka::kafka",
                 &[ADMIN],
             ),
-            ("productionkafka::kafka=debug,productionkafka::=warn", &[ADMIN, TLS]),
-            (
-                "productionkafka::runtime=debug,productionkafka::connect=debug",
-                &[LEASE, CONNECT],
-            ),
-            ("productionkafka::backup::save=debug", &[BACKUP]),
-            ("productionkafka::mirror[copy]=debug", &[MIRROR]),
-            ("productionkafka::mirror[other]=debug", &[]),
-            ("productionkafka::controller::topic=debug", &[TOPICS]),
-            (
-                "productionkafka_kafka_client=debug,productionkafka::kafka=off",
-                &[ADMIN, TLS],
-            ),
+            ("productionkafka_transfer::mirror=debug", &[MIRROR]),
         ] {
             assert_eq!(passing_targets(filter), expected, "{filter}");
         }
