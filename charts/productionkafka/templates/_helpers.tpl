@@ -11,13 +11,9 @@
 {{- end -}}
 {{- end -}}
 
-{{/*
-Values that aren't in version 0.1.0 of the chart can be missing: `helm upgrade --reuse-values` doesn't add new defaults.
-*/}}
-
 {{/* Name of the operator's service account. */}}
 {{- define "productionkafka.serviceAccountName" -}}
-{{- if ne (toString .Values.serviceAccount.create) "false" -}}
+{{- if .Values.serviceAccount.create -}}
 {{- default (include "productionkafka.fullname" .) .Values.serviceAccount.name -}}
 {{- else -}}
 {{- required "serviceAccount.name is required with serviceAccount.create=false" .Values.serviceAccount.name -}}
@@ -64,32 +60,9 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | 
 app.kubernetes.io/component: operator
 {{- end -}}
 
-{{/* False if the chart may not create cluster-wide objects. */}}
+{{/* False if the chart may not create cluster-wide objects. A missing value must not remove the admission policies. */}}
 {{- define "productionkafka.clusterScoped" -}}
-{{- if ne (toString .Values.rbac.clusterScoped) "false" -}}true{{- end -}}
-{{- end -}}
-
-{{- define "productionkafka.podSecurityContext" -}}
-{{- if hasKey .Values "podSecurityContext" -}}
-{{ toYaml .Values.podSecurityContext }}
-{{- else -}}
-runAsNonRoot: true
-runAsUser: 65532
-runAsGroup: 65532
-seccompProfile: {type: RuntimeDefault}
-{{- end -}}
-{{- end -}}
-
-{{- define "productionkafka.securityContext" -}}
-{{- if hasKey .Values "securityContext" -}}
-{{ toYaml .Values.securityContext }}
-{{- else -}}
-allowPrivilegeEscalation: false
-readOnlyRootFilesystem: true
-runAsNonRoot: true
-capabilities: {drop: [ALL]}
-seccompProfile: {type: RuntimeDefault}
-{{- end -}}
+{{- if required "rbac.clusterScoped is missing: pass your values, and don't use --reuse-values" .Values.rbac.clusterScoped -}}true{{- end -}}
 {{- end -}}
 
 {{/* The operator's image. Kafka pods (init container) and ACL Jobs use it, too. */}}

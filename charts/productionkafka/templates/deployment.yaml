@@ -51,7 +51,7 @@ spec:
       enableServiceLinks: false
       # After SIGTERM, the operator ends the current reconciliation and releases the Lease. Both take seconds.
       terminationGracePeriodSeconds: 30
-      securityContext: {{- include "productionkafka.podSecurityContext" . | nindent 8 }}
+      securityContext: {{- required "podSecurityContext is missing: pass your values, and don't use --reuse-values" .Values.podSecurityContext | toYaml | nindent 8 }}
       {{- with .Values.imagePullSecrets }}
       imagePullSecrets:
       {{- range . }}
@@ -103,7 +103,7 @@ spec:
         - --deletion-protection
         - --leader-announcement={{ include "productionkafka.fullname" . }}-leader
         {{- end }}
-        {{- if (.Values.statusPage).enabled }}
+        {{- if .Values.statusPage.enabled }}
         {{- /* Without peers, the page stays closed even if no NetworkPolicy is enforced. */}}
         - --status-page-address={{ if .Values.statusPage.from }}[::]{{ else }}127.0.0.1{{ end }}:8081
         {{- with .Values.manualUrl }}
@@ -164,4 +164,4 @@ spec:
           timeoutSeconds: 2
           failureThreshold: 3
         resources: {{- toYaml .Values.resources | nindent 10 }}
-        securityContext: {{- include "productionkafka.securityContext" . | nindent 10 }}
+        securityContext: {{- required "securityContext is missing: pass your values, and don't use --reuse-values" .Values.securityContext | toYaml | nindent 10 }}

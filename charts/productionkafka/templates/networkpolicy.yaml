@@ -24,7 +24,7 @@ spec:
     - namespaceSelector:
         matchLabels: {kubernetes.io/metadata.name: monitoring}
     {{- end }}
-  {{- if and (.Values.statusPage).enabled .Values.statusPage.from }}
+  {{- if and .Values.statusPage.enabled .Values.statusPage.from }}
   - ports:
     - {port: 8081, protocol: TCP}
     - {port: 15008, protocol: TCP}

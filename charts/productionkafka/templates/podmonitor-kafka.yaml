@@ -1,4 +1,4 @@
-{{- if or .Values.podMonitor.enabled (.Values.serviceMonitor).enabled }}
+{{- if or .Values.podMonitor.enabled .Values.serviceMonitor.enabled }}
 {{- $monitor := .Values.podMonitor.enabled | ternary .Values.podMonitor .Values.serviceMonitor }}
 # Pods of all Kafka clusters that the operator manages. Their metrics get the labels `namespace` and `name` of the
 # ProductionKafka, like the operator's own metrics, so that queries can join both.

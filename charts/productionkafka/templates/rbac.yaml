@@ -9,7 +9,7 @@
 {{- fail "rbac.clusterScoped=false needs admissionPolicies.enabled=false: admission policies are cluster-wide objects" }}
 {{- end }}
 {{- end }}
-{{- if ne (toString .Values.serviceAccount.create) "false" }}
+{{- if .Values.serviceAccount.create }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:

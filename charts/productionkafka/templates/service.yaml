@@ -10,6 +10,6 @@ spec:
   selector: {{- include "productionkafka.selector" . | nindent 4 }}
   ports:
   - {name: http, port: 8080, targetPort: http, protocol: TCP}
-  {{- if and (.Values.statusPage).enabled .Values.statusPage.from }}
+  {{- if and .Values.statusPage.enabled .Values.statusPage.from }}
   - {name: http-status, port: 8081, protocol: TCP}
   {{- end }}

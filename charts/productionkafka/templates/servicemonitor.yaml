@@ -1,4 +1,4 @@
-{{- if (.Values.serviceMonitor).enabled }}
+{{- if .Values.serviceMonitor.enabled }}
 {{- if .Values.podMonitor.enabled }}
 {{- fail "serviceMonitor and podMonitor would both collect the operator's metrics: enable only one of them" }}
 {{- end }}
