@@ -1,6 +1,7 @@
 //! `run`: the operator. Starts the watches, waits for leadership, then reconciles. Exits if it loses the lease.
 
 use crate::controller::connections::Network;
+use crate::controller::gauges::scrape;
 use crate::controller::queue::work_queue::{self, WorkQueue};
 use crate::controller::reconcilers::Reconcilers;
 use crate::controller::watch::cache::WatchCache;
@@ -11,9 +12,9 @@ use crate::k8s::apply::applied_cache::AppliedCache;
 use crate::k8s::client::{self, ClientError, Clients};
 use crate::k8s::definitions;
 use crate::k8s::limits::MemoryLimit;
-use crate::overview::details::FullOverview;
 use crate::overview::runbook::Manual;
 use crate::overview::server::{Access, PageServer};
+use crate::overview::snapshot::Overview;
 use kube::runtime::events::{Recorder, Reporter};
 use productionkafka_api::NetworkPeer;
 use productionkafka_api::Quantity;
@@ -25,13 +26,13 @@ use productionkafka_runtime::lease::{LeaderElection, Leadership, Outcome};
 use productionkafka_runtime::memory_limit;
 use productionkafka_runtime::metrics::Metrics;
 use productionkafka_runtime::server::{AdminServer, Health, Heartbeat, ServerError};
-use productionkafka_runtime::shutdown::Shutdown;
 use productionkafka_runtime::telemetry::{self, LogFormat, TelemetryError, print_error};
 use productionkafka_runtime::version::VERSION;
 use std::net::SocketAddr;
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
+use tokio_util::sync::CancellationToken;
 
 const CRD_CHECK_INTERVAL: Duration = Duration::from_secs(10);
 
@@ -146,7 +147,7 @@ async fn run_operator(args: Args) -> Result<(), RunError> {
     telemetry::install(args.log_format, &args.log)?;
     // Kubernetes and Kafka connections share one TLS provider. Fails if it's already installed, which is harmless.
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
-    let shutdown = Shutdown::on_signals().map_err(RunError::Signals)?;
+    let shutdown = productionkafka_runtime::shutdown::on_signals().map_err(RunError::Signals)?;
 
     let health = Health::default();
     let metrics = Metrics::new(VERSION.as_str());
@@ -158,7 +159,7 @@ async fn run_operator(args: Args) -> Result<(), RunError> {
     let clients = client::connect().await?;
     tokio::select! {
         () = wait_for_crds(&clients.calls, &heartbeat) => {}
-        () = shutdown.requested() => return Ok(()),
+        () = shutdown.cancelled() => return Ok(()),
     }
 
     let memory = MemoryLimit(args.memory_limit.or_else(memory_limit::read));
@@ -170,18 +171,20 @@ async fn run_operator(args: Args) -> Result<(), RunError> {
         .filter(|name| !name.is_empty())
         .cloned()
         .collect();
-    start(&clients.watches, &namespaces, &stores, &metrics, &triggers);
+    start(&clients.watches, &namespaces, &stores, &triggers);
+    let watched = Arc::clone(&stores);
+    metrics.export(move || scrape::of_watches(&watched));
 
     tokio::select! {
         () = stores.wait_ready() => synced.set(true),
-        () = shutdown.requested() => return Ok(()),
+        () = shutdown.cancelled() => return Ok(()),
     }
     tracing::info!(version = VERSION.as_str(), "watches are complete");
 
     if let Some(address) = args.status_page_address {
         let stores = Arc::clone(&stores);
         let overview =
-            Box::new(move || FullOverview::of(&stores.observed(), stores.pod_summaries(), jiff::Timestamp::now()));
+            Box::new(move || Overview::with_pods(&stores.observed(), stores.pod_summaries(), jiff::Timestamp::now()));
         let page = PageServer {
             overview,
             access: Access::Open,
@@ -199,8 +202,6 @@ async fn run_operator(args: Args) -> Result<(), RunError> {
         outcome => outcome?,
     };
     metrics.set_leader(true);
-    let watched = Arc::clone(&stores);
-    metrics.export_problems(move || watched.problems(jiff::Timestamp::now()));
     tracing::info!("leading");
 
     let fence = leadership.as_ref().map(Leadership::fence);
@@ -264,7 +265,7 @@ async fn wait_for_crds(client: &kube::Client, heartbeat: &Heartbeat) {
 async fn acquire_leadership(
     args: &Args,
     clients: &Clients,
-    shutdown: &Shutdown,
+    shutdown: &CancellationToken,
     heartbeat: Heartbeat,
 ) -> Result<Option<Leadership>, LeaseError> {
     if !args.leader_elect {

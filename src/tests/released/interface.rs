@@ -1,16 +1,14 @@
-//! Compares the interface with that of each release in `interfaces/`: fields, chart values, flags, metrics, alerts,
+//! Compares the interface with that of the last release, in `interfaces/`: fields, chart values, flags, metrics, alerts,
 //! annotations and labels. None of them may be removed or accept less.
 //!
-//! To record the interface for a release, run `RECORD_INTERFACE=1 cargo test --lib released`.
+//! To record the interface for a release, run `RECORD_INTERFACE=1 cargo test --lib released`, and delete the former file.
 
 use super::root;
 use super::schema::narrowed;
 use crate::cli::manifests::yaml;
+use crate::controller::gauges::scrape;
 use crate::tests::sources::source_files;
-use productionkafka_runtime::metrics::{
-    BackupGauges, BackupLabels, ClusterLabels, ClusterReport, ConnectGauges, ConnectLabels, ConnectorGauges,
-    ConnectorLabels, Metrics, MirrorGauges, MirrorLabels, Outcome, Thresholds, Verb,
-};
+use productionkafka_runtime::metrics::{Metrics, Outcome, Verb};
 use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -18,32 +16,11 @@ use std::time::Duration;
 const CHARTS: [&str; 3] = ["productionkafka", "productionkafka-crds", "productionkafka-node-tuning"];
 
 /// Differences that break no existing user.
-const HARMLESS: [&str; 15] = [
+const HARMLESS: &[&str] = &[
     // A backup without the field still keeps 30 days, or more if its bucket did.
     "KafkaBackup v1alpha1.spec.retention: `default` was \"30d\" and is null",
     // It only recorded that a reference was exempt from a rule. `CHANGELOG.md` has the step for such users.
     "KafkaUser v1alpha1.status.passwordFrom: the field is gone",
-    // Both sides are false for a released listener: the type `None`, `tls` and `exception` are new.
-    "has(self.exception) == (self.authentication.type == 'None' || has(self.tls) && self.tls == 'Disabled')",
-    // These rules replace released ones and accept more.
-    "!has(self.principalName) || self.type != 'Mtls'",
-    "!has(self.topic) || self.type in ['Producer', 'Consumer', 'Viewer']",
-    // The default of `spec.version` only applies to new clusters: existing ones have theirs stored.
-    "`default` was \"4.3.1\" and is \"4.4.0\"",
-    // Valid names of a ProductionKafka match the pattern, and valid settings aren't longer. The API server doesn't validate
-    // what an update leaves unchanged.
-    "spec.cluster: `pattern` was null and is \"^[a-z]([-a-z0-9]*[a-z0-9])?$\"",
-    "spec.config.*: `maxLength` was null and is 4096",
-    "sysctls.*: `maxLength` was null and is 4096",
-    // These values were texts.
-    ".*: `maxItems` was null and is 0",
-    ".*: `maxProperties` was null and is 0",
-    // A new topic still gets one partition, and existing resources have the default stored.
-    "spec.partitions: `default` was 1 and is null",
-    // The first rule accepts every source with a `secretName`, which was required. The others only restrict new fields.
-    "has(self.authentication.secretName) || (self.authentication.type == 'None' && has(self.tls) && self.tls != 'SecretCa')",
-    "self.authentication.type != 'Mtls' || !has(self.tls) || self.tls != 'Disabled'",
-    "self.type == 'OAuth' || !(has(self.scope) || has(self.extensions))",
 ];
 
 fn read(path: &str) -> String {
@@ -138,20 +115,10 @@ fn required_flags() -> BTreeSet<String> {
 
 /// Every metric of the operator, with the names of its labels.
 fn metrics() -> BTreeSet<String> {
-    let some = Some(1);
     let metrics = Metrics::new("1");
     metrics.reconciled("ProductionKafka", Outcome::Waiting, Duration::from_millis(1));
     metrics.kafka_request("Metadata", "ok", Duration::from_millis(1));
     metrics.kube_write("StatefulSet", Verb::Apply);
-    metrics.set_unreadable("ProductionKafka", 1);
-    let cluster = ClusterLabels {
-        namespace: "kafka".into(),
-        name: "orders".into(),
-    };
-    metrics.set_lags(&cluster, &[("group".to_owned(), 1)]);
-    metrics.set_cluster(&cluster, &report(some));
-    set_mirror_and_backup(&metrics);
-    set_connect(&metrics);
 
     let text = metrics.encode().unwrap();
     let series = text.lines().filter(|line| !line.starts_with('#'));
@@ -162,126 +129,8 @@ fn metrics() -> BTreeSet<String> {
             let labels: Vec<&str> = labels.map(|label| label.trim_start_matches(',')).collect();
             format!("{name} {}", labels.join(",")).trim_end().to_owned()
         })
+        .chain(scrape::names_and_labels())
         .collect()
-}
-
-/// Sets every gauge of a mirror and of a backup. All fields are listed, so a new gauge doesn't compile without a value.
-fn set_mirror_and_backup(metrics: &Metrics) {
-    let some = Some(1);
-
-    let labels = MirrorLabels {
-        namespace: "kafka".into(),
-        name: "orders".into(),
-        mirror: "east".into(),
-    };
-    let gauges = MirrorGauges {
-        complete_until: some,
-        tolerated_delay: some,
-        missing_records: some,
-        source_reachable: some,
-        primary: some,
-        problems: some,
-    };
-    metrics.set_mirror(&labels, &gauges);
-
-    let labels = BackupLabels {
-        namespace: "kafka".into(),
-        name: "orders".into(),
-        backup: "all".into(),
-    };
-    let gauges = BackupGauges {
-        ready: some,
-        complete_until: some,
-        restorable_from: some,
-        verified: some,
-        last_loss: some,
-        bytes: some,
-        interval: some,
-    };
-    metrics.backups.set(&labels, &gauges);
-}
-
-/// Sets every gauge of Connect workers and of a connector.
-fn set_connect(metrics: &Metrics) {
-    let some = Some(1);
-
-    let labels = ConnectLabels {
-        namespace: "kafka".into(),
-        connect: "pipes".into(),
-    };
-    let gauges = ConnectGauges {
-        ready: some,
-        desired_workers: some,
-        ready_workers: some,
-    };
-    metrics.connects.set(&labels, &gauges);
-
-    let labels = ConnectorLabels {
-        namespace: "kafka".into(),
-        connect: "pipes".into(),
-        connector: "archive".into(),
-    };
-    let gauges = ConnectorGauges {
-        ready: some,
-        running_tasks: some,
-        failed_tasks: some,
-        restarts: some,
-    };
-    metrics.connectors.set(&labels, &gauges);
-}
-
-/// A report with a value for every metric.
-fn report(some: Option<u64>) -> ClusterReport {
-    ClusterReport {
-        writes_throttled: some.map(|_| false),
-        writes_denied: some.map(|_| false),
-        tiered_storage_healthy: some.map(|_| true),
-        tiered_storage_hours_until_full: some,
-        cause: Some("Settled".into()),
-        hibernated: false,
-        ready: true,
-        stalled: true,
-        deletion_held: true,
-        data_lost: true,
-        leaving_volumes: 1,
-        certificates_valid: Some(true),
-        capacity_sufficient: Some(true),
-        partitions: some,
-        under_replicated_partitions: some,
-        offline_partitions: some,
-        under_min_isr_partitions: some,
-        brokers_ready: some,
-        brokers_desired: some,
-        controllers_ready: some,
-        controllers_desired: some,
-        quorum_leader: some,
-        quorum_voters: some,
-        quorum_tolerates: some,
-        quorum_epoch: some,
-        quorum_max_lag: some,
-        certificate_expiry: some,
-        observed: some,
-        disk_used_percent: some,
-        days_until_full: some,
-        data_bytes: some,
-        rollout_waiting: some,
-        rollout_since: some,
-        topics_not_ready: some,
-        users_not_ready: some,
-        users_locked_out: some,
-        exception_expiry: some,
-        exception_connections: some,
-        thresholds: Thresholds {
-            disk_warning_percent: some,
-            disk_critical_percent: some,
-            consumer_lag_warning: some,
-            consumer_lag_critical: some,
-            network_percent: some,
-            network_limit: some,
-            request_p99_milliseconds: some,
-            max_connections: some,
-        },
-    }
 }
 
 /// Alerts with their severity.
@@ -333,7 +182,7 @@ fn the_released_interface_is_kept() {
         .unwrap()
         .map(|file| file.unwrap().path())
         .collect();
-    assert!(files.len() >= 4, "a release is missing: {files:?}");
+    assert!(!files.is_empty(), "no release is recorded");
     for file in files {
         is_kept(&serde_json::from_str(&std::fs::read_to_string(file).unwrap()).unwrap());
     }

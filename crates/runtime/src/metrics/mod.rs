@@ -1,10 +1,8 @@
 //! Metrics of the operator and its Kafka clusters, in `OpenMetrics` text format.
 //!
-//! The number of label values is limited. Kinds, verbs, API names and outcomes are fixed in the code. Cluster labels
-//! exist as long as their cluster, until [`Metrics::forget`]. Of the consumer groups, only those with the largest lag
-//! have a series. Error messages and node ids never become labels.
+//! Counters and histograms have label values that are fixed in the code: kinds, verbs, API names and outcomes. The gauges
+//! of resources are computed for each scrape. Error messages and node ids never become labels.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -17,22 +15,10 @@ use prometheus_client::metrics::histogram::Histogram;
 use prometheus_client::metrics::info::Info;
 use prometheus_client::registry::{Registry, Unit};
 
-pub use backup::{BackupGauges, BackupLabels};
-pub use cluster::{ClusterLabels, ClusterReport, Thresholds};
-pub use connect::{ConnectGauges, ConnectLabels, ConnectorGauges, ConnectorLabels};
-use gauge_table::GaugeTable;
-use labelled::LabelledGauge;
-pub use mirror::{MirrorGauges, MirrorLabels};
-pub use problems::ProblemLabels;
-use problems::Problems;
+use gauges::GaugeSources;
+pub use gauges::{GaugeFamily, ProblemLabels};
 
-mod backup;
-mod cluster;
-mod connect;
-mod gauge_table;
-mod labelled;
-mod mirror;
-mod problems;
+mod gauges;
 
 /// Result of a reconciliation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -90,11 +76,6 @@ struct KindLabels {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct OwnedKindLabels {
-    kind: String,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct WriteLabels {
     kind: &'static str,
     verb: &'static str,
@@ -111,13 +92,6 @@ struct ApiLabels {
     api: &'static str,
 }
 
-/// The certificate of a Secret that expires first.
-pub struct CertificateGauges {
-    /// In Unix time.
-    pub expiry: i64,
-    pub warning_seconds: i64,
-}
-
 /// All metrics of the process. Clones share the same series.
 #[derive(Clone)]
 pub struct Metrics {
@@ -128,18 +102,7 @@ pub struct Metrics {
     kafka_seconds: Family<ApiLabels, Histogram>,
     kube_writes: Family<WriteLabels, Counter>,
     leader: Gauge,
-    unreadable: Family<OwnedKindLabels, Gauge>,
-    clusters: GaugeTable<ClusterLabels, ClusterReport, u64>,
-    causes: LabelledGauge,
-    lags: LabelledGauge,
-    unknown_lags: LabelledGauge,
-    certificate_expiry: LabelledGauge,
-    certificate_warning: LabelledGauge,
-    problems: Arc<Problems>,
-    mirrors: GaugeTable<MirrorLabels, MirrorGauges>,
-    pub backups: GaugeTable<BackupLabels, BackupGauges>,
-    pub connects: GaugeTable<ConnectLabels, ConnectGauges>,
-    pub connectors: GaugeTable<ConnectorLabels, ConnectorGauges>,
+    gauges: Arc<GaugeSources>,
 }
 
 impl Metrics {
@@ -153,43 +116,7 @@ impl Metrics {
             kafka_seconds: Family::new_with_constructor(seconds_histogram),
             kube_writes: Family::default(),
             leader: Gauge::default(),
-            unreadable: Family::default(),
-            clusters: GaugeTable::register(&mut registry, &cluster::GAUGES),
-            causes: LabelledGauge::register(
-                &mut registry,
-                "cluster_cause",
-                "cause",
-                "1 for the cause of status.nextAction",
-            ),
-            lags: LabelledGauge::register(
-                &mut registry,
-                "consumer_group_lag_records",
-                "group",
-                "Records that a consumer group is behind, of the 100 furthest behind",
-            ),
-            unknown_lags: LabelledGauge::register(
-                &mut registry,
-                "consumer_group_lag_unknown",
-                "group",
-                "1 for a group that consumes, but has committed no offsets that can be read",
-            ),
-            certificate_expiry: LabelledGauge::register(
-                &mut registry,
-                "certificate_expiry_timestamp_seconds",
-                "secret",
-                "When the first certificate of a Secret expires that the cluster depends on, in Unix time",
-            ),
-            certificate_warning: LabelledGauge::register(
-                &mut registry,
-                "certificate_warning_seconds",
-                "secret",
-                "How long before that time the status warns",
-            ),
-            problems: Arc::default(),
-            mirrors: GaugeTable::register(&mut registry, &mirror::GAUGES),
-            backups: GaugeTable::register(&mut registry, &backup::GAUGES),
-            connects: GaugeTable::register(&mut registry, &connect::OF_CONNECT),
-            connectors: GaugeTable::register(&mut registry, &connect::OF_CONNECTOR),
+            gauges: Arc::default(),
             registry: Arc::default(),
         };
 
@@ -228,18 +155,12 @@ impl Metrics {
             "1 while this process holds the leader lease",
             self.leader.clone(),
         );
-        registry.register(
-            "unreadable_resources",
-            "Resources that this version of the operator can't read",
-            self.unreadable.clone(),
-        );
-        registry.register_collector(Box::new(Arc::clone(&self.problems)));
+        registry.register_collector(Box::new(Arc::clone(&self.gauges)));
     }
 
-    /// From now on, each scrape asks `source` for the problems of all resources. Only the first call counts.
-    #[doc(hidden)]
-    pub fn export_problems(&self, source: impl Fn() -> BTreeSet<ProblemLabels> + Send + Sync + 'static) {
-        self.problems.0.get_or_init(|| Box::new(source));
+    /// From now on, each scrape has the gauges that `source` returns.
+    pub fn export(&self, source: impl Fn() -> Vec<GaugeFamily> + Send + Sync + 'static) {
+        self.gauges.add(Box::new(source));
     }
 
     /// Records a finished reconciliation of an object of `kind`.
@@ -273,79 +194,8 @@ impl Metrics {
             .inc();
     }
 
-    /// Sets the number of resources of a kind that this version can't read.
-    pub fn set_unreadable(&self, kind: &str, count: usize) {
-        let kind = kind.to_owned();
-        let count = i64::try_from(count).unwrap_or(i64::MAX);
-        self.unreadable.get_or_create(&OwnedKindLabels { kind }).set(count);
-    }
-
     pub fn set_leader(&self, is_leader: bool) {
         self.leader.set(i64::from(is_leader));
-    }
-
-    /// Replaces the gauges of a cluster. Values that are unknown in the report have no series.
-    pub fn set_cluster(&self, cluster: &ClusterLabels, report: &ClusterReport) {
-        self.set_cause(cluster, report);
-        self.clusters.set(cluster, report);
-    }
-
-    /// The same for a cluster of which nothing current is known: not whether it's ready, and no lag.
-    #[doc(hidden)]
-    pub fn set_unobserved_cluster(&self, cluster: &ClusterLabels, report: &ClusterReport) {
-        self.set_cause(cluster, report);
-        self.clusters.set_except(cluster, report, &["cluster_ready"]);
-        self.lags.set(cluster, []);
-        self.unknown_lags.set(cluster, []);
-    }
-
-    fn set_cause(&self, cluster: &ClusterLabels, report: &ClusterReport) {
-        self.causes
-            .set(cluster, report.cause.as_deref().map(|cause| (cause, 1)));
-    }
-
-    /// Replaces the lag of a cluster's consumer groups, in records.
-    pub fn set_lags(&self, cluster: &ClusterLabels, groups: &[(String, u64)]) {
-        let lags = groups
-            .iter()
-            .map(|(group, lag)| (group.as_str(), i64::try_from(*lag).unwrap_or(i64::MAX)));
-        self.lags.set(cluster, lags);
-    }
-
-    /// Replaces the consumer groups of a cluster whose lag is unknown.
-    #[doc(hidden)]
-    pub fn set_unknown_lags(&self, cluster: &ClusterLabels, groups: &[String]) {
-        self.unknown_lags
-            .set(cluster, groups.iter().map(|group| (group.as_str(), 1)));
-    }
-
-    /// Replaces the gauges of the certificates that a cluster depends on, by name of their Secret.
-    #[doc(hidden)]
-    pub fn set_certificates(&self, cluster: &ClusterLabels, secrets: &BTreeMap<&str, CertificateGauges>) {
-        let values =
-            |read: fn(&CertificateGauges) -> i64| secrets.iter().map(move |(secret, gauges)| (*secret, read(gauges)));
-        self.certificate_expiry.set(cluster, values(|gauges| gauges.expiry));
-        self.certificate_warning
-            .set(cluster, values(|gauges| gauges.warning_seconds));
-    }
-
-    /// Replaces the gauges of a mirror. The default removes them.
-    pub fn set_mirror(&self, mirror: &MirrorLabels, gauges: &MirrorGauges) {
-        self.mirrors.set(mirror, gauges);
-    }
-
-    /// Removes all series of a deleted cluster.
-    pub fn forget(&self, cluster: &ClusterLabels) {
-        self.clusters.forget(cluster);
-        for gauge in [
-            &self.causes,
-            &self.lags,
-            &self.unknown_lags,
-            &self.certificate_expiry,
-            &self.certificate_warning,
-        ] {
-            gauge.set(cluster, []);
-        }
     }
 
     /// All metrics in `OpenMetrics` text format (`application/openmetrics-text; version=1.0.0`).
@@ -373,13 +223,7 @@ impl Observer for Metrics {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    fn orders() -> ClusterLabels {
-        ClusterLabels {
-            namespace: "kafka".into(),
-            name: "orders".into(),
-        }
-    }
+    use std::sync::Mutex;
 
     #[test]
     fn operator_metrics_have_their_documented_names() {
@@ -405,64 +249,33 @@ mod tests {
     }
 
     #[test]
-    fn an_unknown_value_has_no_series() {
+    fn each_scrape_has_the_series_that_exist_at_that_time() {
         let metrics = Metrics::new("1");
-        let labels = r#"{namespace="kafka",name="orders"}"#;
-        let known = ClusterReport {
-            ready: true,
-            offline_partitions: Some(2),
-            ..ClusterReport::default()
-        };
-
-        metrics.set_cluster(&orders(), &known);
-        let text = metrics.encode().unwrap();
-        assert!(
-            text.contains(&format!("productionkafka_cluster_ready{labels} 1\n")),
-            "{text}"
-        );
-        assert!(
-            text.contains(&format!("productionkafka_cluster_offline_partitions{labels} 2\n")),
-            "{text}"
-        );
-        assert!(
-            !text.contains(&format!("productionkafka_cluster_quorum_leader{labels}")),
-            "{text}"
-        );
-
-        metrics.set_cluster(&orders(), &ClusterReport::default());
-        let text = metrics.encode().unwrap();
-        assert!(
-            text.contains(&format!("productionkafka_cluster_ready{labels} 0\n")),
-            "{text}"
-        );
-        assert!(
-            !text.contains(&format!("productionkafka_cluster_offline_partitions{labels}")),
-            "{text}"
-        );
-    }
-
-    #[test]
-    fn forgetting_a_cluster_removes_only_its_series() {
-        let metrics = Metrics::new("1");
-        let other = ClusterLabels {
-            namespace: "kafka".into(),
-            name: "audit".into(),
-        };
-        let report = ClusterReport {
-            brokers_ready: Some(3),
-            quorum_leader: Some(1),
-            ..ClusterReport::default()
-        };
-
-        metrics.set_cluster(&orders(), &report);
-        metrics.set_cluster(&other, &report);
-        metrics.forget(&orders());
+        let groups = Arc::new(Mutex::new(vec!["slow \"one\""]));
+        let current = Arc::clone(&groups);
+        metrics.export(move || {
+            let groups = current.lock().unwrap();
+            let series = groups
+                .iter()
+                .map(|group| (vec!["kafka".to_owned(), (*group).to_owned()], 7));
+            vec![GaugeFamily {
+                name: "lag",
+                help: "Records",
+                label_names: &["namespace", "group"],
+                series: series.collect(),
+            }]
+        });
 
         let text = metrics.encode().unwrap();
-        assert!(!text.contains("orders"), "{text}");
-        assert!(
-            text.contains(r#"productionkafka_cluster_brokers_ready{namespace="kafka",name="audit"} 3"#),
-            "{text}"
-        );
+        for line in [
+            "# HELP productionkafka_lag Records.",
+            "# TYPE productionkafka_lag gauge",
+            r#"productionkafka_lag{namespace="kafka",group="slow \"one\""} 7"#,
+        ] {
+            assert!(text.lines().any(|found| found == line), "{line} is not in\n{text}");
+        }
+
+        groups.lock().unwrap().clear();
+        assert!(!metrics.encode().unwrap().contains("productionkafka_lag"));
     }
 }

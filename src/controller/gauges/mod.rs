@@ -1,0 +1,11 @@
+//! The gauges of all resources. Each scrape computes them from the watched resources, their last statuses and the caches,
+//! so a series ends with its resource, and no reconciler deletes one.
+
+mod cluster;
+mod cluster_facts;
+pub mod readings;
+pub mod scrape;
+mod table;
+#[cfg(test)]
+mod tests;
+mod workloads;

@@ -1,0 +1,106 @@
+//! The gauges of workloads, from statuses and readings. The simulation tests those of clusters.
+
+use super::readings::{MirrorReading, TaskCounts};
+use super::workloads;
+use crate::controller::watch::cache::WatchCache;
+use crate::k8s::resource_cache::{Limited, ResourceCache};
+use jiff::Timestamp;
+use kube::core::DeserializeGuard;
+use kube::runtime::watcher::Event;
+use serde_json::{Value, json};
+
+/// Caches a resource `one` whose condition `Ready` has this status and reason.
+fn add<K: Limited>(cache: &ResourceCache<K>, spec: &Value, mut status: Value, ready: [&str; 2]) -> K {
+    let [is_ready, reason] = ready;
+    status["conditions"] =
+        json!([{"type": "Ready", "status": is_ready, "reason": reason, "message": "", "lastTransitionTime": ""}]);
+    let metadata = json!({"namespace": "kafka", "name": "one", "uid": K::KIND});
+
+    let resource: K =
+        productionkafka_api::json::typed(&json!({"metadata": metadata, "spec": spec, "status": status})).unwrap();
+    cache.event(&None, Event::Apply(DeserializeGuard(Ok(resource.clone()))));
+    resource
+}
+
+fn series(stores: &WatchCache) -> Vec<String> {
+    let mut lines = Vec::new();
+    for family in workloads::families(stores) {
+        for (labels, value) in family.series {
+            assert_eq!(labels.len(), family.label_names.len());
+            lines.push(format!("{} {} {value}", family.name, labels.join(",")));
+        }
+    }
+    lines
+}
+
+#[test]
+fn a_connector_has_only_the_series_that_are_known_and_loses_them_with_its_resource() {
+    let stores = WatchCache::default();
+    let spec = json!({"connect": "pipes", "class": "Sink"});
+    let connector = add(&stores.connectors, &spec, json!({}), ["False", "TaskFailed"]);
+    assert_eq!(series(&stores), ["connector_ready kafka,pipes,one 0"]);
+
+    let tasks = TaskCounts { running: 30, failed: 2 };
+    stores.readings.connectors.note(&connector, Some(tasks));
+    let expected = [
+        "connector_ready kafka,pipes,one 0",
+        "connector_running_tasks kafka,pipes,one 30",
+        "connector_failed_tasks kafka,pipes,one 2",
+    ];
+    assert_eq!(series(&stores), expected);
+    assert_eq!(series(&stores), expected, "a scrape keeps the reading");
+
+    // A new list without the resource.
+    stores.connectors.event(&None, Event::Init);
+    stores.connectors.event(&None, Event::InitDone);
+    assert_eq!(series(&stores), Vec::<String>::new());
+}
+
+#[test]
+fn a_backup_keeps_its_last_known_time_and_has_no_series_during_hibernation() {
+    let stores = WatchCache::default();
+    let spec = json!({"cluster": "orders", "topics": [], "interval": "2m", "storage": {"url": "s3://backups"}});
+    let backup = add(&stores.backups, &spec, json!({}), ["False", "Behind"]);
+    stores.readings.backups.note(&backup, Timestamp::from_second(50).ok());
+    assert_eq!(
+        series(&stores),
+        [
+            "backup_ready kafka,orders,one 0",
+            "backup_complete_until_timestamp_seconds kafka,orders,one 50",
+            "backup_interval_seconds kafka,orders,one 120",
+        ]
+    );
+
+    let status = json!({"completeUntil": "1970-01-01T00:01:00Z"});
+    add(&stores.backups, &spec, status.clone(), ["True", "Ready"]);
+    assert_eq!(
+        series(&stores)[1],
+        "backup_complete_until_timestamp_seconds kafka,orders,one 60"
+    );
+
+    add(&stores.backups, &spec, status, ["False", "ClusterHibernated"]);
+    assert_eq!(series(&stores), Vec::<String>::new());
+}
+
+#[test]
+fn a_mirror_has_the_numbers_of_its_last_report() {
+    let stores = WatchCache::default();
+    let source = json!({"bootstrapServers": [], "authentication": {"type": "Mtls", "secretName": "east"}});
+    let spec = json!({"cluster": "orders", "topics": [], "source": source});
+    let mirror = add(&stores.mirrors, &spec, json!({}), ["True", "Ready"]);
+    assert_eq!(series(&stores), Vec::<String>::new());
+
+    let reading = MirrorReading {
+        missing_records: Some(7),
+        is_primary: Some(false),
+        ..MirrorReading::default()
+    };
+    stores.readings.mirrors.note(&mirror, reading);
+    assert_eq!(
+        series(&stores),
+        [
+            "mirror_missing_records kafka,orders,one 7",
+            "mirror_primary kafka,orders,one 0"
+        ]
+    );
+}
