@@ -24,6 +24,13 @@ impl<T> ByCluster<T> {
         self.lock().remove(cluster).map(|value| *value)
     }
 
+    pub fn take_or_default(&self, cluster: &ClusterKey) -> T
+    where
+        T: Default,
+    {
+        self.take(cluster).unwrap_or_default()
+    }
+
     fn lock(&self) -> MutexGuard<'_, HashMap<ClusterKey, Box<T>>> {
         lock(&self.0)
     }

@@ -3,9 +3,9 @@
 
 use super::context::Context;
 use super::queue::requeue::{RECHECK_INTERVAL, Requeue};
+use super::status::finish_status;
 use crate::k8s::bulk;
-use crate::k8s::resource_status::{self, Written};
-use serde::Serialize;
+use productionkafka_api::KafkaResource;
 use std::sync::Arc;
 
 /// Statuses that one reconciliation writes at most. Anybody can create such resources, so they must not delay the
@@ -13,11 +13,7 @@ use std::sync::Arc;
 const MAX_STATUS_WRITES: usize = 50;
 
 /// Writes these statuses. A failure concerns only its resource.
-pub async fn report<K: Written, S: Serialize + Sync>(
-    context: &Context,
-    mut changed: Vec<(Arc<K>, S)>,
-    requeue: &mut Requeue,
-) {
+pub async fn report<K: KafkaResource>(context: &Context, mut changed: Vec<(Arc<K>, K::Status)>, requeue: &mut Requeue) {
     if changed.len() > MAX_STATUS_WRITES {
         // Each time others come first, in case some always fail.
         let start = usize::try_from(context.now().as_millisecond()).unwrap_or_default() % changed.len();
@@ -28,7 +24,7 @@ pub async fn report<K: Written, S: Serialize + Sync>(
     let writes = changed
         .into_iter()
         .take(MAX_STATUS_WRITES)
-        .map(|(resource, status)| async move { resource_status::write_status(context, &*resource, &status).await });
+        .map(|(resource, status)| async move { finish_status(context, &*resource, status).await });
     for error in bulk::send(writes.collect()).await.into_iter().filter_map(Result::err) {
         tracing::warn!(error = %error.chain(), "can't report that a cluster doesn't allow a resource");
     }

@@ -7,6 +7,7 @@ use super::by_cluster::ByCluster;
 use super::cluster::cache::ClusterCache;
 use super::cluster::handle::ClusterHandle;
 use super::context::Context;
+use super::gauges::scrape;
 use super::internal_topics::{self, LastCheck};
 use super::memory::over_limit;
 use super::memory::usage::{self, SizedCache};
@@ -19,7 +20,7 @@ use super::{backup, cluster, connect, mirror, topics, users};
 use crate::error::ReconcileError;
 use productionkafka_decisions::model::names::ClusterKey;
 use productionkafka_decisions::planner::cluster::snapshot::users::UsersReport;
-use productionkafka_runtime::metrics::{ClusterLabels, Outcome};
+use productionkafka_runtime::metrics::Outcome;
 use productionkafka_runtime::mutex::lock;
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
@@ -31,9 +32,13 @@ const UNLISTED_RETRY_INTERVAL: Duration = Duration::from_secs(5);
 /// Partitions of a cluster that take several megabytes.
 const MANY_PARTITIONS: i32 = 20_000;
 
+/// `None` if there's nothing left to reconcile.
+type Reconciled = Option<Result<Requeue, ReconcileError>>;
+
 pub struct Reconcilers {
     pub context: Context,
-    clusters: ByCluster<ClusterCache>,
+    /// Shared with the scrapes, which compute the gauges from it.
+    clusters: Arc<ByCluster<Arc<ClusterCache>>>,
     users: ByCluster<UsersCache>,
     topics: ByCluster<TopicsCache>,
     mirrors: ByCluster<MirrorsCache>,
@@ -49,10 +54,19 @@ pub struct Reconcilers {
 }
 
 impl Reconcilers {
+    /// From now on, the metrics of the context have the gauges of all resources.
     pub fn new(context: Context) -> Self {
+        let clusters: Arc<ByCluster<Arc<ClusterCache>>> = Arc::default();
+        let caches = Arc::clone(&clusters);
+        let stores = Arc::clone(&context.stores);
+        let now = context.environment.now;
+        context
+            .metrics
+            .export(move || scrape::of_leader(&stores, &caches, now()));
+
         Self {
             context,
-            clusters: ByCluster::default(),
+            clusters,
             users: ByCluster::default(),
             topics: ByCluster::default(),
             mirrors: ByCluster::default(),
@@ -79,8 +93,7 @@ impl Reconcilers {
         replication.is_some_and(|replication| replication.partitions > MANY_PARTITIONS)
     }
 
-    /// Returns `None` if there's nothing left to reconcile.
-    pub async fn reconcile(&self, item: &WorkItem) -> Option<Result<Requeue, ReconcileError>> {
+    pub async fn reconcile(&self, item: &WorkItem) -> Reconciled {
         if !self.context.stores.covers(&item.cluster().namespace) {
             return Some(Ok(Requeue {
                 outcome: Outcome::Waiting,
@@ -88,15 +101,7 @@ impl Reconcilers {
             }));
         }
 
-        let result = match item {
-            WorkItem::Cluster(key) => Box::pin(self.reconcile_cluster(key)).await,
-            WorkItem::Users(key) => Box::pin(self.users(key)).await,
-            WorkItem::Topics(key) => Box::pin(self.topics(key)).await,
-            WorkItem::Mirrors(key) => Box::pin(self.mirrors(key)).await,
-            WorkItem::Backups(key) => Box::pin(self.backups(key)).await,
-            WorkItem::Connect(key) => Box::pin(self.connect(key)).await,
-        };
-
+        let result = Box::pin(self.reconcile_item(item)).await;
         if result.is_none() {
             lock(&self.counted).remove(item);
         }
@@ -104,8 +109,52 @@ impl Reconcilers {
         result
     }
 
+    /// Runs the item's reconciler with its cache, which is only kept if there is something left to reconcile.
+    async fn reconcile_item(&self, item: &WorkItem) -> Reconciled {
+        let context = &self.context;
+        let key = item.cluster();
+        let serving = self.serving(key);
+        let cluster = serving.as_deref();
+
+        match item {
+            WorkItem::Cluster(_) => Box::pin(self.reconcile_cluster(key)).await,
+            WorkItem::Users(_) => {
+                let mut cache = self.users.take_or_default(key);
+                let Some(result) = Box::pin(users::reconcile::reconcile(context, key, cluster, &mut cache)).await
+                else {
+                    self.reports.take(key);
+                    return None;
+                };
+                self.reports.set(key, cache.report.clone());
+                self.users.set(key, self.within_limit(item, cache));
+                Some(result)
+            }
+            WorkItem::Topics(_) => {
+                let mut cache = self.topics.take_or_default(key);
+                let result = Box::pin(topics::reconcile::reconcile(context, key, cluster, &mut cache)).await;
+                result.inspect(|_| self.topics.set(key, self.within_limit(item, cache)))
+            }
+            WorkItem::Mirrors(_) => {
+                let mut cache = self.mirrors.take_or_default(key);
+                let result = Box::pin(mirror::reconcile::reconcile(context, key, cluster, &mut cache)).await;
+                result.inspect(|_| self.mirrors.set(key, cache))
+            }
+            WorkItem::Backups(_) => {
+                let mut cache = self.backups.take_or_default(key);
+                let result = Box::pin(backup::reconcile(context, key, cluster, &mut cache)).await;
+                result.inspect(|_| self.backups.set(key, cache))
+            }
+            WorkItem::Connect(_) => {
+                let mut cache = self.connects.take_or_default(key);
+                let cluster_of = |cluster: &ClusterKey| self.serving(cluster);
+                let result = Box::pin(connect::reconcile(context, key, cluster_of, &mut cache)).await;
+                result.inspect(|_| self.connects.set(key, cache))
+            }
+        }
+    }
+
     /// Counts what a cache takes. If its namespace is over the limit with it, the cache forgets what it can get again.
-    fn remember(&self, item: &WorkItem, cache: &mut impl SizedCache) {
+    fn within_limit<T: SizedCache>(&self, item: &WorkItem, mut cache: T) -> T {
         let mut counted = lock(&self.counted);
         counted.remove(item);
 
@@ -120,6 +169,7 @@ impl Reconcilers {
         }
 
         counted.insert(item.clone(), bytes);
+        cache
     }
 
     /// All memory that is counted for resources and caches.
@@ -132,13 +182,13 @@ impl Reconcilers {
             + stores.topics.in_use()
     }
 
-    async fn reconcile_cluster(&self, key: &ClusterKey) -> Option<Result<Requeue, ReconcileError>> {
+    async fn reconcile_cluster(&self, key: &ClusterKey) -> Reconciled {
         let Some(resource) = self.context.stores.clusters.get(&key.namespace, &key.name) else {
             self.forget(key);
             return None;
         };
 
-        let mut cache = self.clusters.get(key).unwrap_or_default();
+        let mut cache = Arc::unwrap_or_clone(self.clusters.get(key).unwrap_or_default());
         let users = self.reports.get(key).unwrap_or_default();
         let result = Box::pin(cluster::reconcile::reconcile(
             &self.context,
@@ -150,17 +200,17 @@ impl Reconcilers {
 
         let of_internal_topics = self.keep_internal_topics(key, &cache).await;
         let serves = cache
-            .observed
             .kafka
+            .last
             .as_ref()
             .is_some_and(|kafka| kafka.partitions.is_some());
-        self.remember(&WorkItem::Cluster(key.clone()), &mut cache);
+        let cache = self.within_limit(&WorkItem::Cluster(key.clone()), cache);
         match ClusterHandle::of(&cache, key, serves) {
             Some(handle) => self.handles.set(key, Arc::new(handle)),
             None => drop(self.handles.take(key)),
         }
 
-        self.clusters.set(key, cache);
+        self.clusters.set(key, Arc::new(cache));
         Some(result.and_then(|requeue| of_internal_topics.map(|()| requeue)))
     }
 
@@ -172,61 +222,10 @@ impl Reconcilers {
             return Ok(());
         };
 
-        let mut last = self.internal_topics.take(key).unwrap_or_default();
+        let mut last = self.internal_topics.take_or_default(key);
         internal_topics::keep_minimum(&self.context, &handle, &view.partitions, &mut last).await?;
         self.internal_topics.set(key, last);
         Ok(())
-    }
-
-    async fn users(&self, key: &ClusterKey) -> Option<Result<Requeue, ReconcileError>> {
-        let mut cache = self.users.take(key).unwrap_or_default();
-        let result = users::reconcile::reconcile(&self.context, key, self.serving(key).as_deref(), &mut cache).await;
-        if result.is_some() {
-            self.reports.set(key, cache.report.clone());
-            self.remember(&WorkItem::Users(key.clone()), &mut cache);
-            self.users.set(key, cache);
-        } else {
-            self.reports.take(key);
-        }
-        result
-    }
-
-    async fn topics(&self, key: &ClusterKey) -> Option<Result<Requeue, ReconcileError>> {
-        let mut cache = self.topics.take(key).unwrap_or_default();
-        let result = topics::reconcile::reconcile(&self.context, key, self.serving(key).as_deref(), &mut cache).await;
-        if result.is_some() {
-            self.remember(&WorkItem::Topics(key.clone()), &mut cache);
-            self.topics.set(key, cache);
-        }
-        result
-    }
-
-    async fn mirrors(&self, key: &ClusterKey) -> Option<Result<Requeue, ReconcileError>> {
-        let mut cache = self.mirrors.take(key).unwrap_or_default();
-        let result = mirror::reconcile::reconcile(&self.context, key, self.serving(key).as_deref(), &mut cache).await;
-        if result.is_some() {
-            self.mirrors.set(key, cache);
-        }
-        result
-    }
-
-    async fn backups(&self, key: &ClusterKey) -> Option<Result<Requeue, ReconcileError>> {
-        let mut cache = self.backups.take(key).unwrap_or_default();
-        let result = backup::reconcile(&self.context, key, self.serving(key).as_deref(), &mut cache).await;
-        if result.is_some() {
-            self.backups.set(key, cache);
-        }
-        result
-    }
-
-    async fn connect(&self, key: &ClusterKey) -> Option<Result<Requeue, ReconcileError>> {
-        let mut cache = self.connects.take(key).unwrap_or_default();
-        let cluster_of = |cluster: &ClusterKey| self.serving(cluster);
-        let result = connect::reconcile(&self.context, key, cluster_of, &mut cache).await;
-        if result.is_some() {
-            self.connects.set(key, cache);
-        }
-        result
     }
 
     /// The cluster, if it exists and at least one of its brokers answered.
@@ -239,9 +238,5 @@ impl Reconcilers {
         self.clusters.take(key);
         self.internal_topics.take(key);
         self.handles.take(key);
-        self.context.metrics.forget(&ClusterLabels {
-            namespace: key.namespace.clone(),
-            name: key.name.clone(),
-        });
     }
 }

@@ -3,7 +3,6 @@
 use super::context::Context;
 use super::queue::requeue::{PENDING_REQUEST_INTERVAL, RECHECK_INTERVAL, Requeue};
 use crate::error::{ErrorCategory, ReconcileError};
-use productionkafka_api::{Condition, ConditionType, conditions};
 use productionkafka_decisions::model::names::ClusterKey;
 use productionkafka_decisions::model::time::age::is_recent;
 use productionkafka_decisions::planner::ready_state::ReadyState;
@@ -81,14 +80,11 @@ impl Absence {
                 .with_reason(CommonReason::ClusterHibernated),
             ),
             Self::NotFound => {
-                let state = self.waiting(key);
-                Some(ReadyState::waiting(
-                    state.reason(),
-                    &format!(
-                        "{}; for one in another namespace, set spec.clusterNamespace",
-                        state.message()
-                    ),
-                ))
+                let message = format!(
+                    "{}; for one in another namespace, set spec.clusterNamespace",
+                    self.waiting(key).message()
+                );
+                Some(ReadyState::waiting(CommonReason::ClusterNotReady, &message))
             }
             _ => Some(self.waiting(key)),
         }
@@ -151,11 +147,6 @@ pub fn after_finalizer(written: &Result<(), ReconcileError>, requeue: &mut Reque
         }
     }
     None
-}
-
-/// Whether the status reports `Ready` for the current generation of the resource.
-pub fn is_ready(observed: Option<i64>, generation: Option<i64>, conditions: &[Condition]) -> bool {
-    observed == generation && conditions::is_true(conditions, ConditionType::Ready)
 }
 
 #[cfg(test)]

@@ -18,5 +18,3 @@ pub mod resource_cache;
 pub(crate) mod resource_status;
 pub mod secrets;
 pub(crate) mod watch_backoff;
-
-pub use crate::released_paths::k8s::*;

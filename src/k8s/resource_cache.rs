@@ -14,8 +14,8 @@ use kube::ResourceExt;
 use kube::core::DeserializeGuard;
 use kube::runtime::watcher::Event;
 use productionkafka_api::metadata::STUB;
+use productionkafka_api::{ConditionType, KafkaResource};
 use productionkafka_runtime::mutex::lock;
-use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::{Arc, Mutex};
 
@@ -29,15 +29,24 @@ const ANNOTATION_PREFIX: &str = "productionkafka.dev/";
 /// password.
 const RESERVE_DIVISOR: usize = 8;
 
+/// Metadata can grow without a new generation. With more bytes than this, a resource is checked like an edited one.
+const USUAL_METADATA_BYTES: usize = 4 << 10;
+
+/// A stub keeps all finalizers, so a resource with more than these gets none.
+const MAX_STUB_FINALIZERS: usize = 32;
+
+/// The reason of the condition `Ready` of a resource that doesn't fit.
+pub const OVER_LIMIT_REASON: &str = "OperatorMemoryExhausted";
+
 /// A kind of resource that has a limit.
-pub trait Limited: ResourceExt<DynamicType = ()> + Clone + Serialize {
+pub trait Limited: KafkaResource {
     /// What one namespace may have with the chart's default memory limit.
     const LIMIT: Amount;
 
-    fn standing(&self) -> ResourcePhase;
-
-    /// Whether its status says that it's over the limit.
-    fn says_over_limit(&self) -> bool;
+    /// What the operator has done for it, according to its status.
+    fn phase(&self) -> ResourcePhase {
+        ResourcePhase::of(self, self.observed_generation() > Some(0), false)
+    }
 
     /// Removes everything that isn't needed to reject the resource and to delete it.
     fn shrink(&mut self);
@@ -62,6 +71,31 @@ pub enum ResourcePhase {
     Applied,
     /// The present spec was within the limit when the operator saw it first.
     Accepted,
+}
+
+impl ResourcePhase {
+    /// `has_finalizer`: the operator's own.
+    pub fn of(resource: &impl KafkaResource, is_applied: bool, has_finalizer: bool) -> Self {
+        let metadata = resource.meta();
+        let is_accepted = resource.observed_generation() == metadata.generation
+            && !reports_over_limit(resource)
+            && limits::estimate(metadata) <= USUAL_METADATA_BYTES;
+
+        if is_applied && is_accepted {
+            Self::Accepted
+        } else if (is_applied && resource.finalizers().len() <= MAX_STUB_FINALIZERS)
+            || (has_finalizer && metadata.deletion_timestamp.is_some())
+        {
+            Self::Applied
+        } else {
+            Self::New
+        }
+    }
+}
+
+fn reports_over_limit(resource: &impl KafkaResource) -> bool {
+    let ready = resource.condition(ConditionType::Ready);
+    ready.is_some_and(|ready| ready.reason == OVER_LIMIT_REASON)
 }
 
 /// Whether the current version of a resource is the one that is kept.
@@ -137,7 +171,7 @@ impl<K: Limited> ResourceCache<K> {
             "with this {}, its namespace would be over the operator's limit for that kind, {} resources or {} MiB: \
              delete some of them, make this one smaller, or raise the operator's memory limit (chart value \
              resources.limits)",
-            K::kind(&()),
+            K::KIND,
             self.limit.count,
             self.limit.bytes.div_ceil(1 << 20)
         )
@@ -194,12 +228,12 @@ impl<K: Limited> ResourceCache<K> {
     fn row_within_limit(&self, mut object: K, before: Option<&Row<K>>, others: Amount) -> Row<K> {
         slim(&mut object);
 
-        let standing = object.standing();
+        let phase = object.phase();
         let bytes = size(&object);
         let is_no_larger = before.is_some_and(|before| before.kept.is_some() && bytes <= before.bytes);
-        if standing == ResourcePhase::Accepted
+        if phase == ResourcePhase::Accepted
             || is_no_larger
-            || fits(self.limit, others, bytes, standing != ResourcePhase::New)
+            || fits(self.limit, others, bytes, phase != ResourcePhase::New)
         {
             return Row {
                 kept: Some(Arc::new(object)),
@@ -208,9 +242,9 @@ impl<K: Limited> ResourceCache<K> {
             };
         }
 
-        if standing == ResourcePhase::New {
+        if phase == ResourcePhase::New {
             return Row {
-                is_reported: object.says_over_limit(),
+                is_reported: reports_over_limit(&object),
                 ..Row::of(None, RowState::OverLimit(bytes))
             };
         }
@@ -419,7 +453,7 @@ impl<K: Limited> Namespace<K> {
             .values()
             .filter(|row| row.state == RowState::Current)
             .filter_map(|row| row.kept.clone());
-        let mut new: Vec<Arc<K>> = kept.filter(|object| object.standing() == ResourcePhase::New).collect();
+        let mut new: Vec<Arc<K>> = kept.filter(|object| object.phase() == ResourcePhase::New).collect();
         new.sort_by_key(|object| object.creation_timestamp());
 
         while (self.used.count > limit.count || self.used.bytes > limit.bytes)
@@ -429,7 +463,7 @@ impl<K: Limited> Namespace<K> {
             self.insert(
                 newest.name_any(),
                 Row {
-                    is_reported: newest.says_over_limit(),
+                    is_reported: reports_over_limit(newest.as_ref()),
                     ..Row::of(None, RowState::OverLimit(row.bytes))
                 },
             );

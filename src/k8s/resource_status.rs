@@ -1,6 +1,6 @@
 //! Writes the status of a resource.
 
-use super::access::{Kubernetes, STATUS_MANAGER};
+use super::access::Kubernetes;
 use super::request::bounded;
 use crate::error::ReconcileError;
 use kube::api::{Api, ObjectMeta, Patch, PatchParams};
@@ -54,32 +54,6 @@ pub(crate) fn place<K: Written>(
     let namespace = object.namespace().unwrap_or_default();
     let name = object.name_any();
     Ok((Api::namespaced(kubernetes.client.clone(), &namespace), namespace, name))
-}
-
-/// Writes the status of a user or topic.
-pub async fn write_status<K: Written, S: Serialize>(
-    kubernetes: &Kubernetes,
-    object: &K,
-    status: &S,
-) -> Result<(), ReconcileError> {
-    write_status_at(kubernetes, object, status, None).await
-}
-
-/// With a `resource_version`, the write fails if the object has changed since.
-pub(crate) async fn write_status_at<K: Written, S: Serialize>(
-    kubernetes: &Kubernetes,
-    object: &K,
-    status: &S,
-    resource_version: Option<String>,
-) -> Result<(), ReconcileError> {
-    let target = StatusTarget {
-        namespace: object.namespace().unwrap_or_default(),
-        name: object.name_any(),
-        uid: object.uid(),
-        resource_version,
-        manager: STATUS_MANAGER,
-    };
-    apply_status::<K>(kubernetes, target, json!(status)).await
 }
 
 /// The resource whose status is written. The write fails unless it has the `uid` and `resource_version` that are given.

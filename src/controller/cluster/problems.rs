@@ -68,6 +68,10 @@ impl Problems {
 pub fn notice_of(error: &ReconcileError) -> Notice {
     match error {
         ReconcileError::IdentityLost { .. } => Cause::IdentityLost.with(error.chain()),
+        ReconcileError::Kubernetes { name, .. }
+        | ReconcileError::Timeout { name, .. }
+        | ReconcileError::Foreign { name, .. }
+        | ReconcileError::OtherCluster { name, .. } => Cause::Failing.with(error.chain()).about(name),
         _ => Cause::Failing.with(error.chain()),
     }
 }

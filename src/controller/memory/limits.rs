@@ -5,10 +5,10 @@ use crate::k8s::finalizers;
 use crate::k8s::limits::{Amount, estimate};
 use crate::k8s::resource_cache::{Limited, ResourcePhase};
 use productionkafka_api::{
-    Condition, ConditionType, KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore, KafkaTopic,
-    KafkaUser, ProductionKafka, ProductionKafkaSpec, ProductionKafkaStatus, TeamResource as _,
+    KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaResource as _, KafkaRestore, KafkaTopic, KafkaUser,
+    ProductionKafka, ProductionKafkaSpec, ProductionKafkaStatus, TeamResource as _,
 };
-use productionkafka_decisions::planner::ready_state::OVER_LIMIT;
+use productionkafka_decisions::planner::topics;
 use productionkafka_decisions::planner::users::{foreign_access, principals};
 
 /// Bytes for each cluster: its validated spec, status and metrics.
@@ -20,31 +20,13 @@ const BYTES_PER_NODE: usize = 30 << 10;
 /// Up to this size in bytes, an edit of a running cluster that adds no nodes is never over the limit.
 const USUAL_CLUSTER_BYTES: usize = 256 << 10;
 
-/// Metadata can grow without a new generation. With more bytes than this, a user or topic is checked like an edited
-/// one.
-const USUAL_METADATA_BYTES: usize = 4 << 10;
-
-/// A stub keeps all finalizers, so a resource with more than these gets none.
-const MAX_STUB_FINALIZERS: usize = 32;
-
-/// Implements [`Limited::says_over_limit`]. Each kind has its own type of status, so a function can't read them all.
-macro_rules! impl_says_over_limit {
-    () => {
-        fn says_over_limit(&self) -> bool {
-            self.status
-                .as_ref()
-                .is_some_and(|status| says_over_limit(&status.conditions))
-        }
-    };
-}
-
 impl Limited for ProductionKafka {
     const LIMIT: Amount = Amount {
         count: 100,
         bytes: 56 << 20,
     };
 
-    fn standing(&self) -> ResourcePhase {
+    fn phase(&self) -> ResourcePhase {
         let Some(status) = self.status.as_ref().filter(|status| status.cluster_id.is_some()) else {
             // Only a reconciliation removes the finalizer.
             let is_protected = finalizers::has(self, productionkafka_api::DELETION_PROTECTION);
@@ -61,8 +43,6 @@ impl Limited for ProductionKafka {
             ResourcePhase::Applied
         }
     }
-
-    impl_says_over_limit!();
 
     /// The last accepted spec is in force, and `maintenance` counts also if the rest is rejected.
     fn shrink(&mut self) {
@@ -116,17 +96,9 @@ impl Limited for KafkaUser {
         bytes: 68 << 20,
     };
 
-    fn standing(&self) -> ResourcePhase {
-        let observed = self.status.as_ref().and_then(|status| status.observed_generation);
-        standing(
-            self,
-            foreign_access::was_applied(self),
-            observed,
-            principals::has_finalizer(self),
-        )
+    fn phase(&self) -> ResourcePhase {
+        ResourcePhase::of(self, foreign_access::was_applied(self), principals::has_finalizer(self))
     }
-
-    impl_says_over_limit!();
 
     fn shrink(&mut self) {
         self.spec.acls = Vec::new();
@@ -146,17 +118,9 @@ impl Limited for KafkaTopic {
         bytes: 48 << 20,
     };
 
-    fn standing(&self) -> ResourcePhase {
-        let observed = self.status.as_ref().and_then(|status| status.observed_generation);
-        standing(
-            self,
-            productionkafka_decisions::planner::topics::was_applied(self),
-            observed,
-            productionkafka_decisions::planner::topics::has_finalizer(self),
-        )
+    fn phase(&self) -> ResourcePhase {
+        ResourcePhase::of(self, topics::was_applied(self), topics::has_finalizer(self))
     }
-
-    impl_says_over_limit!();
 
     fn shrink(&mut self) {
         self.spec.config.clear();
@@ -175,19 +139,13 @@ impl Limited for KafkaMirror {
     };
 
     /// A mirror decides who may write, so one that has started is always kept whole.
-    fn standing(&self) -> ResourcePhase {
-        let has_started = self
-            .status
-            .as_ref()
-            .is_some_and(|status| status.observed_generation.is_some());
-        if has_started {
+    fn phase(&self) -> ResourcePhase {
+        if self.observed_generation().is_some() {
             ResourcePhase::Accepted
         } else {
             ResourcePhase::New
         }
     }
-
-    impl_says_over_limit!();
 
     fn shrink(&mut self) {}
 }
@@ -197,13 +155,6 @@ impl Limited for KafkaConnect {
         count: 100,
         bytes: 6 << 20,
     };
-
-    fn standing(&self) -> ResourcePhase {
-        let observed = self.status.as_ref().and_then(|status| status.observed_generation);
-        standing(self, observed > Some(0), observed, false)
-    }
-
-    impl_says_over_limit!();
 
     fn shrink(&mut self) {
         let spec = &mut self.spec;
@@ -222,13 +173,6 @@ impl Limited for KafkaConnector {
         bytes: 16 << 20,
     };
 
-    fn standing(&self) -> ResourcePhase {
-        let observed = self.status.as_ref().and_then(|status| status.observed_generation);
-        standing(self, observed > Some(0), observed, false)
-    }
-
-    impl_says_over_limit!();
-
     fn shrink(&mut self) {
         self.spec.config.clear();
         self.metadata.annotations = None;
@@ -240,13 +184,6 @@ impl Limited for KafkaBackup {
         count: 100,
         bytes: 4 << 20,
     };
-
-    fn standing(&self) -> ResourcePhase {
-        let observed = self.status.as_ref().and_then(|status| status.observed_generation);
-        standing(self, observed > Some(0), observed, false)
-    }
-
-    impl_says_over_limit!();
 
     fn shrink(&mut self) {
         self.spec.pods = productionkafka_api::BackupPods::default();
@@ -260,38 +197,19 @@ impl Limited for KafkaRestore {
         bytes: 4 << 20,
     };
 
-    fn standing(&self) -> ResourcePhase {
-        let observed = self.status.as_ref().and_then(|status| status.observed_generation);
-        standing(self, observed > Some(0), observed, false)
-    }
-
-    impl_says_over_limit!();
-
     fn shrink(&mut self) {
         self.spec.pods = productionkafka_api::BackupPods::default();
         self.metadata.annotations = None;
     }
 }
 
-/// `observed`: the generation in its status.
-fn standing(resource: &impl Limited, is_applied: bool, observed: Option<i64>, has_finalizer: bool) -> ResourcePhase {
-    let metadata = resource.meta();
-    let is_accepted =
-        observed == metadata.generation && !resource.says_over_limit() && estimate(metadata) <= USUAL_METADATA_BYTES;
+#[cfg(test)]
+mod tests {
+    use crate::k8s::resource_cache::OVER_LIMIT_REASON;
+    use productionkafka_decisions::planner::reasons::CommonReason;
 
-    if is_applied && is_accepted {
-        ResourcePhase::Accepted
-    } else if (is_applied && resource.finalizers().len() <= MAX_STUB_FINALIZERS)
-        || (has_finalizer && metadata.deletion_timestamp.is_some())
-    {
-        ResourcePhase::Applied
-    } else {
-        ResourcePhase::New
+    #[test]
+    fn the_cache_knows_the_reason_that_the_reconcilers_report() {
+        assert_eq!(CommonReason::OperatorMemoryExhausted.into_str(), OVER_LIMIT_REASON);
     }
-}
-
-fn says_over_limit(conditions: &[Condition]) -> bool {
-    conditions
-        .iter()
-        .any(|condition| condition.is(ConditionType::Ready) && condition.reason == OVER_LIMIT)
 }

@@ -6,8 +6,9 @@ use crate::controller::queue::work_item::WorkItem;
 use crate::error::ReconcileError;
 use crate::k8s::bulk;
 use crate::k8s::resource_cache::{Limited, ResourceCache};
-use crate::k8s::resource_status::{StatusTarget, Written, apply_status};
-use productionkafka_decisions::planner::ready_state::{OVER_LIMIT, ReadyState};
+use crate::k8s::resource_status::{StatusTarget, apply_status};
+use productionkafka_decisions::planner::ready_state::ReadyState;
+use productionkafka_decisions::planner::reasons::CommonReason;
 use serde_json::json;
 
 /// Field manager of these conditions. The status has another one, which removes everything that it doesn't repeat.
@@ -46,7 +47,7 @@ pub async fn report(context: &Context, item: &WorkItem) {
     }
 }
 
-async fn report_each<K: Limited + Written>(context: &Context, objects: &ResourceCache<K>, namespace: &str) {
+async fn report_each<K: Limited>(context: &Context, objects: &ResourceCache<K>, namespace: &str) {
     let names = objects.take_unreported(namespace, MAX_STATUS_WRITES).into_iter();
     let writes: Vec<_> = names
         .map(|name| write_over_limit_status::<K>(context, namespace, name, objects))
@@ -59,13 +60,14 @@ async fn report_each<K: Limited + Written>(context: &Context, objects: &Resource
     }
 }
 
-async fn write_over_limit_status<K: Limited + Written>(
+async fn write_over_limit_status<K: Limited>(
     context: &Context,
     namespace: &str,
     name: String,
     objects: &ResourceCache<K>,
 ) -> Result<(), ReconcileError> {
-    let conditions = ReadyState::refused(OVER_LIMIT, &objects.limit_message()).conditions(&[], None, context.now());
+    let state = ReadyState::refused(CommonReason::OperatorMemoryExhausted, &objects.limit_message());
+    let conditions = state.conditions(&[], None, context.now());
     let target = StatusTarget {
         namespace: namespace.to_owned(),
         name,

@@ -34,16 +34,16 @@ pub trait SizedCache {
 impl SizedCache for ClusterCache {
     fn bytes(&self) -> usize {
         let rendered = self.rendered.as_ref().map_or(0, |rendered| rendered.bytes);
-        let partitions = self.observed.kafka.as_ref().map_or(0, |kafka| kafka.partitions_bytes());
-        rendered + partitions + self.observed.disk_usage.rates.bytes() + certificate_bytes(self)
+        let partitions = self.kafka.last.as_ref().map_or(0, |kafka| kafka.partitions_bytes());
+        rendered + partitions + self.monitors.disk_usage.rates.bytes() + certificate_bytes(self)
     }
 
     fn forget(&mut self) {
         self.rendered = None;
-        self.observed.disk_usage.rates = Arc::default();
-        self.observed.kafka = self
-            .observed
+        self.monitors.disk_usage.rates = Arc::default();
+        self.kafka.last = self
             .kafka
+            .last
             .as_ref()
             .map(|kafka| Arc::new(kafka.without_partitions()));
 

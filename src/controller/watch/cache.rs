@@ -7,26 +7,27 @@
 
 use super::endpoints::Slice;
 use super::evictions::Evictions;
+use crate::controller::gauges::readings::Readings;
 use crate::k8s::limits::MemoryLimit;
 use crate::k8s::object_cache::{Table, Tables, WatchNamespace, feed, rows_of};
 use crate::k8s::owned_objects::{OwnedObjects, cluster_of};
 use crate::k8s::resource_cache::{Completeness, ResourceCache, Selection};
 use crate::overview::dependents::Dependent;
-use crate::overview::details::PodSummary;
+use crate::overview::pods::PodSummary;
 use crate::overview::problems;
 use crate::overview::snapshot::Observed;
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::api::discovery::v1::EndpointSlice;
+use kube::ResourceExt;
 use kube::runtime::watcher::Event;
-use kube::{Resource, ResourceExt};
 use productionkafka_api::{
-    Condition, KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore, KafkaTopic, KafkaUser,
-    ProductionKafka, Team, TeamResource,
+    KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore, KafkaTopic, KafkaUser, ProductionKafka, Team,
+    TeamResource,
 };
 use productionkafka_decisions::model::Cluster;
 use productionkafka_decisions::model::names::{ClusterKey, cluster_key};
 use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
-use productionkafka_decisions::planner::{pod_eviction, teams};
+use productionkafka_decisions::planner::teams;
 use productionkafka_runtime::metrics::ProblemLabels;
 use productionkafka_runtime::mutex::lock;
 use std::collections::BTreeSet;
@@ -38,12 +39,20 @@ struct WatchedPod {
     summary: PodSummary,
 }
 
+/// The watch of one kind in one namespace, or in all.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct WatchId {
+    pub kind: String,
+    pub scope: WatchNamespace,
+}
+
 #[derive(Default)]
 pub struct WatchCache {
     /// Objects that the operator created.
     pub objects: Arc<OwnedObjects>,
     pods: Mutex<Tables<WatchedPod>>,
-    evictions: Evictions,
+    pub evictions: Evictions,
+    pub readings: Readings,
     /// EndpointSlices of Services.
     slices: Mutex<Tables<Slice>>,
     pub clusters: ResourceCache<ProductionKafka>,
@@ -58,9 +67,9 @@ pub struct WatchCache {
     /// The watched namespaces; none if all are watched.
     namespaces: Mutex<BTreeSet<String>>,
     /// Watches whose first list isn't complete.
-    pending: Mutex<BTreeSet<String>>,
+    pending: Mutex<BTreeSet<WatchId>>,
     /// Watches for which the operator has no permission. Nothing waits for their first list.
-    forbidden: Mutex<BTreeSet<String>>,
+    forbidden: Mutex<BTreeSet<WatchId>>,
     ready: tokio::sync::Notify,
 }
 
@@ -81,22 +90,18 @@ impl WatchCache {
     }
 
     /// Registers a watch, so that the operator waits for its first list.
-    pub fn expect(&self, watch: &str) {
-        if let Some((_, namespace)) = watch.rsplit_once('/')
-            && namespace != "*"
-        {
-            lock(&self.namespaces).insert(namespace.to_owned());
-        }
-        lock(&self.pending).insert(watch.to_owned());
+    pub fn expect(&self, watch: &WatchId) {
+        lock(&self.namespaces).extend(watch.scope.clone());
+        lock(&self.pending).insert(watch.clone());
     }
 
     /// Notes that the first list of a watch is complete.
-    pub fn complete(&self, watch: &str) {
+    pub fn complete(&self, watch: &WatchId) {
         lock(&self.forbidden).remove(watch);
         self.stop_waiting_for(&mut lock(&self.pending), watch);
     }
 
-    fn stop_waiting_for(&self, pending: &mut BTreeSet<String>, watch: &str) {
+    fn stop_waiting_for(&self, pending: &mut BTreeSet<WatchId>, watch: &WatchId) {
         pending.remove(watch);
         if pending.is_empty() {
             self.ready.notify_waiters();
@@ -106,10 +111,10 @@ impl WatchCache {
     /// Notes that the operator has no permission for a watch of one namespace: it was deleted with the namespace, or
     /// isn't there yet. The other namespaces don't wait for this watch. A watch that has listed before keeps its
     /// objects.
-    pub fn forbid(&self, watch: &str) {
+    pub fn forbid(&self, watch: &WatchId) {
         let mut pending = lock(&self.pending);
         if pending.contains(watch) {
-            lock(&self.forbidden).insert(watch.to_owned());
+            lock(&self.forbidden).insert(watch.clone());
             self.stop_waiting_for(&mut pending, watch);
         }
     }
@@ -117,7 +122,7 @@ impl WatchCache {
     /// Whether all watches of this namespace are permitted, so that its objects are known.
     pub fn covers(&self, namespace: &str) -> bool {
         let forbidden = lock(&self.forbidden);
-        let is_in_namespace = |watch: &String| watch.rsplit_once('/').is_some_and(|(_, scope)| scope == namespace);
+        let is_in_namespace = |watch: &WatchId| watch.scope.as_deref() == Some(namespace);
         !forbidden.iter().any(is_in_namespace)
     }
 
@@ -259,16 +264,6 @@ impl WatchCache {
         lock(&self.pods)
             .values()
             .find_map(|table| Some(table.rows.get(&key)?.pod.clone()))
-    }
-
-    /// The condition `PodEvicted` of a resource whose last status has the conditions `old`.
-    pub(crate) fn eviction_condition<K: Resource<DynamicType = ()>>(
-        &self,
-        resource: &K,
-        old: &[Condition],
-        now: jiff::Timestamp,
-    ) -> Option<Condition> {
-        pod_eviction::next_condition(self.evictions.last_of(resource).as_ref(), old, now)
     }
 
     /// Whether the resource of the cluster asks for hibernation.

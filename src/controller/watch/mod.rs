@@ -2,6 +2,7 @@
 
 pub mod cache;
 pub mod endpoints;
-mod evictions;
+pub mod evictions;
 pub mod fencing_poll;
+pub mod kinds;
 pub mod watches;

@@ -1,12 +1,13 @@
 //! One watch per kind (and namespace, when only some are watched). Each event feeds the stores and triggers the cluster
 //! it belongs to. Secrets are never watched.
 
-use super::cache::WatchCache;
+use super::cache::{WatchCache, WatchId};
+use super::kinds::{KindVisitor, WatchedKind, visit_kinds};
 use crate::controller::queue::work_item::WorkItem;
 use crate::controller::queue::work_queue::WorkQueue;
 use crate::k8s::guarded::{self, Guarded};
 use crate::k8s::object_cache::WatchNamespace;
-use crate::k8s::resource_cache::{Limited, ResourceCache, RowState};
+use crate::k8s::resource_cache::Limited;
 use crate::k8s::watch_backoff::WatchBackoff;
 use futures::StreamExt;
 use k8s_openapi::api::apps::v1::StatefulSet;
@@ -17,17 +18,13 @@ use k8s_openapi::api::networking::v1::NetworkPolicy;
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::api::Api;
-use kube::core::{DeserializeGuard, NamespaceResourceScope, PartialObjectMeta};
+use kube::core::{NamespaceResourceScope, PartialObjectMeta};
 use kube::runtime::watcher::{self, Event};
 use kube::{Resource, ResourceExt};
-use productionkafka_api::{
-    KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore, KafkaTopic, KafkaUser, ProductionKafka,
-};
 use productionkafka_decisions::model::ClusterNames;
-use productionkafka_decisions::model::names::{self, ClusterKey};
+use productionkafka_decisions::model::names;
 use productionkafka_decisions::render::labels::{CLUSTER, COMPONENT, Component, MANAGED_BY, OPERATOR};
 use productionkafka_decisions::render::{ObjectKind, deletion_marker_name};
-use productionkafka_runtime::metrics::Metrics;
 use productionkafka_runtime::telemetry::with_causes;
 use productionkafka_runtime::watch_stream;
 use serde::de::DeserializeOwned;
@@ -47,18 +44,11 @@ struct WatchContext {
     client: kube::Client,
     scope: WatchNamespace,
     stores: Arc<WatchCache>,
-    metrics: Metrics,
     triggers: WorkQueue,
 }
 
 /// Starts every watch. `namespaces` empty: all of them.
-pub fn start(
-    client: &kube::Client,
-    namespaces: &[String],
-    stores: &Arc<WatchCache>,
-    metrics: &Metrics,
-    triggers: &WorkQueue,
-) {
+pub fn start(client: &kube::Client, namespaces: &[String], stores: &Arc<WatchCache>, triggers: &WorkQueue) {
     let scopes: Vec<WatchNamespace> = if namespaces.is_empty() {
         vec![None]
     } else {
@@ -66,11 +56,10 @@ pub fn start(
     };
 
     for scope in scopes {
-        let watches = WatchContext {
+        let mut watches = WatchContext {
             client: client.clone(),
             scope,
             stores: Arc::clone(stores),
-            metrics: metrics.clone(),
             triggers: triggers.clone(),
         };
 
@@ -83,63 +72,7 @@ pub fn start(
         watches.child::<Job>(ObjectKind::Job);
         watches.pods();
         watches.endpoints();
-
-        watches.watch_resources::<ProductionKafka>(
-            |stores| &stores.clusters,
-            |cluster| {
-                let own = key_of(cluster, cluster.name_any());
-                vec![
-                    WorkItem::Cluster(own.clone()),
-                    WorkItem::Users(own.clone()),
-                    WorkItem::Topics(own.clone()),
-                    WorkItem::Mirrors(own.clone()),
-                    WorkItem::Backups(own),
-                ]
-            },
-        );
-        // A mirror also decides whether users may write to its topics.
-        watches.watch_resources::<KafkaMirror>(
-            |stores| &stores.mirrors,
-            |mirror| {
-                let cluster = key_of(mirror, mirror.spec.cluster.clone());
-                vec![WorkItem::Mirrors(cluster.clone()), WorkItem::Users(cluster)]
-            },
-        );
-        watches.watch_resources::<KafkaBackup>(
-            |stores| &stores.backups,
-            |backup| vec![WorkItem::Backups(key_of(backup, backup.spec.cluster.clone()))],
-        );
-        watches.watch_resources::<KafkaRestore>(
-            |stores| &stores.restores,
-            |restore| vec![WorkItem::Backups(key_of(restore, restore.spec.cluster.clone()))],
-        );
-        watches.watch_resources::<KafkaConnect>(
-            |stores| &stores.connects,
-            |connect| vec![WorkItem::Connect(key_of(connect, connect.name_any()))],
-        );
-        watches.watch_resources::<KafkaConnector>(
-            |stores| &stores.connectors,
-            |connector| vec![WorkItem::Connect(key_of(connector, connector.spec.connect.clone()))],
-        );
-        watches.watch_resources::<KafkaUser>(
-            |stores| &stores.users,
-            |user| vec![WorkItem::Users(ClusterKey::named_by(user))],
-        );
-        // A topic is also denied to users whose internal topics have the same prefix.
-        watches.watch_resources::<KafkaTopic>(
-            |stores| &stores.topics,
-            |topic| {
-                let cluster = ClusterKey::named_by(topic);
-                vec![WorkItem::Topics(cluster.clone()), WorkItem::Users(cluster)]
-            },
-        );
-    }
-}
-
-fn key_of<K: ResourceExt>(object: &K, name: String) -> ClusterKey {
-    ClusterKey {
-        namespace: object.namespace().unwrap_or_default(),
-        name,
+        visit_kinds(&mut watches);
     }
 }
 
@@ -234,8 +167,11 @@ impl WatchContext {
     ) where
         K: Resource<DynamicType = ()> + Clone + DeserializeOwned + Debug + Send + 'static,
     {
-        let name = format!("{}/{}", K::kind(&()), self.scope.as_deref().unwrap_or("*"));
-        self.stores.expect(&name);
+        let id = WatchId {
+            kind: K::kind(&()).into_owned(),
+            scope: self.scope.clone(),
+        };
+        self.stores.expect(&id);
 
         let config = config.timeout(WATCH_SECONDS).page_size(PAGE_SIZE);
         let start_watch = move || Box::pin(watch_stream::events(api.clone(), config.clone()));
@@ -255,7 +191,7 @@ impl WatchContext {
                             self.triggers.send(key);
                         }
                         if is_listed {
-                            self.stores.complete(&name);
+                            self.stores.complete(&id);
                         }
                         if is_change && needs_list(&self) {
                             events = start_watch();
@@ -263,13 +199,14 @@ impl WatchContext {
                     }
                     Err(error) => {
                         if self.scope.is_some() && is_forbidden(&error) {
-                            self.stores.forbid(&name);
+                            self.stores.forbid(&id);
                         }
-                        if OPTIONAL_KINDS.contains(&K::kind(&()).as_ref()) && is_unavailable(&error) {
-                            self.stores.complete(&name);
+                        if OPTIONAL_KINDS.contains(&id.kind.as_str()) && is_unavailable(&error) {
+                            self.stores.complete(&id);
                         }
 
                         if !backoff.is_interrupted() {
+                            let name = format!("{}/{}", id.kind, id.scope.as_deref().unwrap_or("*"));
                             tracing::warn!(watch = %name, error = with_causes(&error), "a watch was interrupted; trying again");
                         }
                         backoff.wait().await;
@@ -307,66 +244,26 @@ impl WatchContext {
         };
         self.clone().spawn_watch(api, managed_objects(), on_event, |_| false);
     }
+}
 
-    /// A resource that can't be kept is logged and counted; the others aren't affected.
-    fn watch_resources<K>(&self, store: fn(&WatchCache) -> &ResourceCache<K>, concerned: fn(&K) -> Vec<WorkItem>)
-    where
-        K: Resource<DynamicType = (), Scope = NamespaceResourceScope>
-            + Limited
-            + DeserializeOwned
-            + Debug
-            + Send
-            + 'static,
-    {
-        let kind = K::kind(&()).into_owned();
+impl KindVisitor for WatchContext {
+    fn visit<K: Limited>(&mut self, kind: WatchedKind<K>) {
         let api: Api<Guarded<K>> = self.api();
-        let on_event = {
-            let kind = kind.clone();
-            move |context: &Self, event| {
-                context.resource_event(&kind, store(&context.stores), guarded::event(event), concerned)
-            }
-        };
-        let needs_list = move |context: &Self| store(&context.stores).needs_list();
+        let cache = kind.cache;
+        let on_event = move |context: &Self, event| kind.event(&context.stores, &context.scope, guarded::event(event));
+        let needs_list = move |context: &Self| cache(&context.stores).needs_list();
         self.clone()
             .spawn_watch(api, watcher::Config::default(), on_event, needs_list);
-    }
-
-    fn resource_event<K: Limited>(
-        &self,
-        kind: &str,
-        objects: &ResourceCache<K>,
-        event: Event<DeserializeGuard<K>>,
-        concerned: fn(&K) -> Vec<WorkItem>,
-    ) -> Vec<WorkItem> {
-        let mut keys = Vec::new();
-        let mut id = (String::new(), String::new());
-        if let Event::Apply(guard) | Event::InitApply(guard) | Event::Delete(guard) = &event {
-            id = (guard.namespace().unwrap_or_default(), guard.name_any());
-            match &guard.0 {
-                Ok(object) => keys = concerned(object),
-                Err(problem) => {
-                    let (namespace, name) = &id;
-                    tracing::error!(kind, namespace, name, %problem, "can't read the resource with this version of the \
-                     operator; using its last readable version");
-                }
-            }
-        }
-
-        if let Some(RowState::OverLimit(bytes)) = objects.event(&self.scope, event) {
-            let (namespace, name) = &id;
-            tracing::warn!(kind, namespace, name, bytes, "{}", objects.limit_message());
-        }
-
-        self.metrics.set_unreadable(kind, objects.unreadable());
-        keys
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::controller::gauges::scrape;
     use http::{Request, Response};
     use kube::client::Body;
+    use productionkafka_decisions::model::names::ClusterKey;
     use serde_json::{Value, json};
     use std::time::Duration;
 
@@ -418,8 +315,7 @@ mod tests {
         let stores = Arc::new(WatchCache::default());
         let triggers = WorkQueue::default();
         let namespaces = ["gone".to_owned(), "kafka".to_owned()];
-        let metrics = Metrics::new("0.1.0");
-        start(&client_without_rights(), &namespaces, &stores, &metrics, &triggers);
+        start(&client_without_rights(), &namespaces, &stores, &triggers);
 
         tokio::time::timeout(Duration::from_mins(1), stores.wait_ready())
             .await
@@ -440,8 +336,7 @@ mod tests {
 
         let stores = Arc::new(WatchCache::default());
         let triggers = WorkQueue::default();
-        let metrics = Metrics::new("0.1.0");
-        start(&client(users), &[], &stores, &metrics, &triggers);
+        start(&client(users), &[], &stores, &triggers);
 
         tokio::time::timeout(Duration::from_mins(1), stores.wait_ready())
             .await
@@ -455,10 +350,10 @@ mod tests {
         };
         assert!(triggers.take().await.contains(&WorkItem::Users(expected)));
 
-        let text = metrics.encode().unwrap();
+        let unreadable = scrape::of_watches(&stores).remove(0).series;
         assert!(
-            text.contains("productionkafka_unreadable_resources{kind=\"KafkaUser\"} 1"),
-            "{text}"
+            unreadable.contains(&(vec!["KafkaUser".to_owned()], 1)),
+            "{unreadable:?}"
         );
     }
 
@@ -473,13 +368,7 @@ mod tests {
         });
         let client = kube::Client::new(counted, "kafka");
 
-        start(
-            &client,
-            &["gone".to_owned()],
-            &Arc::default(),
-            &Metrics::new("1"),
-            &WorkQueue::default(),
-        );
+        start(&client, &["gone".to_owned()], &Arc::default(), &WorkQueue::default());
         tokio::time::sleep(Duration::from_mins(10)).await;
 
         let count = lists.try_iter().filter(|path| path.ends_with("/pods")).count();

@@ -7,22 +7,20 @@ use super::kafka::kafka_admin::SimulatedNetwork;
 use crate::controller::queue::work_item::WorkItem;
 use crate::controller::reconcilers::Reconcilers;
 use crate::controller::watch::cache::WatchCache;
+use crate::controller::watch::kinds::{KindVisitor, WatchedKind, visit_kinds};
 use crate::controller::watch::watches::{child_keys, pod_keys};
 use crate::controller::{Context, Environment, Settings};
 use crate::k8s::access::Kubernetes;
 use crate::k8s::apply::applied_cache::AppliedCache;
 use crate::k8s::guarded;
 use crate::k8s::limits::MemoryLimit;
+use crate::k8s::resource_cache::Limited;
 use k8s_openapi::api::core::v1::{ConfigMap, Pod};
 use k8s_openapi::api::discovery::v1::EndpointSlice;
-use kube::ResourceExt;
 use kube::core::PartialObjectMeta;
 use kube::runtime::events::{Recorder, Reporter};
 use kube::runtime::watcher::Event;
-use productionkafka_api::{
-    KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore, KafkaTopic, KafkaUser, ProductionKafka, json,
-};
-use productionkafka_decisions::model::names::ClusterKey;
+use productionkafka_api::json;
 use productionkafka_decisions::render::ObjectKind;
 use productionkafka_runtime::metrics::Metrics;
 use serde::de::DeserializeOwned;
@@ -93,9 +91,6 @@ impl Operator {
             },
             stores,
         };
-
-        let watched = Arc::clone(&context.stores);
-        context.metrics.export_problems(move || watched.problems(clock::now()));
 
         let mut operator = Self {
             reconcilers: Reconcilers::new(context),
@@ -181,7 +176,16 @@ impl Operator {
                 let touched = stores.slice_event(&None, typed::<EndpointSlice>(event));
                 touched.into_iter().map(WorkItem::Cluster).collect()
             }
-            _ => resource_event(&stores, plural, event),
+            _ => {
+                let mut delivery = Delivery {
+                    stores: &stores,
+                    plural,
+                    event: Some(event),
+                    work_items: Vec::new(),
+                };
+                visit_kinds(&mut delivery);
+                delivery.work_items
+            }
         };
 
         for key in keys {
@@ -226,74 +230,21 @@ impl Operator {
     }
 }
 
-fn resource_event(stores: &WatchCache, plural: &str, event: Event<Value>) -> Vec<WorkItem> {
-    match plural {
-        "productionkafkas" => {
-            let keys = named(&event, |cluster: ProductionKafka| {
-                let own = place(&cluster, &cluster.name_any());
-                vec![
-                    WorkItem::Cluster(own.clone()),
-                    WorkItem::Users(own.clone()),
-                    WorkItem::Topics(own.clone()),
-                    WorkItem::Mirrors(own.clone()),
-                    WorkItem::Backups(own),
-                ]
-            });
-            stores.clusters.event(&None, guarded::event(typed(event)));
-            keys
+/// Gives an event to the watch of its kind, if the operator has one.
+struct Delivery<'a> {
+    stores: &'a WatchCache,
+    plural: &'a str,
+    event: Option<Event<Value>>,
+    work_items: Vec<WorkItem>,
+}
+
+impl KindVisitor for Delivery<'_> {
+    fn visit<K: Limited>(&mut self, kind: WatchedKind<K>) {
+        if K::plural(&()) == self.plural
+            && let Some(event) = self.event.take()
+        {
+            self.work_items = kind.event(self.stores, &None, guarded::event(typed(event)));
         }
-        "kafkausers" => {
-            let keys = named(&event, |user: KafkaUser| {
-                vec![WorkItem::Users(ClusterKey::named_by(&user))]
-            });
-            stores.users.event(&None, guarded::event(typed(event)));
-            keys
-        }
-        "kafkatopics" => {
-            let keys = named(&event, |topic: KafkaTopic| {
-                let cluster = ClusterKey::named_by(&topic);
-                vec![WorkItem::Topics(cluster.clone()), WorkItem::Users(cluster)]
-            });
-            stores.topics.event(&None, guarded::event(typed(event)));
-            keys
-        }
-        "kafkabackups" => {
-            let keys = named(&event, |backup: KafkaBackup| {
-                vec![WorkItem::Backups(place(&backup, &backup.spec.cluster))]
-            });
-            stores.backups.event(&None, guarded::event(typed(event)));
-            keys
-        }
-        "kafkarestores" => {
-            let keys = named(&event, |restore: KafkaRestore| {
-                vec![WorkItem::Backups(place(&restore, &restore.spec.cluster))]
-            });
-            stores.restores.event(&None, guarded::event(typed(event)));
-            keys
-        }
-        "kafkaconnects" => {
-            let keys = named(&event, |connect: KafkaConnect| {
-                vec![WorkItem::Connect(place(&connect, &connect.name_any()))]
-            });
-            stores.connects.event(&None, guarded::event(typed(event)));
-            keys
-        }
-        "kafkaconnectors" => {
-            let keys = named(&event, |connector: KafkaConnector| {
-                vec![WorkItem::Connect(place(&connector, &connector.spec.connect))]
-            });
-            stores.connectors.event(&None, guarded::event(typed(event)));
-            keys
-        }
-        "kafkamirrors" => {
-            let keys = named(&event, |mirror: KafkaMirror| {
-                let cluster = place(&mirror, &mirror.spec.cluster);
-                vec![WorkItem::Mirrors(cluster.clone()), WorkItem::Users(cluster)]
-            });
-            stores.mirrors.event(&None, guarded::event(typed(event)));
-            keys
-        }
-        _ => Vec::new(),
     }
 }
 
@@ -316,13 +267,6 @@ fn seconds(duration: std::time::Duration) -> i64 {
     i64::try_from(duration.as_secs()).unwrap()
 }
 
-fn place(object: &impl ResourceExt, cluster: &str) -> ClusterKey {
-    ClusterKey {
-        namespace: object.namespace().unwrap_or_default(),
-        name: cluster.to_owned(),
-    }
-}
-
 /// True if the operator watches the object: its watches select by this label.
 fn is_ours(event: &Event<Value>) -> bool {
     match event {
@@ -341,14 +285,5 @@ fn typed<T: DeserializeOwned>(event: Event<Value>) -> Event<T> {
         Event::InitApply(object) => Event::InitApply(read(object)),
         Event::Apply(object) => Event::Apply(read(object)),
         Event::Delete(object) => Event::Delete(read(object)),
-    }
-}
-
-fn named<T: DeserializeOwned>(event: &Event<Value>, keys: impl Fn(T) -> Vec<WorkItem>) -> Vec<WorkItem> {
-    match event {
-        Event::Apply(object) | Event::InitApply(object) | Event::Delete(object) => {
-            json::typed(object).map(keys).unwrap_or_default()
-        }
-        Event::Init | Event::InitDone => Vec::new(),
     }
 }

@@ -104,7 +104,7 @@ pub fn elect(state: &mut KafkaState, id: &TopicPartition, election: Election) ->
     let former_elr = partition.elr.clone();
     let was_offline = partition.last_leader.is_some();
     let Some(leader) = partition.elect(election, &replicas, &replication.active) else {
-        if let Some(last_leader) = partition.last_leader.filter(|_| !was_offline) {
+        if !was_offline && let Some(last_leader) = partition.last_leader {
             log_change(state, id, Leadership::Ended { last_leader });
         }
         return false;
