@@ -30,6 +30,7 @@ public final class GroupScenarios {
             shared("groups: by default, all follow but one that has committed here", GroupScenarios::byDefault),
             shared("groups: by default, a missing ACL stops no record and is reported", GroupScenarios::withoutAcl),
             shared("groups: by default, they follow in both directions of a pair", GroupScenarios::wayBack),
+            shared("groups: by default, a namesake on a former primary is left alone", GroupScenarios::namesake),
             alone("groups: by default, they also follow beside MirrorMaker", GroupScenarios::besideMirrorMaker));
 
     /** A mirror that commits seldom gets fewer transactions instead of more time. */
@@ -171,6 +172,22 @@ public final class GroupScenarios {
         scene.east.groups.commit(group, first(topic), 90);
         pair.west().copies.awaitGroup(group, topic);
         pair.west().status.awaitGreen();
+    }
+
+    /** No mirror has ever moved the group, because it got its offsets on both sides after the switch. */
+    private static void namesake(Scene scene) throws Exception {
+        String topic = scene.topic("orders", 100);
+        String group = scene.name("local");
+        Pair pair = Pair.of(scene);
+        pair.east().withoutGroups().describingAllGroups();
+        pair.west().withoutGroups().describingAllGroups();
+        pair.start().west().copies.awaitExact(topic);
+        Pair.switchOver(pair.east(), pair.west());
+
+        scene.east.groups.commit(group, first(topic), 10);
+        scene.west.groups.commit(group, first(topic), 70);
+        pair.east().status.awaitProblem(group, "has committed offsets here itself");
+        expectEqual("the offset of " + group, 10L, scene.east.groups.position(group, first(topic)));
     }
 
     private static void besideMirrorMaker(Scene scene) throws Exception {

@@ -62,6 +62,7 @@ impl Lease {
                 next: self.syncs,
             },
             partitions: BTreeMap::new(),
+            has_unreadable_record: false,
         }
     }
 
@@ -133,6 +134,13 @@ pub async fn fence(clients: &Clients) -> Result<BTreeMap<TopicPartition, StoredP
     let target_metadata = clients.target.layout(None).await?;
     clients.target.use_brokers(&target_metadata);
     let offsets = read_at_rest(clients, &target_metadata, lease).await?;
+    if offsets.has_unreadable_record {
+        clients.losses.add(format!(
+            "topic {} has a record that isn't an offset of MirrorMaker, so the last records that it copied may be here \
+             twice",
+            offsets.committed.topic
+        ));
+    }
 
     let mut checks = prepare_checks(clients, &target_metadata, offsets).await?;
     verify(clients, &mut checks, true).await;

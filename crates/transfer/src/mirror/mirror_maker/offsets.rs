@@ -36,6 +36,8 @@ pub struct Offsets {
     pub(super) syncs: Tail,
     /// By the names of the copies.
     pub partitions: BTreeMap<TopicPartition, CopyProgress>,
+    /// Connect's offset topic has a record that can't be read, so MirrorMaker may be further than it seems.
+    pub has_unreadable_record: bool,
 }
 
 impl Offsets {
@@ -55,10 +57,9 @@ impl Offsets {
         // Connect's offset only belongs to the end of a copy if no transaction has written there while it was read. So
         // the last stable offset from before must be the high watermark afterwards.
         let stable_offsets = target.log_offsets(Edge::Stable, copies).await;
-        let is_complete = self
-            .committed
-            .read(target, |record| note_offset(settings, record, partitions))
-            .await?;
+        let has_unreadable_record = &mut self.has_unreadable_record;
+        let visit = |record: &Record<'_>| *has_unreadable_record |= note_offset(settings, record, partitions).is_err();
+        let is_complete = self.committed.read(target, visit).await?;
         if !is_complete {
             return Ok(false);
         }
@@ -117,6 +118,7 @@ impl OffsetSync {
     }
 }
 
+/// A sync that can't be read counts as lost, which any sync may be.
 fn note_sync(settings: &Settings, record: &Record<'_>, partitions: &mut BTreeMap<TopicPartition, CopyProgress>) {
     let Some(OffsetSync { source, run }) = OffsetSync::parse(record) else {
         return;
@@ -129,38 +131,40 @@ fn note_sync(settings: &Settings, record: &Record<'_>, partitions: &mut BTreeMap
     }
 }
 
-/// Where MirrorMaker continues in a partition, according to Connect's offset topic.
-struct ConnectOffset {
-    source: SourcePartition,
-    next: i64,
+/// The value of a record in Connect's offset topic.
+#[derive(Deserialize)]
+struct LastCopied {
+    offset: i64,
 }
 
-impl ConnectOffset {
-    /// A tombstone is ignored: it only says that a partition starts at its beginning.
-    fn parse(record: &Record<'_>) -> Option<Self> {
-        #[derive(Deserialize)]
-        struct LastRecord {
-            offset: i64,
-        }
+#[derive(Debug, PartialEq, Eq)]
+struct UnreadableOffset;
 
-        let (_connector, source): (IgnoredAny, SourcePartition) = serde_json::from_slice(record.key()?).ok()?;
-        let last: LastRecord = serde_json::from_slice(record.value()?).ok()?;
-        let next = last.offset.checked_add(1)?;
-        Some(Self { source, next })
+/// Notes where MirrorMaker continues in a partition, according to a record of Connect's offset topic.
+fn note_offset(
+    settings: &Settings,
+    record: &Record<'_>,
+    partitions: &mut BTreeMap<TopicPartition, CopyProgress>,
+) -> Result<(), UnreadableOffset> {
+    // A tombstone only says that a partition starts at its beginning.
+    let value = record.value().unwrap_or_default();
+    if value.is_empty() {
+        return Ok(());
     }
-}
 
-fn note_offset(settings: &Settings, record: &Record<'_>, partitions: &mut BTreeMap<TopicPartition, CopyProgress>) {
-    let Some(ConnectOffset { source, next }) = ConnectOffset::parse(record) else {
-        return;
-    };
-
+    let key = record.key().unwrap_or_default();
+    let (_connector, source): (IgnoredAny, SourcePartition) = serde_json::from_slice(key).or(Err(UnreadableOffset))?;
     let progress = partitions.entry(copy_of(settings, &source)).or_default();
-    let goes_back = progress.next.is_some_and(|previous| previous > next);
-    if goes_back && progress.rewound.is_none() {
-        progress.rewound = progress.next;
+
+    // Paired with the end of the copy, an outdated offset would make consumer groups skip records.
+    let previous = progress.next.take();
+    let last: LastCopied = serde_json::from_slice(value).or(Err(UnreadableOffset))?;
+    progress.next = Some(last.offset.checked_add(1).ok_or(UnreadableOffset)?);
+
+    if previous > progress.next && progress.rewound.is_none() {
+        progress.rewound = previous;
     }
-    progress.next = Some(next);
+    Ok(())
 }
 
 #[cfg(test)]
@@ -200,6 +204,25 @@ mod tests {
         }
     }
 
+    #[test]
+    fn an_unreadable_offset_is_reported_and_the_one_before_it_no_longer_counts() {
+        let settings = settings();
+        let mut partitions = BTreeMap::new();
+        let mut note = |content: &[u8]| {
+            let noted = note_offset(&settings, &record(content), &mut partitions);
+            (noted, partitions[&TopicPartition::new("east.orders", 3)].next)
+        };
+
+        // The length -1 stands for a null value.
+        let mut tombstone = content(OFFSET_KEY, b"");
+        *tombstone.last_mut().unwrap() = 1;
+
+        assert_eq!(note(&content(OFFSET_KEY, br#"{"offset":4}"#)), (Ok(()), Some(5)));
+        assert_eq!(note(&tombstone), (Ok(()), Some(5)));
+        assert_eq!(note(&content(b"other", b"{}")), (Err(UnreadableOffset), Some(5)));
+        assert_eq!(note(&content(OFFSET_KEY, b"{}")), (Err(UnreadableOffset), None));
+    }
+
     proptest! {
         #[test]
         fn the_oldest_sync_and_the_furthest_are_kept_in_order(
@@ -231,7 +254,8 @@ mod tests {
             let mut partitions = BTreeMap::new();
             for offset in &committed {
                 let value = json!({"offset": offset}).to_string();
-                note_offset(&settings, &record(&content(OFFSET_KEY, value.as_bytes())), &mut partitions);
+                let noted = note_offset(&settings, &record(&content(OFFSET_KEY, value.as_bytes())), &mut partitions);
+                prop_assert_eq!(noted, Ok(()));
             }
 
             let progress = &partitions[&TopicPartition::new("east.orders", 3)];

@@ -104,7 +104,7 @@ async fn a_star_that_matches_no_group_blocks_a_switch() {
 }
 
 #[tokio::test]
-async fn what_a_group_commits_in_a_drill_does_not_keep_it_from_following() {
+async fn after_a_drill_only_the_groups_that_followed_before_follow_again() {
     let mut sites = Sites::with_orders().await;
     Box::pin(sites.mirror(sites.follows("billing", 1))).await;
 
@@ -114,12 +114,21 @@ async fn what_a_group_commits_in_a_drill_does_not_keep_it_from_following() {
     Box::pin(sites.mirror(drill)).await;
     sites.west.state().commit("billing", ORDERS, 3, "");
 
+    // These two groups only have the same name.
+    sites.west.state().commit("local", ORDERS, 3, "");
+    sites.east.state().commit("local", ORDERS, 1, "");
+
     sites.role = MirrorRole::Standby;
-    Box::pin(sites.mirror(sites.follows("billing", 2))).await;
+    let steps = async {
+        sites.follows("billing", 2).await;
+        sites.until_problem("group local isn't copied").await;
+    };
+    Box::pin(sites.mirror(steps)).await;
+    assert_eq!(sites.west.state().committed("local", ORDERS), Some(3));
 }
 
 #[tokio::test]
-async fn on_the_way_back_groups_follow_unless_the_other_mirror_has_left_them_alone() {
+async fn on_the_way_back_only_the_groups_follow_that_the_other_mirror_has_moved() {
     let sites = Sites::with_orders().await;
     sites.east_takes_over();
     {
@@ -137,17 +146,19 @@ async fn on_the_way_back_groups_follow_unless_the_other_mirror_has_left_them_alo
         west.create(ORDERS);
         west.commit("billing", ORDERS, 0, "");
         west.commit("local", ORDERS, 0, "");
+        west.commit("never-copied", ORDERS, 0, "");
         west.groups_with_members.push("billing".into());
 
         let mut east = sites.east.state();
         east.commit("billing", ORDERS, 2, "");
         east.commit("local", ORDERS, 2, "");
-        east.commit(
-            &format!("{}group:local", own_prefix("west")),
-            ORDERS,
-            0,
-            "\"independent\"",
-        );
+        east.commit("never-copied", ORDERS, 2, "");
+
+        let moved = json!({"moved": {"era": 0, "previous": null, "offset": 0}});
+        for (group, shadow) in [("billing", moved), ("local", json!("independent"))] {
+            let name = format!("{}group:{group}", own_prefix("west"));
+            east.commit(&name, ORDERS, 0, &shadow.to_string());
+        }
     }
 
     let steps = async {
@@ -161,12 +172,9 @@ async fn on_the_way_back_groups_follow_unless_the_other_mirror_has_left_them_alo
     Box::pin(sites.mirror(steps)).await;
 
     let west = sites.west.state();
-    assert_eq!(west.committed("local", ORDERS), Some(0));
-    assert!(
-        last_report(&west)
-            .unwrap()
-            .problems
-            .concat()
-            .contains("group local isn't copied")
-    );
+    let problems = last_report(&west).unwrap().problems.concat();
+    for group in ["local", "never-copied"] {
+        assert_eq!(west.committed(group, ORDERS), Some(0), "{group}");
+        assert!(problems.contains(&format!("group {group} isn't copied")), "{problems}");
+    }
 }

@@ -120,7 +120,7 @@ impl Move<'_> {
 
         match self.author() {
             Author::Mirror => self.follow().await,
-            Author::FormerEra if !self.is_independent_on_source().await? => self.adopt().await,
+            Author::FormerEra if self.is_one_application().await? => self.adopt().await,
             Author::FormerEra | Author::Group => self.leave_alone().await,
         }
     }
@@ -142,20 +142,31 @@ impl Move<'_> {
         authors.max().unwrap_or(Author::Mirror)
     }
 
-    /// Whether the mirror that copied from here has left the group alone. Each cluster has its own application then.
-    async fn is_independent_on_source(&self) -> Result<bool, KafkaError> {
-        let Some(peer) = &self.shared.terms.peer else {
+    /// Whether the groups of this name on both clusters are one application. Only a mirror that has moved the group, in
+    /// either direction, shows that. Without such proof, another application would skip or repeat records.
+    async fn is_one_application(&self) -> Result<bool, KafkaError> {
+        let of_peer = self.shadow_of_peer().await?;
+        let is_moved = |position: &CommittedOffset| matches!(Shadow::parse(position), Some(Shadow::Moved { .. }));
+
+        let mut noted_by_peer = self.wanted.keys().filter_map(|id| of_peer.get(id));
+        if !noted_by_peer.all(is_moved) {
             return Ok(false);
+        }
+
+        let mut in_question = self.wanted.keys().filter(|id| self.author_in(id) == Author::FormerEra);
+        Ok(in_question.any(|id| self.shadow.get(id).is_some_and(is_moved) || of_peer.contains_key(id)))
+    }
+
+    /// The group's shadow of the mirror that copied from here.
+    async fn shadow_of_peer(&self) -> Result<Positions, KafkaError> {
+        let Some(peer) = &self.shared.terms.peer else {
+            return Ok(Positions::new());
         };
 
         let name = shadow::name(peer, self.group);
         let source = &self.shared.clients.source;
         let mut answers = source.positions_of(std::slice::from_ref(&name), false).await;
-
-        let is_moved = |position: &CommittedOffset| matches!(Shadow::parse(position), Some(Shadow::Moved { .. }));
-        let shadows = take(&mut answers, &name)?;
-        let mut relevant = self.wanted.keys().filter_map(|id| shadows.get(id));
-        Ok(!relevant.all(is_moved))
+        take(&mut answers, &name)
     }
 
     async fn follow(&self) -> Result<Outcome, KafkaError> {

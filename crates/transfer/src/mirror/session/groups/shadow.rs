@@ -26,7 +26,7 @@ pub enum Shadow {
 pub enum Author {
     /// Also if there is no offset.
     Mirror,
-    /// The group, while this cluster stood in for the other one. It has probably moved there since.
+    /// The group, perhaps while this cluster stood in for the other one. It may have moved there since.
     FormerEra,
     Group,
 }
