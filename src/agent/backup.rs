@@ -1,6 +1,6 @@
 //! The process in the pods of a `KafkaBackup` or a `KafkaRestore`.
 
-use productionkafka_runtime::shutdown::Shutdown;
+use productionkafka_runtime::shutdown;
 use productionkafka_runtime::telemetry::{self, LogFormat, print_error};
 use productionkafka_transfer::backup::settings::{Settings, Task};
 use productionkafka_transfer::backup::{restore, save};
@@ -45,7 +45,7 @@ pub async fn run(args: Args) -> ExitCode {
 
 async fn work(args: Args) -> Result<(), Box<dyn Error>> {
     telemetry::install(args.log_format, &args.log)?;
-    let shutdown = Shutdown::on_signals()?;
+    let shutdown = shutdown::on_signals()?;
 
     let mut settings = Settings::read(&args.settings)?;
     let pod_ordinal = args.pod.rsplit('-').next().unwrap_or_default().parse()?;
@@ -58,7 +58,7 @@ async fn work(args: Args) -> Result<(), Box<dyn Error>> {
             }
         };
         settings = tokio::select! {
-            () = shutdown.requested() => return Ok(()),
+            () = shutdown.cancelled() => return Ok(()),
             Err(error) = task => return Err(error.into()),
             updated = next_settings(&args.settings, &settings) => updated,
         };

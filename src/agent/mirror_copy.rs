@@ -1,6 +1,6 @@
 //! The process in the pod of a `KafkaMirror`.
 
-use productionkafka_runtime::shutdown::Shutdown;
+use productionkafka_runtime::shutdown;
 use productionkafka_runtime::telemetry::{self, LogFormat, print_error};
 use productionkafka_transfer::mirror::settings::Settings;
 use std::io;
@@ -55,7 +55,7 @@ pub async fn run(args: Args) -> ExitCode {
 
 async fn copy(args: Args) -> Result<(), CopyError> {
     telemetry::install(args.log_format, &args.log)?;
-    let shutdown = Shutdown::on_signals().map_err(CopyError::Signals)?;
+    let shutdown = shutdown::on_signals().map_err(CopyError::Signals)?;
 
     let path = args.settings;
     let text = tokio::fs::read_to_string(&path)

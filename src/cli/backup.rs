@@ -10,7 +10,7 @@ use productionkafka_api::{ObjectStorage, Pattern, PatternType};
 use productionkafka_kafka_client::TopicPartition;
 use productionkafka_kafka_client::records::Record;
 use productionkafka_transfer::backup::bucket::Bucket;
-use productionkafka_transfer::backup::plan::{Plan, last_moment};
+use productionkafka_transfer::backup::plan::{Plan, Query, last_moment};
 use productionkafka_transfer::backup::read_ahead::{self, Chunk};
 use productionkafka_transfer::backup::segment::{Segment, pieces};
 use productionkafka_transfer::backup::{BackupError, Credentials};
@@ -27,7 +27,7 @@ const MAX_CONCURRENT_READS: usize = 6;
 #[derive(Debug, clap::Args)]
 #[command(
     after_help = "Keys come from the variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, AZURE_STORAGE_ACCOUNT_KEY, \
-                  or GOOGLE_APPLICATION_CREDENTIALS."
+                  or GOOGLE_APPLICATION_CREDENTIALS.\n\nExit codes: 0 success; 1 an error."
 )]
 pub struct Args {
     #[command(subcommand)]
@@ -40,7 +40,7 @@ enum Command {
     List(BucketArgs),
     /// Read every checkpoint and every record. Exits with 1 if an object is missing or damaged.
     Verify(BucketArgs),
-    /// Print the records that a restore of a topic would write, one line of JSON each. Exits with 1 if it has
+    /// Print the committed records that are saved of a topic, one line of JSON each. Exits with 1 if it has
     /// skipped a missing or damaged object.
     Dump {
         #[command(flatten)]
@@ -295,16 +295,18 @@ pub(crate) async fn dump(
     until: Option<Timestamp>,
     to: &mut impl Write,
 ) -> Result<(), BackupError> {
-    let plan = Plan::new(
-        bucket,
-        &[Pattern {
-            name,
-            pattern_type: PatternType::Literal,
-        }],
+    let topic = Pattern {
+        name,
+        pattern_type: PatternType::Literal,
+    };
+    // Only committed records are saved. A restore leaves out those after its cut, to keep several topics consistent.
+    let query = Query {
+        topics: &[topic],
         until,
-        None,
-    )
-    .await?;
+        ends_at_checkpoint: Some(false),
+        ..Query::default()
+    };
+    let plan = Plan::of(bucket, &query).await?;
 
     let warn = |text: &String| eprint!("{}", printable(text));
     plan.gaps.iter().chain(&plan.notes).for_each(warn);
@@ -329,7 +331,7 @@ pub(crate) async fn dump(
                         note_lost(&error);
                         continue;
                     }
-                    content => selection.without_later_transactions(&piece, content?)?,
+                    content => content?,
                 };
 
                 let stop = selection.stop(&piece, &content)?;

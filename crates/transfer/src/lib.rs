@@ -5,3 +5,4 @@
 pub mod backup;
 pub mod connect;
 pub mod mirror;
+mod stored;

@@ -3,7 +3,7 @@
 use kube::ResourceExt;
 use productionkafka_api::{ConditionStatus, ConditionType, KafkaMirror, MirrorPhase, MirrorRole, PromotionLoss};
 
-/// Why the cluster of this mirror can't take over now. An earlier release of the operator has no condition for that.
+/// Why the cluster of this mirror can't take over now.
 pub fn obstacle(mirror: &KafkaMirror) -> Option<&str> {
     let Some(status) = mirror.status.as_ref().filter(|status| status.phase.is_some()) else {
         return Some("it has no status yet");
@@ -14,11 +14,11 @@ pub fn obstacle(mirror: &KafkaMirror) -> Option<&str> {
         return Some("it doesn't copy from the source cluster: set spec.role: Standby first");
     }
 
-    // The status of a primary has no such condition either, and it stays for a moment after the role has changed.
+    // The status of a primary has no such condition, and it stays for a moment after the role has changed.
     let mut conditions = status.conditions.iter();
     let ready = conditions.find(|condition| condition.is(ConditionType::SwitchReady));
     let observed = ready.map_or(status.observed_generation, |ready| ready.observed_generation);
-    if observed.is_some() && observed != mirror.metadata.generation {
+    if observed != mirror.metadata.generation {
         return Some("the operator hasn't observed its last change yet");
     }
 
@@ -98,7 +98,10 @@ mod tests {
         };
 
         assert!(may_begin(&with("True", 2)));
-        assert!(may_begin(&json!({"phase": "Mirroring"})), "an earlier release");
+        assert!(
+            may_begin(&json!({"phase": "Promoting", "observedGeneration": 2})),
+            "it continues"
+        );
 
         let of_former_role = json!({"phase": "Promoting", "observedGeneration": 1});
         for status in [

@@ -3,14 +3,16 @@
 
 use crate::cli::backup::{dump, list, verify};
 use crate::cli::flags::OutputFlag;
+use productionkafka_kafka_client::TopicPartition;
 use productionkafka_transfer::backup::Credentials;
 use productionkafka_transfer::backup::bucket::{Bucket, Owner, checkpoint_path};
-use productionkafka_transfer::backup::checkpoint::Checkpoint;
+use productionkafka_transfer::backup::checkpoint::{Checkpoint, PartitionCut, Transactions};
 use productionkafka_transfer::backup::deletion::Deletion;
 use productionkafka_transfer::backup::report::{BackupReport, RestoreReport};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
+use std::collections::BTreeMap;
 
 /// The folder, and the topic and the group with the same records and offset. Version 0.2.0 has written the first.
 const BUCKETS: [(&str, &str, &str); 3] = [
@@ -69,6 +71,40 @@ async fn a_backup_of_each_release_opens_whole() {
         });
         assert_eq!(found.collect::<Vec<_>>(), written_records(), "{folder}");
     }
+}
+
+#[tokio::test]
+async fn a_dump_has_the_transactions_after_the_cut() {
+    const TOPIC: &str = "recorded-orders";
+    let recorded = open("0.6.0");
+    let time = *recorded.checkpoints().await.unwrap().last().unwrap();
+    let mut checkpoint = recorded.checkpoint(time).await.unwrap();
+
+    let nothing = BTreeMap::from([(0, PartitionCut::default()), (1, PartitionCut::default())]);
+    checkpoint.transactions = Some(Transactions::Cut([(TOPIC.to_owned(), nothing)].into()));
+    let partition = checkpoint.partition_mut(&TopicPartition::new(TOPIC, 0)).unwrap();
+    partition.has_transactions = true;
+    let directory = partition.directory(&TopicPartition::new(TOPIC, 0));
+
+    let folder = tempfile::tempdir().unwrap();
+    let storage = serde_json::from_value(json!({"url": folder.path()})).unwrap();
+    let bucket = Bucket::open(&storage, &Credentials::default()).unwrap();
+    bucket
+        .write_checkpoint(&checkpoint_path(time), &checkpoint)
+        .await
+        .unwrap();
+    for entry in recorded.list(&directory).await.unwrap() {
+        let path = format!("{directory}/{}", entry.name);
+        let content = recorded.get(&path).await.unwrap();
+        bucket.put(&path, content.into()).await.unwrap();
+    }
+
+    let mut text = Vec::new();
+    dump(&bucket, TOPIC.into(), None, &mut text).await.unwrap();
+    assert_eq!(
+        String::from_utf8(text).unwrap().lines().count(),
+        written_records().len()
+    );
 }
 
 #[tokio::test]

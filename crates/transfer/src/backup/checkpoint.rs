@@ -99,7 +99,7 @@ pub struct Partition {
     /// Kafka's log had the offsets `start..end`.
     pub start: i64,
     pub end: i64,
-    /// When the round began that read `end`. Version 0.2.0 didn't store it.
+    /// When the round began that read `end`. If that is unknown, `end` counts as current.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub end_read_at: Option<Timestamp>,
     /// The directory has the offsets `first..next`.
@@ -109,6 +109,9 @@ pub struct Partition {
     pub epoch: Option<i32>,
     /// Everything that was written before this time is saved.
     pub complete_until: Option<Timestamp>,
+    /// When the directory last got an object with records.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub saved_at: Option<Timestamp>,
     pub bytes: i64,
     /// Whether a batch of a transaction was saved. Versions before 0.6.0 didn't note that.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -129,6 +132,19 @@ pub struct Partition {
 pub struct Loss {
     pub at: Timestamp,
     pub text: String,
+    /// The id of the deleted topic whose objects are lost.
+    #[serde(rename = "topicId", default, skip_serializing_if = "Option::is_none")]
+    pub topic_id: Option<String>,
+}
+
+impl Loss {
+    pub const fn new(at: Timestamp, text: String) -> Self {
+        Self {
+            at,
+            text,
+            topic_id: None,
+        }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -180,7 +196,7 @@ impl Partition {
             first: self.start,
             next: self.start,
             has_transactions: self.has_transactions,
-            loss: why.map(|text| Loss { at: now, text }),
+            loss: why.map(|text| Loss::new(now, text)),
             ..Self::default()
         };
     }
@@ -199,7 +215,7 @@ impl Partition {
         };
 
         self.replaced = None;
-        replacement.complete_until = self.complete_until;
+        replacement.complete_until = replacement.complete_until.max(self.complete_until);
         replacement.loss = self.loss.take();
         replacement.replaced = Some(Box::new(std::mem::take(self)));
         *self = *replacement;

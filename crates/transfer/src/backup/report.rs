@@ -2,6 +2,7 @@
 //! the last record.
 
 use super::checkpoint::Loss;
+use crate::stored;
 use jiff::{SignedDuration, Timestamp};
 use productionkafka_api::{RestorePhase, RestoredTopic, SavedTopic};
 use serde::{Deserialize, Serialize};
@@ -36,6 +37,7 @@ pub struct BackupReport {
     pub bytes: Option<i64>,
     pub topics: Vec<SavedTopic>,
     /// Lost checkpoints and objects of deleted topics. The list is kept here, because the bucket could lose it, too.
+    #[serde(deserialize_with = "stored::backup::bucket_losses")]
     pub bucket_losses: Vec<Loss>,
     /// The most recent losses, the newest first.
     pub losses: Vec<Loss>,
@@ -51,8 +53,8 @@ pub struct RestoreReport {
     /// It is stored before the first record is written.
     pub begun: Option<Begun>,
     pub pin: Option<Pin>,
-    /// The ids of the saved topics that may have records of this restore, and aren't finished. `None` for a restore
-    /// that version 0.2.0 has begun, which began all of them.
+    /// The ids of the saved topics that may have records of this restore, and aren't finished. `None` until the restore
+    /// has begun.
     pub started: Option<BTreeSet<String>>,
     /// The ids of the saved topics that are completely restored. The restore never changes them again.
     pub finished: BTreeSet<String>,
@@ -77,7 +79,7 @@ pub struct RestoreReport {
 
 impl RestoreReport {
     pub fn has_started(&self, topic_id: &str) -> bool {
-        self.begun.is_some() && self.started.as_ref().is_none_or(|started| started.contains(topic_id))
+        self.started.as_ref().is_some_and(|started| started.contains(topic_id))
     }
 }
 

@@ -89,7 +89,7 @@ impl Divergence {
 
 fn not_compared(id: &TopicPartition, why: &str) -> Problem {
     let text = format!("{id} isn't compared with the source cluster yet: {why}");
-    Problem::new(Severity::Transient, &id.topic, text)
+    Problem::of_partition(Severity::Transient, id, text)
 }
 
 /// Why a scan hasn't ended, if it hasn't.

@@ -21,15 +21,12 @@ mod saved_settings;
 mod scan;
 mod session;
 pub mod settings;
-mod task;
 #[cfg(test)]
 mod tests;
-pub mod topic_config;
+pub(crate) mod tombstones;
+mod topic_config;
 mod work;
 
 pub use report::report_topic::{ReportError, create as create_report_topic};
 pub use run::{RunError, run};
 pub use session::name_to_check;
-
-// A public path of version 0.3.0.
-pub use productionkafka_kafka_client::topics::topic_descriptions::describe_topics;

@@ -4,7 +4,6 @@ use super::clients::Clients;
 use super::report::Report;
 use super::report::problems::{Problem, Severity, no_answer};
 use super::settings::{PREFIX, own_name};
-use super::task::Task;
 use jiff::Timestamp;
 use productionkafka_api::Pattern;
 use productionkafka_kafka_client::KafkaError;
@@ -13,6 +12,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
+use tokio_util::task::AbortOnDropHandle;
 
 /// Time between two observations: of a peer's report, and of a cluster in which each one searches for it.
 const INTERVAL_WITH_PEER: Duration = Duration::from_secs(1);
@@ -53,7 +53,7 @@ pub struct Mirrors {
 /// Observes until it is dropped.
 pub struct PeerWatch {
     pub last: watch::Receiver<Option<Observation>>,
-    _task: Task<()>,
+    _task: AbortOnDropHandle<()>,
 }
 
 struct Observer {
@@ -77,14 +77,17 @@ impl PeerWatch {
             changed_at: Instant::now(),
         };
 
-        let task = Task::spawn(async move {
+        let task = tokio::spawn(async move {
             loop {
                 sender.send_replace(Some(observer.observe_source_cluster().await));
                 sleep(observer.interval()).await;
             }
         });
 
-        Self { last, _task: task }
+        Self {
+            last,
+            _task: AbortOnDropHandle::new(task),
+        }
     }
 }
 
@@ -203,16 +206,15 @@ fn are_same(left: &[Pattern], right: &[Pattern]) -> bool {
     left.iter().all(|pattern| right.contains(pattern)) && right.iter().all(|pattern| left.contains(pattern))
 }
 
-/// The peer of a mirror with these topics: one with the same topics, or else with some of them, or else one whose
-/// report has format 1 and names none.
+/// The peer of a mirror with these topics: one with the same topics, or else with some of them.
 fn choose(reports: impl IntoIterator<Item = Report>, topics: &[Pattern]) -> Option<Report> {
     let overlaps = |pattern: &Pattern| topics.iter().any(|own| own.overlaps(pattern));
 
     reports
         .into_iter()
         .filter(|report| report.topic_prefix.is_none())
-        .filter(|report| report.topics.is_empty() || report.topics.iter().any(overlaps))
-        .min_by_key(|report| (!are_same(&report.topics, topics), report.topics.is_empty()))
+        .filter(|report| report.topics.iter().any(overlaps))
+        .min_by_key(|report| !are_same(&report.topics, topics))
 }
 
 impl Mirrors {
@@ -222,7 +224,7 @@ impl Mirrors {
         let Some(peer) = &self.peer else { return problems };
         let name = &peer.mirror;
 
-        if !peer.topics.is_empty() && !are_same(&peer.topics, topics) {
+        if !are_same(&peer.topics, topics) {
             let names: Vec<&str> = peer.topics.iter().map(|pattern| pattern.name.as_str()).collect();
             let text = format!(
                 "the two mirrors name different topics, so a switch would lose records: KafkaMirror {name} of the \
@@ -278,13 +280,12 @@ mod tests {
         };
         let all = [
             report("other", &["audit"]),
-            report("released", &[]),
             report("some", &["payments"]),
             report("same", &["stock", "pay"]),
         ];
         let topics = prefixes(&["pay", "stock"]);
 
-        for (count, name, is_blocked) in [(2, "released", false), (3, "some", true), (4, "same", false)] {
+        for (count, name, is_blocked) in [(2, "some", true), (3, "same", false)] {
             let mirrors = Mirrors {
                 peer: choose(all[..count].to_vec(), &topics),
                 ..Mirrors::default()
@@ -293,5 +294,8 @@ mod tests {
             assert_eq!(mirrors.problems(&topics).iter().any(Problem::blocks_switch), is_blocked);
         }
         assert_eq!(choose(all[..1].to_vec(), &topics), None);
+
+        let of_format_1 = Report::parse(br#"{"mirror": "east"}"#);
+        assert!(choose(of_format_1, &topics).is_some(), "its role must count");
     }
 }

@@ -103,7 +103,7 @@ pub fn unreadable(id: &TopicPartition, group: &str, place: &str) -> Problem {
         "{id} isn't copied: its offset in group {group} {place} isn't a position that this version can read; upgrade \
          the operator, or delete the topic here to copy it again"
     );
-    Problem::new(Severity::Missing, &id.topic, text)
+    Problem::of_partition(Severity::Missing, id, text)
 }
 
 /// The error for a committed offset whose note isn't what the mirror stores there. `what` says which, and what to do.

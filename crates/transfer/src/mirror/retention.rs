@@ -52,9 +52,15 @@ pub fn kept_values(
         policy = present;
     }
 
-    let of_deletion = DELETION_LIMITS.into_iter().filter(|_| policy.applies_retention());
-    let of_compaction = COMPACTION_LIMITS.into_iter().filter(|_| policy.compacts());
-    for name in of_deletion.chain(of_compaction) {
+    let mut limits_in_force = Vec::new();
+    if policy.applies_retention() {
+        limits_in_force.extend(DELETION_LIMITS);
+    }
+    if policy.compacts() {
+        limits_in_force.extend(COMPACTION_LIMITS);
+    }
+
+    for name in limits_in_force {
         if let (Some(wanted), Some(current)) = (source.get(name), unlifted(name))
             && limit(wanted) < limit(current)
             && !is_asked_for(name)

@@ -16,12 +16,12 @@ use jiff::{SignedDuration, Timestamp};
 use productionkafka_api::{MirrorPhase, MirrorRole, PromotionEffect};
 use productionkafka_kafka_client::KafkaError;
 use productionkafka_kafka_client::client::bootstrap::ConnectionError;
-use productionkafka_runtime::shutdown::Shutdown;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 use thiserror::Error;
 use tokio::time::{Instant, sleep};
+use tokio_util::sync::CancellationToken;
 
 /// Time between two decisions.
 const DECISION_INTERVAL: Duration = Duration::from_millis(250);
@@ -42,9 +42,9 @@ pub enum RunError {
 
 /// Runs until a shutdown is requested, or another pod replaces this one. `tls` and `source` are folders with the
 /// credentials for the two clusters.
-pub async fn run(settings: Settings, tls: &Path, source: &Path, shutdown: &Shutdown) -> Result<(), RunError> {
+pub async fn run(settings: Settings, tls: &Path, source: &Path, shutdown: &CancellationToken) -> Result<(), RunError> {
     let clients = Clients::new(settings, tls, source).await?;
-    run_until(clients, shutdown.requested()).await
+    run_until(clients, shutdown.cancelled()).await
 }
 
 pub(super) async fn run_until(clients: Clients, stop: impl Future<Output = ()>) -> Result<(), RunError> {
@@ -506,11 +506,11 @@ impl Mirror {
         };
 
         let is_blocked = notice == Notice::Draining || (notice == Notice::SourceGone && is_wrong_source);
+        report.awaits_write_block =
+            notice == Notice::Draining && drain == Some(Drain::RejectsWrites) && report.blocks_switch.is_none();
         report.next = match &report.blocks_switch {
             Some(problem) if is_blocked => format!("fix: {problem}"),
-            _ if notice == Notice::Draining && drain == Some(Drain::RejectsWrites) => {
-                super::report::AWAITS_WRITE_BLOCK.to_owned()
-            }
+            _ if report.awaits_write_block => notices::AWAITS_WRITE_BLOCK.to_owned(),
             _ => next.to_owned(),
         };
     }

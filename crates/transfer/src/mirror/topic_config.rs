@@ -6,12 +6,9 @@
 use productionkafka_kafka_client::ConfigOp;
 use productionkafka_kafka_client::topics::topic_config::{
     CLEANUP_POLICY, CleanupPolicy, ESSENTIAL, MAX_MESSAGE_BYTES, RETENTION_BYTES, RETENTION_MS, SEGMENT_BYTES,
-    TIMESTAMP_TYPE, TopicConfig, belongs_to_cluster,
+    TIMESTAMP_TYPE, TopicConfig, belongs_to_cluster, change,
 };
 use std::collections::{BTreeMap, BTreeSet};
-
-// Public paths of version 0.3.0.
-pub use productionkafka_kafka_client::topics::topic_config::{TopicConfig as Config, change, offloads, tiering};
 
 const RETENTION: [&str; 2] = [RETENTION_MS, RETENTION_BYTES];
 const TIMESTAMP_LIMITS: [&str; 2] = ["message.timestamp.before.max.ms", "message.timestamp.after.max.ms"];
@@ -104,42 +101,46 @@ fn overridden_values(source: &TopicConfig, lifts: &BTreeSet<Lift>, largest: usiz
 /// What has to change in the copy. `largest`: the largest batch that the mirror copies, in bytes.
 pub fn plan(source: &TopicConfig, target: &TopicConfig, lifts: &BTreeSet<Lift>, largest: usize) -> Plan {
     let overrides = overridden_values(source, lifts, largest);
+    let is_essential = |name: &str| ESSENTIAL.contains(&name) || overrides.contains_key(name);
+
     let own = source.own_names().chain(target.own_names());
-    let names: BTreeSet<&str> = own.chain(ESSENTIAL).chain(overrides.keys().copied()).collect();
+    let mut compared: BTreeSet<&str> = own.chain(ESSENTIAL).chain(overrides.keys().copied()).collect();
+    compared.retain(|name| !belongs_to_cluster(name));
 
     let mut plan = Plan::default();
-    for name in names {
-        if belongs_to_cluster(name) {
-            continue;
-        }
-
-        let original = source.get(name);
-        let Some(current) = target.get(name) else {
-            if original.is_some() {
+    for name in compared {
+        let on_source = source.get(name);
+        let Some(here) = target.get(name) else {
+            if on_source.is_some() {
                 plan.unknown.push(name.to_owned());
             }
             continue;
         };
 
-        let wanted = overrides.get(name).map(String::as_str).or(original);
-        if wanted != original {
-            plan.originals.insert(name.to_owned(), original.map(str::to_owned));
+        let wanted = overrides.get(name).map(String::as_str).or(on_source);
+        if wanted != on_source {
+            plan.originals.insert(name.to_owned(), on_source.map(str::to_owned));
         }
 
-        // A setting that the source doesn't have stays as it is, except for the limits that `Lift::Times` sets.
-        let is_managed = wanted.is_some() || TIMESTAMP_LIMITS.contains(&name);
-        if !is_managed || wanted == Some(current) {
-            continue;
-        }
-
-        let op = change(name.to_owned(), wanted.map(str::to_owned));
-        if ESSENTIAL.contains(&name) || overrides.contains_key(name) {
-            plan.essential.push(op);
-        } else {
-            plan.other.push(op);
+        if needs_change(name, here, wanted) {
+            let changes = if is_essential(name) {
+                &mut plan.essential
+            } else {
+                &mut plan.other
+            };
+            changes.push(change(name.to_owned(), wanted.map(str::to_owned)));
         }
     }
     plan
+}
+
+/// `wanted` is `None` if the source's version of Kafka has no such setting.
+fn needs_change(name: &str, here: &str, wanted: Option<&str>) -> bool {
+    match wanted {
+        Some(wanted) => wanted != here,
+        // The value stays then, unless the mirror may have set it to lift a limit.
+        None => TIMESTAMP_LIMITS.contains(&name),
+    }
 }
 
 /// The name of the setting that is changed, and its new value.
@@ -184,6 +185,7 @@ pub fn keeps_less(target: &TopicConfig, ops: &[ConfigOp]) -> bool {
 #[cfg(test)]
 pub(super) mod tests {
     use super::*;
+    use productionkafka_kafka_client::topics::topic_config::tiering;
     use productionkafka_kafka_client::{ConfigEntry, ConfigSource};
 
     /// Settings as `name=value`. A `!` before one says that the topic has it itself.

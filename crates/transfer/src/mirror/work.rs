@@ -4,13 +4,13 @@ use super::clients::Clients;
 use super::divergence::Divergence;
 use super::report::problems::Problem;
 use super::session::{Session, Summary};
-use super::task::Task;
 use super::{overrides, position};
 use productionkafka_kafka_client::KafkaError;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
+use tokio_util::task::AbortOnDropHandle;
 
 /// Time between two rounds while nothing is copied.
 const ROUND_INTERVAL: Duration = Duration::from_secs(3);
@@ -35,7 +35,7 @@ pub enum Reason {
 pub struct Idle {
     pub reason: Reason,
     summary: watch::Receiver<Summary>,
-    _task: Task<()>,
+    _task: AbortOnDropHandle<()>,
 }
 
 impl Work {
@@ -67,7 +67,7 @@ impl Idle {
             divergence: Divergence::default(),
         };
 
-        let task = Task::spawn(async move {
+        let task = tokio::spawn(async move {
             loop {
                 sender.send_replace(rounds.run_round().await);
                 sleep(ROUND_INTERVAL).await;
@@ -77,7 +77,7 @@ impl Idle {
         Self {
             reason,
             summary,
-            _task: task,
+            _task: AbortOnDropHandle::new(task),
         }
     }
 }

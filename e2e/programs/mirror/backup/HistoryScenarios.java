@@ -30,6 +30,7 @@ import org.apache.kafka.common.quota.ClientQuotaEntity;
 public final class HistoryScenarios {
     public static final List<Scenario> ALL = List.of(
             shared("backup: a compacted topic is restored at about its size", HistoryScenarios::compacted),
+            shared("backup: a key that was deleted during a long outage stays deleted", HistoryScenarios::tombstone),
             shared("backup: records that Kafka Streams has purged are no loss", HistoryScenarios::purged),
             shared("backup: a copy of the cluster doesn't continue the original's backup", HistoryScenarios::copy),
             shared("backup: what the bucket loses is reported", HistoryScenarios::lostObjects),
@@ -70,6 +71,21 @@ public final class HistoryScenarios {
         Wait.until("the value has left the bucket", () -> expect(!hasErasedValue(bucket, topic), "it hasn't"));
         backup.awaitSaved().kill();
         bucket.command("verify");
+    }
+
+    private static void tombstone(Scene scene) throws Exception {
+        Bucket bucket = Bucket.s3(scene);
+        String topic = scene.compactedTopic("table");
+        BackupPods backup = saved(scene, bucket);
+        backup.kill();
+
+        scene.east.records.eraseFirstKey(topic);
+        backup.start().awaitSaved().kill();
+        bucket.command("verify");
+
+        restore(scene, bucket).start().awaitRestored();
+        expect(!scene.west.records.hasKey(topic, Records.FIRST_KEY), "the deleted key is back");
+        expect(scene.west.records.hasKey(topic, Records.SECOND_KEY), "the other key is missing");
     }
 
     private static boolean hasErasedValue(Bucket bucket, String topic) throws Exception {

@@ -23,6 +23,9 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /** Writes and reads the records of a cluster with Kafka's own clients. */
 public final class Records {
+    public static final String FIRST_KEY = "first";
+    public static final String SECOND_KEY = "second";
+
     private static final AtomicLong NEXT = new AtomicLong();
     private final Cluster cluster;
 
@@ -82,6 +85,25 @@ public final class Records {
                 answer.get();
             }
         }
+    }
+
+    /** Writes to partition 0. Without a value, the record is a tombstone. */
+    public void writeKey(String topic, String key, String value) throws Exception {
+        write(1, index -> new ProducerRecord<>(topic, 0, bytes(key), value == null ? null : bytes(value)));
+    }
+
+    /** Deletes the first key of {@link Scene#compactedTopic}, and waits until its tombstone is gone, too. */
+    public void eraseFirstKey(String topic) throws Exception {
+        writeKey(topic, FIRST_KEY, null);
+        Wait.until("Kafka has removed the tombstone", () -> {
+            write(topic, 1);
+            Wait.expect(!hasKey(topic, FIRST_KEY), "not yet");
+        });
+    }
+
+    /** Whether partition 0 has a value or a tombstone with this key. */
+    public boolean hasKey(String topic, String key) throws Exception {
+        return read(topic).stream().anyMatch(row -> key.equals(row.content().key()));
     }
 
     /** The committed records of partition 0. */

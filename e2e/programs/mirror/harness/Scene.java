@@ -50,6 +50,20 @@ public final class Scene {
         return topic;
     }
 
+    /** Creates a topic on east with two keys. Kafka compacts it within seconds, and keeps no tombstone for long. */
+    public String compactedTopic(String end) throws Exception {
+        String topic = east.topics.create(
+                name(end),
+                1,
+                "cleanup.policy=compact",
+                "delete.retention.ms=1000",
+                "segment.ms=100",
+                "min.cleanable.dirty.ratio=0.01");
+        east.records.writeKey(topic, Records.FIRST_KEY, "value");
+        east.records.writeKey(topic, Records.SECOND_KEY, "value");
+        return topic;
+    }
+
     /** Starts a cluster for this scenario alone. */
     public Cluster cluster(String end, Release release, int size, Map<String, String> settings) throws Exception {
         Cluster cluster = new Cluster(world, name(end), release, size, settings).launch();

@@ -17,6 +17,7 @@ public final class MirrorMakerScenarios {
             alone("MirrorMaker: a planned switch and the failback", MirrorMakerScenarios::switchOver),
             alone("MirrorMaker: a failover while the workers are down", MirrorMakerScenarios::failOver),
             alone("MirrorMaker: the engine changes in both directions under load", MirrorMakerScenarios::engines),
+            alone("MirrorMaker: an unreadable record among its offsets is reported", MirrorMakerScenarios::unreadable),
             alone("MirrorMaker: expired records, other writers and recreated topics", MirrorMakerScenarios::losses));
 
     private MirrorMakerScenarios() {}
@@ -96,6 +97,21 @@ public final class MirrorMakerScenarios {
         }
         stop.run();
         mirror.copies.awaitExact(topic);
+    }
+
+    private static void unreadable(Scene scene) throws Exception {
+        String topic = scene.topic("orders", 10);
+        Mirror mirror = Mirror.of(scene).withMirrorMaker().start();
+        mirror.copies.awaitExact(topic);
+        mirror.status.awaitGreen();
+
+        // Connect itself keeps the offsets of other connectors, whatever they look like.
+        String offsets = Workers.prefix(mirror.name) + "offset";
+        scene.west.records.writeKey(offsets, "[\"other\",{\"file\":\"a\"}]", "{\"position\":1}");
+        mirror.status.awaitLoss(offsets, "isn't an offset of MirrorMaker");
+
+        scene.east.records.write(topic, 10);
+        mirror.copies.awaitEqual(topic);
     }
 
     private static void losses(Scene scene) throws Exception {

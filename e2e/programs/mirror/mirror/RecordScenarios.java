@@ -36,6 +36,7 @@ public final class RecordScenarios {
             shared(
                     "records: a frozen process that was replaced copies nothing twice, and ends",
                     RecordScenarios::frozenProcess),
+            shared("records: a tombstone that has expired during an outage is a loss", RecordScenarios::tombstone),
             shared("records: new topics and new partitions are copied", RecordScenarios::growth),
             shared(
                     "records: startAt Newest leaves out old records, but not those of later topics",
@@ -43,6 +44,16 @@ public final class RecordScenarios {
             shared("records: topicPrefix names the copies, and groups follow into them", RecordScenarios::topicPrefix));
 
     private RecordScenarios() {}
+
+    private static void tombstone(Scene scene) throws Exception {
+        String topic = scene.compactedTopic("table");
+        Mirror mirror = Mirror.of(scene).start();
+        mirror.status.awaitGreen();
+        mirror.stop();
+
+        scene.east.records.eraseFirstKey(topic);
+        mirror.start().status.awaitLoss(topic, "delete.retention.ms");
+    }
 
     private static void overlappingAborts(Scene scene) throws Exception {
         String topic = scene.topic("orders", 5);

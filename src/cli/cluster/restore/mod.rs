@@ -15,8 +15,8 @@ use kube::api::{DeleteParams, ListParams, Patch, PostParams};
 use kube::{Api, Client, ResourceExt as _};
 use productionkafka_api::conditions::is_true;
 use productionkafka_api::{
-    ConditionType, KafkaBackup, KafkaRestore, KafkaRestoreSpec, KafkaRestoreStatus, Pattern, PatternType, RestorePhase,
-    SavedTopic, TopicWildcard,
+    ConditionType, KafkaBackup, KafkaRestore, KafkaRestoreSpec, KafkaRestoreStatus, ObjectStorage, Pattern,
+    PatternType, RestorePhase, SavedTopic, TopicWildcard,
 };
 use serde_json::json;
 use std::io::{self, IsTerminal as _};
@@ -160,7 +160,11 @@ fn dry_run_spec(args: &Args, cluster: String, backup: &KafkaBackup) -> KafkaRest
     };
     KafkaRestoreSpec {
         cluster,
-        storage: backup.spec.storage.clone(),
+        // A restore writes no objects, so its CRD rejects the key that encrypts them.
+        storage: ObjectStorage {
+            kms_key_id: None,
+            ..backup.spec.storage.clone()
+        },
         topics: args.topic.iter().map(|name| pattern(name)).collect(),
         exclude_topics: wildcards(&args.exclude),
         groups: vec![pattern("*")],

@@ -73,10 +73,8 @@ fn is_prepared(status: &KafkaMirrorStatus) -> bool {
         .conditions
         .iter()
         .any(|condition| condition.is(ConditionType::Complete) && condition.status != ConditionStatus::Unknown);
-    let is_waiting =
-        status.next_action.as_deref() == Some(productionkafka_transfer::mirror::report::AWAITS_WRITE_BLOCK);
 
-    status.phase == Some(MirrorPhase::Promoting) && is_waiting && has_checked
+    status.phase == Some(MirrorPhase::Promoting) && status.awaits_write_block && has_checked
 }
 
 async fn wait_for_mirror(

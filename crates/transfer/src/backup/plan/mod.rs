@@ -7,7 +7,7 @@
 //!
 //! Transactions are the exception. They end at the cut of a checkpoint, because only there all of them are whole.
 //!
-//! `Timeline` and `Planner` decide without a clock or I/O. [`Plan::new`] reads the checkpoints that they need.
+//! `Timeline` and `Planner` decide without a clock or I/O. [`Plan::of`] reads the checkpoints that they need.
 
 mod planner;
 mod restore_plan;
@@ -44,22 +44,6 @@ pub struct Query<'a> {
 }
 
 impl Plan {
-    /// Checkpoints after `last` are ignored, so that planning again gives the same result.
-    pub async fn new(
-        bucket: &Bucket,
-        topics: &[Pattern],
-        until: Option<Timestamp>,
-        last: Option<Timestamp>,
-    ) -> Result<Self, BackupError> {
-        let query = Query {
-            topics,
-            until,
-            last_checkpoint: last,
-            ..Query::default()
-        };
-        Self::of(bucket, &query).await
-    }
-
     pub async fn of(bucket: &Bucket, query: &Query<'_>) -> Result<Self, BackupError> {
         // This rejects a format that this version doesn't know.
         bucket.owner_if_intact().await?;

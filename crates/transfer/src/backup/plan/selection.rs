@@ -81,7 +81,11 @@ impl Selection {
     }
 
     /// The content of a piece without the transactions that are left out.
-    pub fn without_later_transactions(&self, piece: &Piece, content: Content) -> Result<Content, BackupError> {
+    pub(in crate::backup) fn without_later_transactions(
+        &self,
+        piece: &Piece,
+        content: Content,
+    ) -> Result<Content, BackupError> {
         let Some(cut) = self.cut_within(piece) else {
             return Ok(content);
         };

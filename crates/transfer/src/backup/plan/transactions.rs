@@ -65,10 +65,10 @@ impl CutSearch {
             );
             let saved = checkpoint.partition(id).zip(checkpoint.cut(id));
 
-            match saved.filter(|_| is_same_topic) {
-                Some((partition, cut)) => end_at_cut(selection, id, partition, cut),
+            match saved {
+                Some((partition, cut)) if is_same_topic => end_at_cut(selection, id, partition, cut),
                 // The partition is younger than the cut, and so are its transactions.
-                None => selection.cut = selection.has_transactions.then(PartitionCut::default),
+                _ => selection.cut = selection.has_transactions.then(PartitionCut::default),
             }
         }
 

@@ -18,7 +18,7 @@ use futures::{StreamExt, stream};
 use productionkafka_api::{RestorePhase, RestoredTopic};
 use productionkafka_kafka_client::{KafkaClient, Producer, TopicPartition};
 use std::cell::{Cell, RefCell};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::sleep;
 
@@ -193,7 +193,6 @@ impl Attempt<'_> {
         let before = report.clone();
 
         if report.begun.is_none() && !topics.is_empty() {
-            report.started = Some(BTreeSet::new());
             report.begun = Some(Begun {
                 last_checkpoint: self.plan.last_checkpoint,
                 producer_id: producer.id,
@@ -202,9 +201,7 @@ impl Attempt<'_> {
         }
 
         for (name, saved) in topics {
-            if let Some(started) = &mut report.started {
-                started.insert(saved.id.clone());
-            }
+            report.started.get_or_insert_default().insert(saved.id.clone());
             if let Preparation::AcceptAll(originals) = self.preparation(name) {
                 report.lifted.insert(self.request.target(name), originals);
             }
@@ -252,13 +249,13 @@ impl Attempt<'_> {
         // The closure ends the borrow before a lane waits, and another one needs the queue.
         let next_partition = || queue.borrow_mut().next();
         let lanes = self.clients.lanes.iter().map(async |client| {
-            let mut last_topic = None;
+            let mut topic_cache = None;
             while let Some((id, selection)) = next_partition() {
                 let writer = self.partition_writer(client, producer, id, selection);
-                let listed = self.preview.borrow_mut().pieces.remove(id);
+                let known_pieces = self.preview.borrow_mut().pieces.remove(id);
                 let source_offsets = groups::source_offsets(self.plan, id);
 
-                match writer.write(listed, source_offsets, &mut last_topic).await {
+                match writer.write(known_pieces, source_offsets, &mut topic_cache).await {
                     Ok(written) => {
                         let complete = self.add_partition(&mut progress.borrow_mut(), id, &written);
                         if let Some(topic) = complete {

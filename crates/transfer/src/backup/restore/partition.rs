@@ -37,7 +37,7 @@ pub struct Writer<'a> {
     pub restored: &'a Cell<i64>,
 }
 
-/// The topic that a lane has written last. The metadata of a topic grows with its partitions, so it isn't requested
+/// What a lane caches of the topic that it has written last. The metadata of a topic grows with its partitions, so it isn't requested
 /// again for each of them.
 pub struct TargetTopic {
     metadata: ClusterMetadata,
@@ -64,30 +64,21 @@ pub struct Written {
 }
 
 impl Writer<'_> {
-    /// `listed`: all objects of the partition, if they are known already.
+    /// Writes the partition's missing records, and tries again after errors of Kafka.
+    ///
+    /// `known_pieces`: all its objects, if the preview has listed them. `source_offsets`: the committed offsets to translate.
     pub async fn write(
         &self,
-        listed: Option<Vec<Piece>>,
+        known_pieces: Option<Vec<Piece>>,
         source_offsets: BTreeSet<i64>,
-        last_topic: &mut Option<TargetTopic>,
+        topic_cache: &mut Option<TargetTopic>,
     ) -> Result<Written, BackupError> {
-        // An object that was deleted since the listing would count as lost, although another one may have its records.
-        let listed = listed.filter(|_| !self.accepts_loss);
-        let Coverage { pieces, mut missing } = match listed {
-            Some(pieces) => Coverage {
-                pieces,
-                missing: Vec::new(),
-            },
-            None => self.selection.coverage(self.bucket).await?,
-        };
-        if !self.accepts_loss && !missing.is_empty() {
-            return Err(missing.swap_remove(0));
-        }
+        let Coverage { pieces, mut missing } = self.coverage(known_pieces).await?;
 
         let mut retry_intervals = RETRY_INTERVALS_MS.into_iter();
         loop {
             let mut translation = Translation::new(source_offsets.clone());
-            let error = match self.try_write(&pieces, &mut translation, last_topic).await {
+            let error = match self.try_write(&pieces, &mut translation, topic_cache).await {
                 Ok(damaged) => {
                     missing.extend(damaged);
                     return Ok(Written {
@@ -100,7 +91,7 @@ impl Writer<'_> {
             };
 
             // The leader may have changed.
-            *last_topic = None;
+            *topic_cache = None;
             match retry_intervals.next() {
                 Some(wait) if is_retriable(&error) => tokio::time::sleep(Duration::from_millis(wait)).await,
                 _ => return Err(error),
@@ -111,19 +102,36 @@ impl Writer<'_> {
         }
     }
 
+    /// The partition's objects. Fails if one is missing, unless the restore accepts that.
+    async fn coverage(&self, known_pieces: Option<Vec<Piece>>) -> Result<Coverage, BackupError> {
+        // An object that was deleted since the preview would count as lost, although another one may have its records.
+        if self.accepts_loss {
+            return self.selection.coverage(self.bucket).await;
+        }
+
+        let pieces = match known_pieces {
+            Some(pieces) => pieces,
+            None => self.selection.pieces(self.bucket).await?,
+        };
+        Ok(Coverage {
+            pieces,
+            missing: Vec::new(),
+        })
+    }
+
     /// Returns the objects that were skipped.
     async fn try_write(
         &self,
         pieces: &[Piece],
         translation: &mut Translation,
-        last_topic: &mut Option<TargetTopic>,
+        topic_cache: &mut Option<TargetTopic>,
     ) -> Result<Vec<BackupError>, BackupError> {
         let mut lost = Vec::new();
         if pieces.is_empty() {
             return Ok(lost);
         }
 
-        let mut target = self.describe_target(last_topic).await?;
+        let mut target = self.describe_target(topic_cache).await?;
         let mut rest = pieces;
         'windows: loop {
             // Only reading an object shows whether an earlier attempt has skipped it.
@@ -187,14 +195,14 @@ impl Writer<'_> {
 
     async fn describe_target<'t>(
         &'t self,
-        last_topic: &'t mut Option<TargetTopic>,
+        topic_cache: &'t mut Option<TargetTopic>,
     ) -> Result<TargetLog<'t>, KafkaError> {
         let id = &self.target;
-        let topic = match last_topic.take() {
+        let topic = match topic_cache.take() {
             Some(topic) if topic.metadata.topics.contains_key(&id.topic) => topic,
             _ => self.describe_topic().await?,
         };
-        let TargetTopic { metadata, sizes } = last_topic.insert(topic);
+        let TargetTopic { metadata, sizes } = topic_cache.insert(topic);
 
         let Some(log) = metadata.log(id) else {
             return Err(KafkaError::missing("Metadata", &format!("a leader of {id}")));

@@ -11,6 +11,7 @@ use crate::backup::plan::{Plan, Query};
 use crate::backup::report::{Pin, RestoreReport, listed};
 use crate::backup::settings::{Request, Settings};
 use crate::backup::store::Credentials;
+use crate::stored;
 use jiff::Timestamp;
 use productionkafka_api::RestorePhase;
 use serde_json::json;
@@ -84,6 +85,13 @@ impl Restore<'_> {
         let storage = &self.settings.storage;
         let bucket = &Bucket::open(storage, &Credentials::read(storage, secret)?)?;
         let plan = &self.plan_with_pinned_checkpoints(bucket).await?;
+
+        let topic_ids = plan
+            .topics
+            .values()
+            .map(|topic| &topic.id)
+            .chain(plan.excluded.values());
+        stored::restore::list_started_topics(&mut self.report.borrow_mut(), topic_ids);
 
         let report = self.report.borrow().clone();
         let previewer = Previewer {

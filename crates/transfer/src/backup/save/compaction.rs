@@ -1,8 +1,10 @@
 //! Copies compacted partitions again from time to time. A directory keeps every value that it was ever given, so
 //! without that a restore would write the whole history, and an erased value would stay in the bucket for ever.
+//! A copy that may have missed a tombstone is replaced, too, because a restore would bring the deleted key back.
 
 use crate::backup::checkpoint::{Checkpoint, Partition, Topic};
 use crate::backup::clients::Clients;
+use crate::mirror::tombstones;
 use jiff::{SignedDuration, Timestamp};
 use productionkafka_kafka_client::topics::topic_config::CleanupPolicy;
 use productionkafka_kafka_client::{ClusterMetadata, TopicPartition};
@@ -27,6 +29,19 @@ fn needs_replacement(partition: &Partition, size: Option<i64>, retention: Signed
     let is_too_large =
         size.is_some_and(|size| partition.bytes > size.saturating_mul(2).saturating_add(MIN_SURPLUS_BYTES));
     is_too_large || age > retention / 2
+}
+
+/// Whether Kafka may have removed tombstones that are meant for the records of this copy, and that it hasn't saved yet.
+pub fn is_late_for_tombstones(copy: &Partition, tombstone_retention: SignedDuration, now: Timestamp) -> bool {
+    let begun = Timestamp::from_millisecond(copy.generation).unwrap_or_default();
+    if let Some(complete_until) = copy.complete_until {
+        return now.duration_since(complete_until.max(begun)) > tombstone_retention;
+    }
+
+    // A new copy of a compacted log always lacks records. Only a long interruption counts here, or a large partition
+    // with a short `delete.retention.ms` would begin again for ever.
+    let limit = tombstone_retention.max(tombstones::DEFAULT_RETENTION);
+    now.duration_since(copy.saved_at.unwrap_or(begun)) > limit
 }
 
 /// Starts a new copy of each compacted partition that needs one. `state` must have the current log offsets.
@@ -90,6 +105,30 @@ async fn log_sizes(clients: &Clients, metadata: &ClusterMetadata) -> BTreeMap<To
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_copy_is_late_for_tombstones_after_an_interruption_but_not_because_it_is_large() {
+        let hour = |number: i64| Timestamp::from_second(number * 3_600).unwrap();
+
+        for (case, begun, complete_until, saved_at, retention, is_late) in [
+            ("a short outage", 0, Some(90), 90, 24, false),
+            ("a long outage", 0, Some(70), 70, 24, true),
+            ("a short retention", 0, Some(98), 98, 1, true),
+            ("it saves, and is far behind", 0, Some(70), 100, 24, true),
+            ("it has just replaced a late copy", 99, Some(70), 100, 24, false),
+            ("a first copy that takes long", 0, None, 98, 1, false),
+            ("a first copy that was interrupted", 0, None, 70, 24, true),
+        ] {
+            let copy = Partition {
+                generation: hour(begun).as_millisecond(),
+                complete_until: complete_until.map(hour),
+                saved_at: Some(hour(saved_at)),
+                ..Partition::default()
+            };
+            let retention = SignedDuration::from_hours(retention);
+            assert_eq!(is_late_for_tombstones(&copy, retention, hour(100)), is_late, "{case}");
+        }
+    }
 
     #[test]
     fn a_copy_is_replaced_if_it_is_twice_as_large_as_the_log_or_half_as_old_as_the_retention() {

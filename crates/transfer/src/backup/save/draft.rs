@@ -6,6 +6,7 @@ use crate::backup::checkpoint::Partition;
 use crate::backup::error::BackupError;
 use crate::backup::segment::{LARGEST_BATCH, Segment};
 use bytes::Bytes;
+use jiff::Timestamp;
 use object_store::PutPayloadMut;
 use productionkafka_kafka_client::records::{CommittedBatches, Unreadable};
 use productionkafka_kafka_client::{FetchedPartition, LogPosition, TopicPartition};
@@ -130,6 +131,7 @@ impl Draft {
         // Advance only after the upload, so that no checkpoint names offsets that the bucket doesn't have.
         partition.next = segment.next;
         partition.epoch = self.next.epoch;
+        partition.saved_at = Some(Timestamp::now());
         partition.bytes += segment.bytes;
         partition.has_transactions |= self.has_transactions;
         Ok(())

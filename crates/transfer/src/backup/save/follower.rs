@@ -9,6 +9,8 @@ use crate::backup::checkpoint::{Checkpoint, Partition};
 use crate::backup::clients::Clients;
 use crate::backup::deletion::Deletion;
 use crate::backup::error::BackupError;
+use crate::backup::segment::LARGEST_BATCH;
+use crate::mirror::tombstones;
 use futures::{StreamExt, stream};
 use jiff::Timestamp;
 use object_store::PutPayload;
@@ -155,6 +157,7 @@ impl Follower {
             {
                 partition.next = saved.next;
                 partition.epoch = saved.epoch;
+                partition.saved_at = saved.saved_at;
                 partition.bytes = saved.bytes;
                 partition.has_transactions |= saved.has_transactions;
             }
@@ -290,6 +293,12 @@ impl Follower {
             return false;
         };
         let before = followed.draft.next();
+
+        // Only a round can tell whether a tombstone may be among the missing records.
+        if tombstones::lacks_records(fetched, before.offset, LARGEST_BATCH) {
+            followed.is_stopped = true;
+            return false;
+        }
 
         let added = followed.draft.add(fetched, || {
             self.files_created += 1;

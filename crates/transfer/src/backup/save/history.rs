@@ -58,7 +58,7 @@ impl FormerTopicChecks {
         self.0.retain(|_, checked| now.duration_since(*checked) < CHECK_CYCLE);
 
         let is_due = |topic: &&FormerTopic| {
-            let is_reported = losses.iter().any(|loss| loss.text.contains(&topic.id));
+            let is_reported = losses.iter().any(|loss| loss.topic_id.as_ref() == Some(&topic.id));
             topic.until >= oldest.time && !self.0.contains_key(&topic.id) && !is_reported
         };
         let Some(topic) = former.iter().find(is_due) else {
@@ -72,6 +72,7 @@ impl FormerTopicChecks {
                     "the deleted topic {} with id {} can't be restored whole: {error}",
                     topic.name, topic.id
                 ),
+                topic_id: Some(topic.id.clone()),
             }),
             checked => checked?,
         }

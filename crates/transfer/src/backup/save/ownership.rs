@@ -77,7 +77,7 @@ fn path(time: Timestamp) -> String {
     format!("{DIRECTORY}/{}.json", time_name(time))
 }
 
-/// `None` for an unused URL, and for one that only version 0.2.0 has written to.
+/// `None` if no writer is registered at the URL.
 async fn last_writer(bucket: &Bucket) -> Result<Option<(Timestamp, Writer)>, BackupError> {
     let entries = bucket.list(DIRECTORY).await?;
     let mut names = entries

@@ -1,19 +1,21 @@
 //! Fetches the new records of partitions, and writes them as segments. Nothing is decompressed.
 
+use super::compaction;
 use super::draft::{Draft, FETCH_BYTES, SEGMENT_BYTES, SpooledDraft};
 use super::follower::Follower;
 use crate::backup::bucket::Bucket;
 use crate::backup::checkpoint::{Checkpoint, Loss, Partition, is_repartition_topic};
 use crate::backup::clients::Clients;
 use crate::backup::error::BackupError;
-use crate::backup::segment::Segment;
+use crate::backup::segment::{LARGEST_BATCH, Segment};
+use crate::mirror::tombstones;
 use futures::future::join_all;
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use object_store::PutPayload;
 use productionkafka_kafka_client::log::log_client::{Edge, Log};
 use productionkafka_kafka_client::{ErrorCode, FetchedPartition, KafkaClient, KafkaError, LogPosition};
 use std::cell::RefCell;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
@@ -46,6 +48,8 @@ pub struct Job<'a> {
 struct Task {
     log: Log,
     partition: Partition,
+    /// The topic's `delete.retention.ms`.
+    tombstone_retention: SignedDuration,
     /// What was fetched since the last round.
     fetched: Option<SpooledDraft>,
     error: Option<BackupError>,
@@ -62,6 +66,8 @@ enum Reads {
     /// Nothing, although the log has committed records.
     Withheld,
     Records,
+    /// Records that must not be saved, because tombstones before them may be gone.
+    AfterMissedTombstones,
 }
 
 impl Job<'_> {
@@ -75,6 +81,9 @@ impl Job<'_> {
     ) -> Vec<String> {
         let mut tasks = Vec::new();
         for log in logs {
+            let topic = state.topics.get(&log.partition.topic);
+            let value = topic.and_then(|topic| topic.config.get(tombstones::DELETE_RETENTION_MS));
+            let tombstone_retention = tombstones::retention(value.map(String::as_str));
             let Some(partition) = state.partition_mut(&log.partition) else {
                 continue;
             };
@@ -88,12 +97,12 @@ impl Job<'_> {
                 };
                 tasks.push(Task {
                     is_replacement: true,
-                    ..Task::new(log.clone(), current)
+                    ..Task::new(log.clone(), current, tombstone_retention)
                 });
             }
             tasks.push(Task {
                 fetched: follower.take_draft(&log.partition, partition),
-                ..Task::new(log, partition.clone())
+                ..Task::new(log, partition.clone(), tombstone_retention)
             });
         }
 
@@ -104,6 +113,7 @@ impl Job<'_> {
 
         let mut earlier_ends = std::mem::take(pending);
         let mut problems = Vec::new();
+        let mut frozen = BTreeSet::new();
         for mut task in tasks {
             let directory = task.partition.directory(&task.log.partition);
             let earlier_end = earlier_ends.remove(&directory);
@@ -128,13 +138,25 @@ impl Job<'_> {
                      the cluster's condition TieredStorageHealthy",
                     task.partition.next
                 ));
+            } else if task.reads == Reads::AfterMissedTombstones {
+                problems.push(format!(
+                    "{id} is saved again from its beginning, because the backup was behind for longer than the topic's \
+                     delete.retention.ms; until then, a restore ends at offset {}",
+                    task.partition.next
+                ));
+                frozen.insert(id.clone());
             }
+
             match state.partition_mut(id) {
                 Some(stored) if !task.is_replacement => *stored = task.partition,
                 // A partition that was begun again has dropped its replacement.
                 Some(stored) if stored.replacement.is_some() => {
+                    // Up to the end of a frozen copy, the new one lacks the keys that were written again since.
+                    let may_switch = !frozen.contains(id) || task.partition.complete_until.is_some();
                     stored.replacement = Some(Box::new(task.partition));
-                    stored.switch_to_complete_replacement();
+                    if may_switch {
+                        stored.switch_to_complete_replacement();
+                    }
                 }
                 _ => {}
             }
@@ -172,7 +194,8 @@ impl Job<'_> {
 
             let is_at_end = task.partition.next >= task.partition.end;
             let has_waited_enough = is_waiting && begun.elapsed() > TRANSACTION_WAIT;
-            if task.error.is_some() || is_at_end || has_waited_enough {
+            let is_frozen = task.reads == Reads::AfterMissedTombstones;
+            if task.error.is_some() || is_at_end || has_waited_enough || is_frozen {
                 continue;
             }
 
@@ -189,7 +212,11 @@ impl Job<'_> {
     async fn save_segment(&self, client: &KafkaClient, task: &mut Task) -> Result<(), BackupError> {
         let mut draft = task.next_draft();
         let Task {
-            log, partition, reads, ..
+            log,
+            partition,
+            reads,
+            tombstone_retention,
+            ..
         } = task;
         let start = partition.position();
 
@@ -201,6 +228,13 @@ impl Job<'_> {
                 Ok(None) => break Ok(()),
                 Err(error) => break Err(error),
             };
+
+            if compaction::is_late_for_tombstones(partition, *tombstone_retention, Timestamp::now())
+                && tombstones::lacks_records(&fetched, position.offset, LARGEST_BATCH)
+            {
+                task.give_up_copy();
+                return Ok(());
+            }
             if let Err(error) = draft.add(&fetched) {
                 break Err(BackupError::Invalid(error.to_string()));
             }
@@ -268,22 +302,38 @@ impl Job<'_> {
                  retention, or leave it out with spec.excludeTopics",
                 log_start_offset - 1
             );
-            partition.loss = Some(Loss { at: now, text });
+            partition.loss = Some(Loss::new(now, text));
         }
         Ok(())
     }
 }
 
 impl Task {
-    const fn new(log: Log, partition: Partition) -> Self {
+    const fn new(log: Log, partition: Partition, tombstone_retention: SignedDuration) -> Self {
         Self {
             log,
             partition,
+            tombstone_retention,
             fetched: None,
             error: None,
             is_checked: false,
             is_replacement: false,
             reads: Reads::Nothing,
+        }
+    }
+
+    /// The copy may have missed a tombstone. Checkpoints name it until its replacement has caught up, so it gets no more
+    /// records: it's outdated then, but has no key that was deleted before its end.
+    fn give_up_copy(&mut self) {
+        let now = Timestamp::now();
+        if self.is_replacement {
+            self.partition.begin_again(None, now);
+            return;
+        }
+
+        self.reads = Reads::AfterMissedTombstones;
+        if self.partition.replacement.is_none() {
+            self.partition.begin_replacement(now);
         }
     }
 

@@ -4,6 +4,7 @@
 use crate::backup::bucket::{Bucket, time_name};
 use crate::backup::checkpoint::Checkpoint;
 use crate::backup::error::BackupError;
+use crate::stored;
 use jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeMap;
 
@@ -98,12 +99,9 @@ pub async fn merge(
 pub async fn expire(bucket: &Bucket, cutoff: Timestamp) -> Result<(), BackupError> {
     let entries = bucket.list(DIRECTORY).await?;
 
-    // Version 0.2.0 named these objects after the pod alone.
     let is_expired = |name: &&String| match parse(name) {
         Some((time, _)) => time < cutoff,
-        None => name
-            .strip_suffix(".json.gz")
-            .is_some_and(|pod| pod.parse::<u8>().is_ok()),
+        None => stored::backup::is_obsolete_progress(name),
     };
     let names = entries.iter().map(|entry| &entry.name).filter(is_expired);
     bucket

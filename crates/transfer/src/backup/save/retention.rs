@@ -1,6 +1,7 @@
 //! Decides which retention is in force. Only a value that somebody has written shortens it, never a removed line.
 
 use crate::backup::checkpoint::Checkpoint;
+use crate::stored;
 use jiff::{SignedDuration, Timestamp};
 use productionkafka_api::KafkaBackupSpec;
 
@@ -15,12 +16,8 @@ pub fn in_force(
         return written;
     }
 
-    // Before version 0.6.0, only the report had the retention, and that goes with its resource. But the bucket shows how
-    // much was kept: only its oldest checkpoint is older than the retention.
-    let kept = times.get(1).zip(times.last());
-    let kept = kept.map(|(second, newest)| newest.duration_since(*second));
-
-    let former = last.retention.max(reported).or(kept);
+    let former = last.retention.max(reported);
+    let former = former.or_else(|| stored::backup::retention_of_checkpoints(times));
     former.unwrap_or_default().max(KafkaBackupSpec::DEFAULT_RETENTION)
 }
 

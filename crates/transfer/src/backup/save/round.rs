@@ -66,10 +66,10 @@ pub async fn run(
     // New records matter more than the last report, so the backup goes on without it. It may have named losses.
     let mut report: BackupReport = clients.last_report().await.unwrap_or_else(|error| BackupReport {
         url: settings.storage.url.clone(),
-        bucket_losses: vec![Loss {
-            at: Timestamp::now(),
-            text: format!("earlier losses are unknown: {error}; check the bucket with `backup verify`"),
-        }],
+        bucket_losses: vec![Loss::new(
+            Timestamp::now(),
+            format!("earlier losses are unknown: {error}; check the bucket with `backup verify`"),
+        )],
         ..BackupReport::default()
     });
 
@@ -329,7 +329,7 @@ impl Pod<'_> {
             return;
         };
 
-        let loss = Loss { at: now, text };
+        let loss = Loss::new(now, text);
         self.report.losses.insert(0, loss.clone());
         self.report.bucket_losses.push(loss);
 

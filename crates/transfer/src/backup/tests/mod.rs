@@ -7,7 +7,7 @@ mod transactions;
 
 use super::bucket::{Bucket, FORMAT, Owner, checkpoint_path};
 use super::checkpoint::{Checkpoint, Partition, Topic};
-use super::plan::Plan;
+use super::plan::{Plan, Query};
 use super::save::{check_partition, expire};
 use super::segment::{Segment, pieces};
 use super::{BackupError, Credentials};
@@ -175,6 +175,11 @@ async fn a_moment_at_which_a_pod_was_down_has_a_gap_until_a_later_checkpoint_has
     bucket.put(&segment_path, "".into()).await.unwrap();
 
     let topics = [from_value(json!({"name": "orders"})).unwrap()];
+    let until = |second| Query {
+        topics: &topics,
+        until: Some(at(second)),
+        ..Query::default()
+    };
     for (time, end_read_at, end, gaps) in [(10, 10, 5, 1), (20, 10, 5, 1), (30, 30, 9, 0)] {
         let partition = json!({"end": end, "next": end, "completeUntil": at(end_read_at)});
         let topic = json!({"partitionCount": 1, "partitions": {"0": partition}});
@@ -182,7 +187,7 @@ async fn a_moment_at_which_a_pod_was_down_has_a_gap_until_a_later_checkpoint_has
         let path = checkpoint_path(at(time));
         bucket.write_checkpoint(&path, &checkpoint).await.unwrap();
 
-        let plan = Plan::new(&bucket, &topics, Some(at(19)), None).await.unwrap();
+        let plan = Plan::of(&bucket, &until(19)).await.unwrap();
         assert_eq!(plan.gaps.len(), gaps, "{time}");
 
         let selection = plan.partitions.values().next().unwrap();
@@ -192,5 +197,5 @@ async fn a_moment_at_which_a_pod_was_down_has_a_gap_until_a_later_checkpoint_has
 
     // A damaged checkpoint doesn't block an earlier one that is complete.
     bucket.put(&checkpoint_path(at(40)), "damaged".into()).await.unwrap();
-    assert!(Plan::new(&bucket, &topics, Some(at(30)), None).await.is_ok());
+    assert!(Plan::of(&bucket, &until(30)).await.is_ok());
 }

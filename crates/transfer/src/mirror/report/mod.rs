@@ -8,14 +8,10 @@ pub(super) mod reporter;
 
 use super::roles::Mark;
 use super::settings::Revision;
+use crate::stored;
 use jiff::Timestamp;
 use productionkafka_api::{CopiedCounts, MirrorPhase, Pattern, PromotionEffect, TopicBehind};
 use serde::{Deserialize, Serialize};
-
-/// What a pod says that follows `sourceMustRejectWrites`, and has no problem that blocks a takeover. Commands wait for it.
-/// They compare the whole text, and may be of another version than the pod, so it must not change.
-pub const AWAITS_WRITE_BLOCK: &str =
-    "wait: the other cluster has to reject writes, and then its last records are copied";
 
 /// Entries of each list in the status.
 pub const LISTED: usize = 10;
@@ -30,7 +26,8 @@ pub struct Report {
     pub cluster_id: String,
     /// Id of the cluster from which it copies. Empty until that has answered, and after the `KafkaMirror` was deleted.
     pub source_id: String,
-    /// The topics that get the copies. Empty in a report of format 1.
+    /// The topics that get the copies.
+    #[serde(default = "stored::mirror::unnamed_topics")]
     pub topics: Vec<Pattern>,
     pub topic_prefix: Option<String>,
     pub mark: Mark,
@@ -74,6 +71,8 @@ pub struct Report {
     /// Numbers of entries that `problems` and `lost` had no room for.
     pub more_problems: usize,
     pub more_lost: usize,
+    /// It takes over as soon as the source, which has no mirror, rejects writes. No problem blocks that.
+    pub awaits_write_block: bool,
     /// What the mirror waits for, or what somebody has to do.
     pub next: String,
 }

@@ -3,6 +3,10 @@
 use crate::mirror::roles::Notice;
 use productionkafka_api::MirrorPhase;
 
+/// What a takeover waits for if the source has no mirror.
+pub const AWAITS_WRITE_BLOCK: &str =
+    "wait: the other cluster has to reject writes, and then its last records are copied";
+
 /// The part of a report that follows from a notice.
 pub struct NoticeReport {
     /// `None` if it depends on how much is copied.

@@ -1,6 +1,6 @@
 //! What isn't copied, and what somebody has to do about it.
 
-use productionkafka_kafka_client::KafkaError;
+use productionkafka_kafka_client::{KafkaError, TopicPartition};
 use productionkafka_runtime::mutex::lock;
 use std::sync::{Mutex, MutexGuard};
 
@@ -17,6 +17,8 @@ pub struct Problem {
     pub about: String,
     pub text: String,
     pub severity: Severity,
+    /// It concerns one partition of the topic that it is about.
+    pub is_of_partition: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -31,8 +33,19 @@ pub enum Severity {
 
 impl Problem {
     pub fn new(severity: Severity, about: impl Into<String>, text: String) -> Self {
-        let about = about.into();
-        Self { about, text, severity }
+        Self {
+            about: about.into(),
+            text,
+            severity,
+            is_of_partition: false,
+        }
+    }
+
+    pub fn of_partition(severity: Severity, id: &TopicPartition, text: String) -> Self {
+        Self {
+            is_of_partition: true,
+            ..Self::new(severity, &id.topic, text)
+        }
     }
 
     /// A request has failed. `what` says what didn't happen because of that.

@@ -1,7 +1,7 @@
 //! The topic in which a mirror stores its reports. The last record counts.
 //!
 //! Only the newest pod can write one: each gets a higher producer epoch, and the topic's leader rejects lower ones. The
-//! records aren't part of transactions, because readers of format 1 expect the last offset to be a report, not a
+//! records aren't part of transactions, because their readers expect the last offset to be a report, not a
 //! marker.
 
 use super::Report;

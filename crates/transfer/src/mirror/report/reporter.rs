@@ -170,6 +170,7 @@ fn has_urgent_change(last: &Report, current: &Report) -> bool {
     last.phase != current.phase
         || last.open != current.open
         || last.checked != current.checked
+        || last.awaits_write_block != current.awaits_write_block
         || last.is_new != current.is_new
         || last.complete_until.is_some() != current.complete_until.is_some()
         || last.problems != current.problems
@@ -191,8 +192,8 @@ fn starting_report(last: Option<Report>, settings: &Settings, cluster_id: &str) 
         ..Report::default()
     });
 
-    // The time doesn't hold for topics that were added to the spec since. A report of format 1 names no topics.
-    if !report.topics.is_empty() && spec.copies().iter().any(|topic| !report.topics.contains(topic)) {
+    // The time doesn't hold for topics that were added to the spec since.
+    if spec.copies().iter().any(|topic| !report.topics.contains(topic)) {
         report.complete_until = None;
     }
 
@@ -220,6 +221,7 @@ fn starting_report(last: Option<Report>, settings: &Settings, cluster_id: &str) 
         topics: spec.copies(),
         topic_prefix: spec.topic_prefix.clone(),
         checked: false,
+        awaits_write_block: false,
         ..report
     }
 }

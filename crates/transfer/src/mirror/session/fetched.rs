@@ -4,6 +4,7 @@
 use super::partition::{Partition, QueuedBatch, Step, Storage};
 use super::state::{CopyLimits, SessionContext, State};
 use crate::mirror::resume::{self, Restart};
+use crate::mirror::tombstones;
 use jiff::Timestamp;
 use productionkafka_kafka_client::records::{Sizes, Unreadable, extract};
 use productionkafka_kafka_client::{BrokerError, ErrorCode, FetchedPartition, LogPosition, TopicPartition};
@@ -76,10 +77,21 @@ pub fn take(
                     state.last_growth = Timestamp::now();
                 }
 
+                let limits = state.limits.get(&id.topic);
                 let sizes = Sizes {
-                    batch: max_batch_bytes(partition, state.limits.get(&id.topic)),
+                    batch: max_batch_bytes(partition, limits),
                     record: settings.largest_batch(),
                 };
+
+                let known_until = state.known_until.get(id).copied();
+                let has_copied_some = partition.fetched.offset > part.start;
+                if has_copied_some
+                    && is_late_for_tombstones(partition.progress.complete_until().or(known_until), limits)
+                    && tombstones::lacks_records(&part, partition.fetched.offset, sizes.record)
+                {
+                    shared.clients.losses.add(missed_tombstones(&id.topic));
+                }
+
                 if enqueue_batches(partition, &part, sizes, response) {
                     taken.served.insert(id.clone());
                 }
@@ -96,6 +108,21 @@ pub fn take(
         shared.wake.writer.notify_one();
     }
     taken
+}
+
+/// Whether the original may have removed tombstones that were written after `complete_until`.
+fn is_late_for_tombstones(complete_until: Option<Timestamp>, limits: Option<&CopyLimits>) -> bool {
+    let (Some(until), Some(retention)) = (complete_until, limits.and_then(|limits| limits.tombstone_retention)) else {
+        return false;
+    };
+    Timestamp::now().duration_since(until) > retention
+}
+
+fn missed_tombstones(topic: &str) -> String {
+    format!(
+        "{topic} may have keys here that were deleted on the source cluster, because the mirror was behind for longer \
+         than the topic's delete.retention.ms: to have an exact copy, delete the topic here"
+    )
 }
 
 /// The first partition that is behind always gets records, unless they have to come from remote storage.
@@ -131,8 +158,8 @@ fn make_way(partition: &mut Partition, response: &Response) {
 /// What the copy accepts, or less until the records of a rejected batch are passed.
 fn max_batch_bytes(partition: &Partition, limits: Option<&CopyLimits>) -> usize {
     let accepted = limits.map_or(usize::MAX, |limits| limits.largest_batch);
-    match partition.narrowed {
-        Some(narrowed) if narrowed.until > partition.fetched.offset => narrowed.bytes.min(accepted),
+    match partition.batch_limit {
+        Some(limit) if limit.until > partition.fetched.offset => limit.bytes.min(accepted),
         _ => accepted,
     }
 }

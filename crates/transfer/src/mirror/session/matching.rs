@@ -15,7 +15,7 @@ const MAX_WINDOW_RECORDS: usize = 10_000;
 pub struct Fingerprint {
     pub offset: i64,
     pub time: i64,
-    /// Of its time, key, value and headers.
+    /// The hash of the record's time, key, value and headers. A copy has the same one as its original.
     pub hash: u64,
 }
 

@@ -36,7 +36,6 @@ mod writer;
 
 use super::clients::Clients;
 use super::report::Report;
-use super::task::Task;
 pub use discovery::name_to_check;
 use productionkafka_kafka_client::KafkaError;
 use productionkafka_kafka_client::groups::coordinators::Transactional;
@@ -48,14 +47,19 @@ use std::time::Duration;
 pub use summary::QUIET;
 pub use summary::Summary;
 use tokio::time::timeout;
+use tokio_util::task::AbortOnDropHandle;
 
 /// Time for the last transaction. Kubernetes gives a pod 30 seconds to end.
 const STOP_TIMEOUT: Duration = Duration::from_secs(20);
 
 pub struct Session {
     shared: Arc<SessionContext>,
-    writer: Task<Result<(), KafkaError>>,
-    others: Vec<Task<()>>,
+    writer: AbortOnDropHandle<Result<(), KafkaError>>,
+    others: Vec<AbortOnDropHandle<()>>,
+}
+
+fn spawn<T: Send + 'static>(part: impl Future<Output = T> + Send + 'static) -> AbortOnDropHandle<T> {
+    AbortOnDropHandle::new(tokio::spawn(part))
 }
 
 impl Session {
@@ -65,21 +69,21 @@ impl Session {
         let context = || Arc::clone(&shared);
 
         let mut others = vec![
-            Task::spawn(discovery::watch_target(context())),
-            Task::spawn(discovery::watch_source(context())),
-            Task::spawn(topics::run(context())),
-            Task::spawn(starter::run(context())),
-            Task::spawn(reader::count_unread(context())),
-            Task::spawn(groups::run(context())),
-            Task::spawn(deletions::run(context())),
-            Task::spawn(audit::run(context())),
+            spawn(discovery::watch_target(context())),
+            spawn(discovery::watch_source(context())),
+            spawn(topics::run(context())),
+            spawn(starter::run(context())),
+            spawn(reader::count_unread(context())),
+            spawn(groups::run(context())),
+            spawn(deletions::run(context())),
+            spawn(audit::run(context())),
         ];
 
         let writer = if let Some(workers) = shared.clients.settings.mirror_maker.clone() {
-            Task::spawn(supervisor::run(context(), workers, producer))
+            spawn(supervisor::run(context(), workers, producer))
         } else {
-            others.push(Task::spawn(reader::run(context())));
-            Task::spawn(writer::run(context(), producer))
+            others.push(spawn(reader::run(context())));
+            spawn(writer::run(context(), producer))
         };
 
         Self { shared, writer, others }
@@ -103,11 +107,11 @@ impl Session {
 
     /// Why the session has ended, if it has. It must be dropped then.
     pub async fn failure(&mut self) -> Option<String> {
-        if !self.writer.0.is_finished() {
+        if !self.writer.is_finished() {
             return None;
         }
 
-        match (&mut self.writer.0).await {
+        match (&mut self.writer).await {
             Ok(Ok(())) => None,
             Ok(Err(error)) => Some(error.explain()),
             Err(error) => Some(error.to_string()),
@@ -120,7 +124,7 @@ impl Session {
         self.shared.state().is_stopping = true;
         self.shared.wake.writer.notify_one();
 
-        if let Ok(Ok(Err(error))) = timeout(STOP_TIMEOUT, &mut self.writer.0).await {
+        if let Ok(Ok(Err(error))) = timeout(STOP_TIMEOUT, &mut self.writer).await {
             tracing::warn!(error = error.explain(), "the last transaction wasn't committed");
         }
     }

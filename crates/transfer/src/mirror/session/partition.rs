@@ -35,7 +35,7 @@ pub struct Partition {
     /// Nothing is read until the starter has dealt with this.
     pub restart: Option<Restart>,
     pub failure: Option<Failure>,
-    pub narrowed: Option<BatchLimit>,
+    pub batch_limit: Option<BatchLimit>,
     pub last_read: Instant,
     pub progress: Progress,
     pub audited: AuditPosition,
@@ -146,7 +146,7 @@ impl Partition {
             is_writing: false,
             restart: None,
             failure: None,
-            narrowed: None,
+            batch_limit: None,
             last_read: Instant::now(),
             progress: Progress::at(stored.next.offset, high_watermark),
             audited: AuditPosition {

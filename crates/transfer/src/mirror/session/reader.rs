@@ -5,7 +5,6 @@ use super::fetched::{self, Response};
 use super::partition::Step;
 use super::state::{SessionContext, State, pause};
 use crate::mirror::report::problems::no_answer;
-use crate::mirror::task::Task;
 use jiff::{SignedDuration, Timestamp};
 use productionkafka_kafka_client::log::log_client::{Edge, Log, by_leader};
 use productionkafka_kafka_client::{KafkaClient, KafkaError, ReadFrom, TopicPartition};
@@ -15,6 +14,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 use tokio::time::{Instant, sleep};
+use tokio_util::task::AbortOnDropHandle;
 
 /// Connections to one broker, and to all of them if there aren't more brokers.
 const MAX_CONNECTIONS_PER_BROKER: usize = 8;
@@ -122,7 +122,7 @@ pub async fn run(shared: Arc<SessionContext>) {
                     max_partitions: usize::MAX,
                     is_behind: false,
                 };
-                (sender, Task::spawn(lane.run()))
+                (sender, AbortOnDropHandle::new(tokio::spawn(lane.run())))
             });
 
             if *sender.borrow() != partitions {

@@ -63,7 +63,7 @@ struct Round {
 impl Round {
     fn wait(&mut self, id: &TopicPartition, why: &str) {
         let text = format!("{id} isn't copied: {why}");
-        self.problems.push(Problem::new(Severity::Transient, &id.topic, text));
+        self.problems.push(Problem::of_partition(Severity::Transient, id, text));
     }
 
     /// Without its position, a partition could repeat or skip records.
@@ -515,5 +515,5 @@ fn foreign(id: &TopicPartition) -> Problem {
         "{id} isn't copied: the topic here has records that the mirror didn't write; delete the topic here, or \
          leave it out of spec.topics"
     );
-    Problem::new(Severity::Missing, &id.topic, text)
+    Problem::of_partition(Severity::Missing, id, text)
 }

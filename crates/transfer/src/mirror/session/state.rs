@@ -5,7 +5,7 @@ use crate::mirror::clients::Clients;
 use crate::mirror::report::Report;
 use crate::mirror::report::problems::{Problem, Severity};
 use crate::mirror::topic_config::Lift;
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use productionkafka_kafka_client::log::log_client::Log;
 use productionkafka_kafka_client::{TopicId, TopicLayout, TopicPartition};
 use productionkafka_runtime::mutex::lock;
@@ -154,6 +154,8 @@ pub struct CopyLimits {
     pub min_in_sync: usize,
     /// It keeps records as long as the original, so it may lose those that are deleted there.
     pub follows_deletions: bool,
+    /// How long the original keeps its tombstones. `None` unless it is known to be compacted.
+    pub tombstone_retention: Option<SignedDuration>,
 }
 
 /// A part of the session that checks something.

@@ -249,7 +249,7 @@ fn stuck_partition_problem(id: &TopicPartition, partition: &Partition) -> Option
     };
 
     let text = format!("{id} isn't copied: {why}");
-    Some(Problem::new(Severity::Missing, &id.topic, text))
+    Some(Problem::of_partition(Severity::Missing, id, text))
 }
 
 /// One problem about each thing: the most severe one, with the number of the others.
@@ -266,8 +266,7 @@ fn most_severe(problems: Vec<Problem>) -> Option<Problem> {
     let count = problems.len();
     let mut problem = problems.into_iter().min_by_key(|problem| problem.severity)?;
 
-    let names_partition = problem.text.contains(&format!("{}-", problem.about));
-    if count > 1 && names_partition {
+    if count > 1 && problem.is_of_partition {
         problem.text = format!("{} (one of {count} problems of this topic)", problem.text);
     }
     Some(problem)

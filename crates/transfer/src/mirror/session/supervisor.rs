@@ -128,6 +128,9 @@ impl Supervisor {
             )
         };
         running.offsets.read(&self.shared.clients, &leaders).await?;
+
+        // Fencing reports that record, and the next connector starts from offsets that are known.
+        running.must_restart |= running.offsets.has_unreadable_record;
         Ok(())
     }
 
@@ -457,7 +460,7 @@ impl Supervisor {
                 None => "it waits for all partitions of the topic",
             };
             let text = format!("{id} isn't copied by MirrorMaker: {why}");
-            problems.push(Problem::new(Severity::Missing, &id.topic, text));
+            problems.push(Problem::of_partition(Severity::Missing, id, text));
         }
         state.report(Part::Writer, problems);
     }

@@ -7,6 +7,7 @@ use crate::mirror::position;
 use crate::mirror::resume::Restart;
 use crate::mirror::topic_config::Lift;
 use productionkafka_kafka_client::groups::coordinators::{Coordinator, Transactional};
+use productionkafka_kafka_client::records::Batch;
 use productionkafka_kafka_client::{BrokerError, ErrorCode, KafkaError};
 use std::sync::Arc;
 use std::time::Duration;
@@ -141,7 +142,10 @@ fn finish_write(shared: &SessionContext, mut write: Write, outcome: Outcome) {
             shared.wake.target.notify_one();
         }
         Some(Obstacle::Rejected(error)) => {
-            if let Some(lift) = note_rejected_batch(partition, &write, error) {
+            let Some(rejected) = write.batches.front() else { return };
+            pause_after_rejection(partition, &rejected.batch, error);
+
+            if let Some(lift) = limit_in_the_way(&rejected.batch, error) {
                 state.lift(&id.topic, lift);
                 shared.wake.topics.notify_one();
             }
@@ -160,41 +164,49 @@ fn note_committed(partition: &mut Partition, write: &mut Write) {
     partition.audited.has_marker = write.audited.has_marker;
 }
 
-/// Pauses a partition whose next batch Kafka has rejected. Returns the limit that is in the way.
-fn note_rejected_batch(partition: &mut Partition, write: &Write, error: &BrokerError) -> Option<Lift> {
-    let batch = &write.batches.front()?.batch;
-    let lift = match error.code {
-        ErrorCode::NOT_ENOUGH_REPLICAS | ErrorCode::TOPIC_AUTHORIZATION_FAILED => {
-            let cause = format!("Kafka rejects its records here: {error}");
-            partition.fail(Step::Write, cause.into(), error.code.is_transient());
-            return None;
-        }
+/// The limit of the copy that has made Kafka reject this batch, if the mirror can lift it.
+fn limit_in_the_way(batch: &Batch, error: &BrokerError) -> Option<Lift> {
+    match error.code {
         // A batch of several records is split instead.
         ErrorCode::MESSAGE_TOO_LARGE if batch.count == 1 => Some(Lift::Size),
         ErrorCode::INVALID_TIMESTAMP => Some(Lift::Times),
         ErrorCode::INVALID_RECORD => Some(Lift::Keys),
         _ => None,
-    };
+    }
+}
+
+/// Pauses a partition whose next batch Kafka has rejected. If a record may be the cause, it continues with smaller
+/// batches, which bring all records before that one here.
+fn pause_after_rejection(partition: &mut Partition, batch: &Batch, error: &BrokerError) {
+    let cause = format!("Kafka rejects its records here: {error}");
+    let rejects_any_record = matches!(
+        error.code,
+        ErrorCode::NOT_ENOUGH_REPLICAS | ErrorCode::TOPIC_AUTHORIZATION_FAILED
+    );
+    if rejects_any_record {
+        partition.fail(Step::Write, cause.into(), error.code.is_transient());
+        return;
+    }
 
     let hint = partition.skip_hint(batch.end.offset - 1);
-    let cause = format!("Kafka rejects its records here: {error}; {hint}");
-    partition.fail(Step::Write, cause.into(), false);
+    partition.fail(Step::Write, format!("{cause}; {hint}").into(), false);
 
-    // A lifted limit takes a moment. If that doesn't help, smaller batches bring all other records here.
-    let has_waited = partition
-        .failure
-        .as_ref()
-        .is_some_and(|failure| failure.since.elapsed() > LIFT_DELAY);
-    if batch.count > 1 && (lift.is_none() || has_waited) {
-        let rejected_bytes = match partition.narrowed {
-            Some(narrowed) if narrowed.until >= batch.end.offset => narrowed.bytes.min(batch.size()),
-            _ => batch.size(),
-        };
-        partition.narrowed = Some(BatchLimit {
-            bytes: rejected_bytes / 2,
-            until: batch.end.offset,
-        });
+    let failed_for = partition.failure.as_ref().map(|failure| failure.since.elapsed());
+    let awaits_lifted_limit = limit_in_the_way(batch, error).is_some() && failed_for <= Some(LIFT_DELAY);
+    if batch.count > 1 && !awaits_lifted_limit {
+        partition.batch_limit = Some(halved_limit(partition.batch_limit, batch));
         partition.retry_now();
     }
-    lift
+}
+
+/// The limit for the records of a rejected batch: half of its size, or of the limit with which it was built.
+fn halved_limit(present: Option<BatchLimit>, rejected: &Batch) -> BatchLimit {
+    let bytes = match present {
+        Some(limit) if limit.until >= rejected.end.offset => limit.bytes.min(rejected.size()),
+        _ => rejected.size(),
+    };
+    BatchLimit {
+        bytes: bytes / 2,
+        until: rejected.end.offset,
+    }
 }

@@ -59,9 +59,10 @@ const OFFSET_OUT_OF_RANGE: i16 = 1;
 const EARLIEST: i64 = -2;
 const EARLIEST_LOCAL: i64 = -4;
 /// The broker's defaults for topics.
-const DEFAULTS: [(&str, &str); 4] = [
+const DEFAULTS: [(&str, &str); 5] = [
     ("cleanup.policy", "delete"),
     ("compression.type", "producer"),
+    ("delete.retention.ms", "86400000"),
     ("max.message.bytes", "1048588"),
     ("retention.ms", "604800000"),
 ];
@@ -208,6 +209,12 @@ impl State {
         let log = self.logs.get_mut(&TopicPartition::new(topic, 0)).unwrap();
         log.start = start;
         log.batches.retain(|batch| batch.end > start);
+    }
+
+    /// Removes the record at this offset, as compaction does.
+    pub fn compact(&mut self, topic: &str, offset: i64) {
+        let log = self.logs.get_mut(&TopicPartition::new(topic, 0)).unwrap();
+        log.batches.retain(|batch| batch.end != offset + 1);
     }
 
     /// The values in a topic.

@@ -7,7 +7,7 @@ mod retention;
 mod stored;
 
 use super::clients::Clients;
-use super::report::{AWAITS_WRITE_BLOCK, Report};
+use super::report::Report;
 use super::roles::Mark;
 use super::run::run_until;
 use super::session::QUIET;
@@ -96,6 +96,7 @@ impl Sites {
         let report = Report {
             mirror: "west".into(),
             source_id: "west".into(),
+            topics: serde_json::from_value(serde_json::json!([{"name": "*"}])).unwrap(),
             mark: Mark {
                 epoch: 2,
                 ..Mark::new(MirrorRole::Primary)
@@ -442,7 +443,7 @@ async fn a_move_from_another_kafka_waits_until_that_rejects_writes() {
         tokio::time::sleep(QUIET.unsigned_abs().mul_f32(1.5)).await;
         let report = sites.until_problem("topic orders still accepts writes").await;
         assert!(!report.open, "a slow producer's next record would be lost");
-        assert_eq!(report.next, AWAITS_WRITE_BLOCK);
+        assert!(report.awaits_write_block);
 
         sites.east.state().write("orders", &["late"]);
         sites.east.state().configure("orders", "max.message.bytes", Some("0"));

@@ -43,7 +43,9 @@ fn the_last_sample_of_a_report_has_every_released_key() {
 
     let unset = empty.as_object().unwrap().iter();
     let unset = unset.filter(|(key, default)| stored.get(key).is_none_or(|value| value == *default));
-    assert_eq!(unset.map(|(key, _)| key).collect::<Vec<_>>(), ["drills"]);
+    let mut keys: Vec<_> = unset.map(|(key, _)| key).collect();
+    keys.sort();
+    assert_eq!(keys, ["awaitsWriteBlock", "drills"]);
 }
 
 /// All releases have the same format.

@@ -31,24 +31,5 @@ fn run(context: &Context) -> Result<Report> {
     if let Some(release) = released::operator(versions::LAST_RELEASE, Purpose::Suites)? {
         program.arg("--released").arg(release.unpack_binary(folder.path())?);
     }
-    let report = scenarios(program, report)?;
-    from_second_release(context, report)
-}
-
-/// Repeats the upgrade scenarios with the first format of positions and reports.
-fn from_second_release(context: &Context, report: Report) -> Result<Report> {
-    const SCENARIOS: &str = "upgrade: ";
-    if !report.selects(SCENARIOS) {
-        return Ok(report);
-    }
-    let Some(release) = released::operator(versions::SECOND_RELEASE, Purpose::Suites)? else {
-        return Ok(report);
-    };
-
-    let folder = tempfile::tempdir()?;
-    let mut program = program(context, "test")?;
-    program
-        .args(["--only", SCENARIOS, "--released"])
-        .arg(release.unpack_binary(folder.path())?);
     scenarios(program, report)
 }
