@@ -42,7 +42,7 @@ spec:
   policyName: {{ printf "%s-protected-clusters" $clusterName }}
   validationActions: [Deny]
 ---
-{{- if .Values.admissionPolicies.protectNamespaces }}
+{{- if required "admissionPolicies.protectNamespaces is missing: pass your values, and don't use --reuse-values" .Values.admissionPolicies.protectNamespaces }}
 # Rejects the request to delete a namespace with a protected cluster, so the namespace never becomes Terminating.
 #
 # The failure policy is Ignore, because other namespaces must be deletable while the CRD is missing.
