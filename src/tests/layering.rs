@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 /// Modules in which the same input always gives the same output.
-const PURE: [&str; 6] = ["api", "model", "pki", "planner", "render", "strimzi"];
+const PURE: [&str; 7] = ["api", "model", "pki", "planner", "render", "stored", "strimzi"];
 
 /// Names that pure modules must not use, because the output would depend on more than the input.
 const IMPURE: [&str; 15] = [
@@ -43,7 +43,7 @@ const ALLOWED: [(&str, &str, &str); 2] = [
 /// What each module may import besides itself and `secret`. Modules that aren't listed may import all that Cargo
 /// allows their crate.
 const MAY_IMPORT: [(&str, &[&str]); 15] = [
-    ("backup", &["api", "kafka", "mirror"]),
+    ("backup", &["api", "kafka", "mirror", "stored_copies"]),
     (
         "agent",
         &[
@@ -56,6 +56,8 @@ const MAY_IMPORT: [(&str, &[&str]); 15] = [
             "planner",
             "render",
             "runtime",
+            "stored",
+            "stored_copies",
             "unsafe_recovery",
         ],
     ),
@@ -63,8 +65,8 @@ const MAY_IMPORT: [(&str, &[&str]); 15] = [
     ("error", &["kafka", "pki"]),
     ("k8s", &["api", "error", "model", "render", "runtime"]),
     ("kafka", &[]),
-    ("mirror", &["api", "connect", "kafka", "runtime"]),
-    ("overview", &["api", "planner", "render", "runtime"]),
+    ("mirror", &["api", "connect", "kafka", "runtime", "stored_copies"]),
+    ("overview", &["api", "planner", "render", "runtime", "stored"]),
     ("secret", &[]),
     ("strimzi", &["api", "model", "planner", "render"]),
     ("unsafe_recovery", &[]),
@@ -73,7 +75,7 @@ const MAY_IMPORT: [(&str, &[&str]); 15] = [
     // The planner decides in terms of the Kafka client's types.
     (
         "planner",
-        &["api", "kafka", "model", "pki", "render", "unsafe_recovery"],
+        &["api", "kafka", "model", "pki", "render", "stored", "unsafe_recovery"],
     ),
     ("render", &["api", "model"]),
 ];
@@ -88,6 +90,7 @@ fn layer_of(module: &[String]) -> &str {
         "productionkafka_api" => "api",
         "productionkafka_runtime" => "runtime",
         "productionkafka_kafka_client" if !["secret", "unsafe_recovery"].contains(&top) => "kafka",
+        "productionkafka_transfer" if top == "stored" => "stored_copies",
         _ => top,
     }
 }

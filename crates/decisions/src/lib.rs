@@ -6,6 +6,7 @@ pub mod model;
 pub mod pki;
 pub mod planner;
 pub mod render;
+pub mod stored;
 #[cfg(any(test, feature = "test-support"))]
 #[allow(
     clippy::unwrap_used,

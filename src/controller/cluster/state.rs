@@ -9,14 +9,13 @@ use crate::k8s::{apply, request};
 use kube::ResourceExt;
 use kube::core::DynamicObject;
 use productionkafka_decisions::model::names::cluster_key;
-use productionkafka_decisions::model::state::cluster_state::KEY;
 use productionkafka_decisions::model::state::next_state::StateInput;
-use productionkafka_decisions::model::state::observed_state;
 use productionkafka_decisions::model::validate::facts::Claim;
 use productionkafka_decisions::model::{Cluster, ClusterNames, ClusterState, Zones};
 use productionkafka_decisions::planner::cluster::snapshot::objects::{KubernetesView, WatchedObjects};
 use productionkafka_decisions::planner::cluster::state::{StatePlan, plan_former_listeners, plan_volumes, with_nodes};
 use productionkafka_decisions::render::{self, ObjectKind};
+use productionkafka_decisions::stored;
 
 /// The identity as it was last read or written.
 #[derive(Clone, Debug, Default)]
@@ -67,47 +66,12 @@ pub async fn load(
 }
 
 fn parse_state(key: &ObjectKey, object: &DynamicObject) -> Result<ClusterState, ReconcileError> {
-    let content_error = |problem: String| ReconcileError::Content {
+    stored::cluster_state::read(&object.data).map_err(|problem| ReconcileError::Content {
         kind: "ConfigMap",
         namespace: key.namespace.clone(),
         name: key.name.clone(),
         problem,
-    };
-
-    let text = object
-        .data
-        .pointer(&format!("/data/{KEY}"))
-        .and_then(serde_json::Value::as_str);
-    let text =
-        text.ok_or_else(|| content_error(format!("the key {KEY} is missing; restore the ConfigMap from a backup")))?;
-    let mut state: ClusterState =
-        serde_json::from_str(text).map_err(|error| content_error(unreadable(&error.to_string())))?;
-
-    let key = observed_state::KEY;
-    if let Some(text) = object.data.get("data").and_then(|data| data.get(key)?.as_str()) {
-        let invalid = |error| {
-            content_error(format!(
-                "{key}: {error}; remove this key, and the operator observes its content again"
-            ))
-        };
-        state.observed = serde_json::from_str(text).map_err(invalid)?;
-    }
-
-    Ok(state)
-}
-
-/// Explains what to do about an identity that can't be read. If a newer operator wrote it, the message doesn't suggest
-/// a backup: that could name volumes that have been replaced since.
-fn unreadable(error: &str) -> String {
-    let field = error
-        .strip_prefix("unknown field `")
-        .and_then(|rest| rest.split('`').next());
-    match field {
-        Some(field) => {
-            format!("it was written by a newer operator (field {field}): install that version of the operator")
-        }
-        None => format!("{error}; restore the ConfigMap from a backup"),
-    }
+    })
 }
 
 /// Returns the identity with everything that the cluster's pools need, and stores it before anything is built on it.
@@ -159,7 +123,7 @@ pub async fn next(
     Ok(request::allowed(listeners)?.map_or(state, logged))
 }
 
-/// Whether the ConfigMap is missing the annotations for Argo CD. Version 0.1.0 of the operator didn't write them.
+/// Whether the ConfigMap is missing the annotations that keep Argo CD from deleting it.
 fn lacks_annotations(context: &Context, cluster: &Cluster, cache: &StateCache) -> bool {
     let seen = context.objects.child(&key_of(&cluster.names));
     let known = cache.stored.as_ref().map(|(version, _)| version);
