@@ -1,5 +1,6 @@
 //! Writes the pod templates of StatefulSets when `planner::cluster::rolling_update` allows it, and restarts their pods.
 
+use super::render_cache::RenderedCluster;
 use crate::controller::context::Context;
 use crate::error::ReconcileError;
 use crate::k8s::apply::applied_cache::ObjectKey;
@@ -7,15 +8,107 @@ use crate::k8s::apply::{self, HashedObject};
 use crate::k8s::pods::eviction::{self, Removal, RemovalMethod};
 use crate::k8s::request;
 use kube::core::DynamicObject;
-use productionkafka_decisions::planner::cluster::input::ClusterInput;
+use productionkafka_api::ProductionKafkaStatus;
+use productionkafka_decisions::model::ClusterState;
+use productionkafka_decisions::model::state::observed_state::CarriedRevision;
+use productionkafka_decisions::planner::cluster::input::BaseInput;
+use productionkafka_decisions::planner::cluster::rolling_update::carried_revisions::{
+    NodeObjects, carried, comparable_status, config_map_of, confirmed_revision, may_be_carried,
+};
 use productionkafka_decisions::planner::cluster::rolling_update::pod_templates::{
     RestartOrder, TemplateUpdate, restart_order, revision, update_of, with_template_of,
 };
-use productionkafka_decisions::render::DesiredObject;
+use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
+use productionkafka_decisions::render::{DesiredObject, ObjectKind};
 use std::hash::{DefaultHasher, Hash, Hasher};
 
+/// The cluster state in which pods keep the revisions that another version of the operator has given them. `None`: there
+/// is none to add. It writes nothing, and reads only the nodes whose revision has changed without an edit of the spec.
+pub async fn with_carried_revisions(
+    context: &Context,
+    rendered: &RenderedCluster,
+    status: Option<&ProductionKafkaStatus>,
+    pods: &[KafkaPod],
+    is_stored_spec: bool,
+) -> Result<Option<ClusterState>, ReconcileError> {
+    let Some(status) = comparable_status(status, rendered.cluster.generation, is_stored_spec) else {
+        return Ok(None);
+    };
+
+    let mut work = Vec::new();
+    for node in rendered.cluster.nodes(&rendered.state) {
+        let set = &node.names.stateful_set;
+        if let Some(confirmed) = confirmed_revision(status, node.id, pods)
+            && rendered.revisions.get(set).is_some_and(|wanted| wanted != confirmed)
+        {
+            let set = set.clone();
+            let id = node.id;
+            work.push(async move { Ok((id, carried_revision(context, rendered, &set, confirmed).await?)) });
+        }
+    }
+
+    let results = apply::run_concurrently(work).await?.into_iter();
+    let found: Vec<_> = results.filter_map(|(id, revision)| Some((id, revision?))).collect();
+    if found.is_empty() {
+        return Ok(None);
+    }
+
+    let mut state = rendered.state.clone();
+    let revisions = &mut state.observed.carried_revisions;
+    revisions.retain(|id, _| rendered.state.disks.contains_key(id));
+    revisions.extend(found);
+    Ok(Some(state))
+}
+
+async fn carried_revision(
+    context: &Context,
+    rendered: &RenderedCluster,
+    set: &str,
+    confirmed: &str,
+) -> Result<Option<CarriedRevision>, ReconcileError> {
+    let key = |kind, name: &str| ObjectKey::new(kind, &rendered.cluster.names.namespace, name);
+    let wanted = |kind, name: &str| {
+        let object = rendered
+            .children()
+            .find(|object| object.kind == kind && object.name == name);
+        object.map(HashedObject::object).transpose()
+    };
+
+    let live_set = request::get(context, &key(ObjectKind::StatefulSet, set)).await?;
+    let (Some(live_set), Some(wanted_set)) = (live_set, wanted(ObjectKind::StatefulSet, set)?) else {
+        return Ok(None);
+    };
+    let (Some(live_name), Some(wanted_name)) = (config_map_of(&live_set.data), config_map_of(&wanted_set.body)) else {
+        return Ok(None);
+    };
+    if !may_be_carried(confirmed, &live_set.data, &wanted_set.body) {
+        return Ok(None);
+    }
+
+    let Some(wanted_files) = wanted(ObjectKind::ConfigMap, wanted_name)? else {
+        return Ok(None);
+    };
+    // The name has the hash of the files.
+    let live_files = if live_name == wanted_name {
+        wanted_files.body.clone()
+    } else {
+        let config_map = request::get(context, &key(ObjectKind::ConfigMap, live_name)).await?;
+        config_map.map(|config_map| config_map.data).unwrap_or_default()
+    };
+
+    let live = NodeObjects {
+        set: &live_set.data,
+        config_map: &live_files,
+    };
+    let wanted = NodeObjects {
+        set: &wanted_set.body,
+        config_map: &wanted_files.body,
+    };
+    Ok(carried(confirmed, &live, &wanted))
+}
+
 /// Applies the StatefulSets. Those whose template has to wait keep the one that they have.
-pub async fn apply(context: &Context, input: &ClusterInput, sets: &[&HashedObject]) -> Result<(), ReconcileError> {
+pub async fn apply(context: &Context, input: &BaseInput<'_>, sets: &[&HashedObject]) -> Result<(), ReconcileError> {
     let nodes = input.nodes();
     let work = sets.iter().filter_map(|desired| {
         let node = nodes.iter().find(|node| node.names.stateful_set == desired.name);

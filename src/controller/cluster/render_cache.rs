@@ -1,10 +1,8 @@
 //! A cluster's objects, rendered and hashed once and cached until an input changes.
 
-use crate::controller::context::Settings;
 use crate::k8s::apply::HashedObject;
 use productionkafka_decisions::model::{Cluster, ClusterState, ObservedListeners};
 use productionkafka_decisions::planner::cluster::certificates::desired::desired_certificates;
-use productionkafka_decisions::planner::cluster::input::ClusterInput;
 use productionkafka_decisions::planner::cluster::rolling_update::pod_templates::{config_maps_of, revision};
 use productionkafka_decisions::planner::cluster::status;
 use productionkafka_decisions::planner::security_controls;
@@ -16,8 +14,8 @@ use std::sync::Arc;
 
 #[derive(Clone, Debug)]
 pub struct RenderedCluster {
-    cluster: Cluster,
-    state: ClusterState,
+    pub cluster: Cluster,
+    pub state: ClusterState,
     operator_image: String,
     certificates: BTreeMap<i32, String>,
     withheld: BTreeSet<i32>,
@@ -155,25 +153,6 @@ fn mounted_certificates(input: &Input<'_>) -> Vec<MountedCertificate> {
             })
         })
         .collect()
-}
-
-/// `certificates`: the serial number of each node's certificate.
-pub fn render_input<'a>(
-    input: &'a ClusterInput,
-    settings: &'a Settings,
-    certificates: &'a BTreeMap<i32, String>,
-    withhold_voters: &'a BTreeSet<i32>,
-) -> Input<'a> {
-    Input {
-        cluster: &input.cluster,
-        state: &input.state,
-        operator_image: &settings.operator_image,
-        operator_namespace: settings.operator_namespace.as_deref(),
-        metrics_from: &settings.metrics_from,
-        certificates,
-        withhold_voters,
-        addresses: &input.snapshot.addresses,
-    }
 }
 
 #[cfg(test)]

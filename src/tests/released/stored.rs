@@ -66,8 +66,14 @@ fn clusters_of_earlier_releases_keep_all_their_data() {
 }
 
 #[test]
-fn the_upgrade_from_the_last_four_releases_restarts_no_pod() {
-    for file in ["0.2.0+d667b2b9.json", "0.3.0.json", "0.4.0.json", "0.5.0.json"] {
+fn the_upgrade_from_a_release_restarts_no_pod() {
+    for file in [
+        "0.1.0.json",
+        "0.2.0+d667b2b9.json",
+        "0.3.0.json",
+        "0.4.0.json",
+        "0.5.0.json",
+    ] {
         on_one_thread(async {
             let stored = std::fs::read_to_string(folder().join(file)).unwrap();
             let mut simulation = Simulation::open(&stored);

@@ -15,6 +15,9 @@ use crate::model::{Cluster, ClusterNames, ClusterState, Node};
 use k8s_openapi::api::core::v1::ConfigMap;
 use std::collections::BTreeMap;
 
+/// Key of Kafka's configuration in the ConfigMap of a node.
+pub const SERVER_PROPERTIES: &str = "server.properties";
+
 /// The node's files in an immutable ConfigMap. Its name contains the hash of the files, so the pod shows which
 /// configuration it runs.
 pub(super) fn node_config_map(input: &Input<'_>, node: &Node<'_>) -> DesiredObject {
@@ -36,7 +39,7 @@ pub(super) fn full_hash(input: &Input<'_>, node: &Node<'_>) -> String {
 
 pub(super) fn files(input: &Input<'_>, node: &Node<'_>) -> BTreeMap<String, String> {
     let mut files = BTreeMap::from([
-        ("server.properties".to_owned(), server_properties(input, node)),
+        (SERVER_PROPERTIES.to_owned(), server_properties(input, node)),
         ("java.security".to_owned(), java_security(&reachable(input, node))),
         (
             "log4j2.yaml".to_owned(),

@@ -24,8 +24,13 @@ pub const CONNECT: &str = "productionkafka.dev/connect";
 pub const WORKER: &str = "kafka-connect";
 /// Label: the `KafkaUser` that a credentials Secret belongs to.
 pub const USER: &str = "productionkafka.dev/user";
-/// Annotation of a pod: hash of everything in its template that only a restart can change.
+/// Annotation of a pod: changes with everything in its template that only a restart can change.
 pub const REVISION: &str = "productionkafka.dev/revision";
+/// Annotation of a node's pod: the hash of those parts. It differs from a revision that was carried over an upgrade.
+pub const TEMPLATE_HASH: &str = "productionkafka.dev/template-hash";
+/// Annotation of a node's pod: the version of the operator that has rendered its template.
+pub const RENDERED_BY: &str = "productionkafka.dev/rendered-by";
+pub const OPERATOR_VERSION: &str = env!("CARGO_PKG_VERSION");
 /// Label and annotation that decide whether a service mesh adds its sidecar to a pod.
 pub const ISTIO_SIDECAR: &str = "sidecar.istio.io/inject";
 pub const LINKERD_SIDECAR: &str = "linkerd.io/inject";
@@ -115,14 +120,14 @@ pub fn labels(names: &ClusterNames, component: Component) -> Labels {
 }
 
 /// Labels of the objects of a `KafkaMirror`.
-pub fn mirror_labels(names: &ClusterNames, mirror: &str) -> Labels {
+pub fn mirror_labels(cluster: &str, mirror: &str) -> Labels {
     let mut labels = map([
         (NAME, "kafka-mirror"),
         (INSTANCE, mirror),
         (MANAGED_BY, OPERATOR),
         (APP_COMPONENT, Component::Mirror.as_str()),
     ]);
-    labels.extend(mirrors_selector(names));
+    labels.extend(mirrors_selector(cluster));
     labels
 }
 
@@ -137,8 +142,8 @@ pub fn connect_labels(connect: &str) -> Labels {
 }
 
 /// The same for the MirrorMaker workers of a `KafkaMirror`.
-pub fn mirror_maker_labels(names: &ClusterNames, mirror: &str) -> Labels {
-    let mut labels = mirror_labels(names, mirror);
+pub fn mirror_maker_labels(cluster: &str, mirror: &str) -> Labels {
+    let mut labels = mirror_labels(cluster, mirror);
     labels.insert(NAME.into(), WORKER.into());
     labels
 }
@@ -175,8 +180,8 @@ pub fn backups_selector(names: &ClusterNames) -> Labels {
 }
 
 /// Selects the pods of all mirrors that copy to the cluster.
-pub fn mirrors_selector(names: &ClusterNames) -> Labels {
-    map([(MIRRORS_TO, &names.cluster), (COMPONENT, Component::Mirror.as_str())])
+pub fn mirrors_selector(cluster: &str) -> Labels {
+    map([(MIRRORS_TO, cluster), (COMPONENT, Component::Mirror.as_str())])
 }
 
 /// Labels of a node's pod and of objects that belong to this node only.

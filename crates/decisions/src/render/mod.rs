@@ -28,7 +28,7 @@ pub(crate) mod tests;
 
 pub use acl_job::{CONTAINER as ACL_CONTAINER, DOCUMENT as ACL_DOCUMENT, acl_job};
 pub use config_maps::{
-    ACCEPTED, accepted_config_map, former_users_config_map, identity_config_map, records_config_map,
+    ACCEPTED, SERVER_PROPERTIES, accepted_config_map, former_users_config_map, identity_config_map, records_config_map,
 };
 pub use deletion_marker::{deletion_marker, deletion_marker_name};
 pub use desired_object::{DesiredObject, ObjectKind};
@@ -41,21 +41,20 @@ pub use listeners::tls_routes::routes;
 pub use network_policies::{metrics_from, operator_namespace};
 pub use origin::{origin, template_of};
 pub use pods::containers::{CONFIG_HASH, DEFAULT_OPERATOR_IMAGE, PREPARE};
-pub use pods::environment::{CLUSTER_ID, INITIAL_VOTERS, SOLE_VOTER};
+pub use pods::environment::{ADVERTISED_LISTENERS, CLUSTER_ID, INITIAL_VOTERS, SOLE_VOTER};
 pub use pods::file_paths::{CERTIFICATE_SUFFIX, DELEGATION_FILE, JAAS, certificate_file};
-pub use rolling_update::revision::revision_of;
 pub use rolling_update::waiting_template::held;
 pub use secrets::{
     FORMER, SINCE, UserOwner, acl_sync_tls_secret, ca_alias_secret, clients_ca_secret, cluster_ca_cert_secret,
-    cluster_ca_secret, credentials_secret, credentials_secret_named, credentials_secret_with, delegation_secret,
-    listener_files_secret, node_tls_secret, operator_tls_secret,
+    cluster_ca_secret, credentials_secret, delegation_secret, listener_files_secret, node_tls_secret,
+    operator_tls_secret,
 };
 pub use settings::client_properties::{
     CA_LOCATION, ClientCredentials, LIBRDKAFKA_FILE, MOUNT, SYSTEM_TRUST, client_files,
 };
 pub use settings::server_properties::log_dir;
 pub use settings::startup_config::is_known as is_starting_key;
-pub use volumes::{CERTIFICATE_KEYS, KERBEROS_KEYS, LISTENERS, OAUTH_KEYS};
+pub use volumes::{CERTIFICATE_KEYS, CONFIG as CONFIG_VOLUME, KERBEROS_KEYS, LISTENERS, OAUTH_KEYS};
 
 /// All objects of the cluster except Secrets, Jobs and disruption budgets, in the order in which they're applied.
 /// Objects that a pod mounts and NetworkPolicies come before the pod.

@@ -26,6 +26,9 @@ pub const KERBEROS_KEYS: &[&str] = &["kafka.keytab", "krb5.conf"];
 pub const OAUTH_KEYS: &[&str] = &["ca.crt"];
 pub const CERTIFICATE_KEYS: [&str; 3] = ["tls.crt", "tls.key", "ca.crt"];
 
+/// Volume with the ConfigMap of the node's files.
+pub const CONFIG: &str = "config";
+
 /// Volume with the operator's files for client listeners.
 pub const LISTENERS: &str = "listeners";
 
@@ -41,7 +44,7 @@ pub fn volumes(input: &Input<'_>, node: &Node<'_>, config_map: &str) -> Vec<Volu
     };
 
     let mut volumes = vec![
-        files("config", config_map),
+        files(CONFIG, config_map),
         // Mount the directory, never a subPath: Kubernetes doesn't update files that are mounted by subPath.
         keys("tls", &node.names.tls_secret),
         // Kafka extracts and loads its native compression libraries here.

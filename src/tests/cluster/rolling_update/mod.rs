@@ -1,6 +1,7 @@
 //! Rolling restarts of the documented example, in the simulation. Each pod restarts once, one after the other, and none
 //! while something is wrong. Faults of the operator don't change the result.
 
+mod operator_upgrade;
 mod pod_templates;
 mod restart_steps;
 

@@ -9,6 +9,7 @@ use crate::model::listeners::listener_changes::ListenerRecords;
 use crate::model::quantities::parse_bytes;
 use crate::model::{NodeVolume, Pool};
 use jiff::Timestamp;
+use productionkafka_api::PodTemplate;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,6 +26,9 @@ pub struct ObservedState {
     pub halt: Option<Halt>,
     /// The volumes with which each node has run last. They have its data, also while others are assigned to it.
     pub volumes_in_use: BTreeMap<i32, Vec<NodeVolume>>,
+    /// The revisions that pods have kept over an upgrade of the operator, by node.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub carried_revisions: BTreeMap<i32, CarriedRevision>,
     /// The listeners that clients may use.
     pub listeners: ListenerRecords,
     /// The PVCs with which each broker was last ready.
@@ -68,11 +72,13 @@ pub struct ObservedState {
     /// Present once every node has started with tiered storage.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tiered_storage: Option<TieredStorageState>,
+    /// What the pods beside Kafka inherit: that part of the last pod template with which a broker has run.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub broker_template: Option<PodTemplate>,
 }
 
 impl ObservedState {
     /// Whether writes are denied, or are about to be.
-    #[doc(hidden)]
     pub fn stops_connectors(&self) -> bool {
         let is_due = |throttled: &ThrottledWrites| throttled.denial_due_since.is_some();
         self.denied_writes.is_some() || self.throttled_writes.as_ref().is_some_and(is_due)
@@ -113,7 +119,7 @@ pub struct AutomaticRebalance {
 pub struct TieredStorageState {
     /// The first tiered topic by name.
     pub topic: Option<String>,
-    /// `None` if that isn't known, as in the state of version 0.3.0.
+    /// `None` until the brokers have reported their segments.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub uploaded: Option<UploadedSegments>,
 }
@@ -159,6 +165,13 @@ pub struct ServedClaim {
     pub generation: u32,
     /// Only the end of the uid, so that the ConfigMap has room for thousands.
     pub uid: String,
+}
+
+/// The revision that another version of the operator gave to what this one renders with `hash`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CarriedRevision {
+    pub hash: String,
+    pub revision: String,
 }
 
 /// A rolling update that has halted, until its node is healthy again.

@@ -35,6 +35,7 @@ const LOCAL_STORAGE_REQUEST: &str = "64Mi";
 const LOCAL_STORAGE_LIMIT: &str = "1Gi";
 /// Delay in seconds. The controlled shutdown of a broker takes 3 s on an idle Kubernetes node (heartbeats every 2 s).
 const CONTROLLER_STOP_DELAY_SECONDS: i64 = 6;
+/// `exec`, because the JVM must be the process that receives SIGTERM.
 const START: &str = "exec /opt/kafka/bin/kafka-server-start.sh";
 /// The copy of the configuration that Kafka starts with, made of several files.
 const MERGED_CONFIG: &str = "/tmp/server.properties";
@@ -66,12 +67,24 @@ pub fn format(input: &Input<'_>, node: &Node<'_>) -> Container {
     }
 }
 
-/// The container that runs Kafka.
-pub fn kafka(input: &Input<'_>, node: &Node<'_>) -> Container {
+/// The container that runs Kafka. It starts only if its files match `files_hash`.
+pub fn kafka(input: &Input<'_>, node: &Node<'_>, files_hash: String) -> Container {
+    let mut variables = environment::kafka(input, node);
+    let export = environment::only_for_server(&mut variables);
+    variables.push(EnvVar {
+        name: CONFIG_HASH.to_owned(),
+        value: Some(files_hash),
+        value_from: None,
+    });
+
+    // The JVM writes heap dumps to its working directory, and that of the image is read-only.
+    let mut mounts = node.pool.template.volume_mounts.iter();
+    let heap_dumps = mounts.find(|mount| mount.name == HEAP_DUMPS);
+
     Container {
-        // `exec`, because the JVM must be the process that receives SIGTERM.
-        command: Some(command(&["sh", "-c", &start(input, node)])),
-        env: Some(environment::kafka(input, node)),
+        command: Some(command(&["sh", "-c", &start_script(input, node, &export)])),
+        env: Some(variables),
+        working_dir: heap_dumps.map(|mount| mount.mount_path.clone()),
         ports: Some(container_ports(input, node)),
         volume_mounts: Some(volumes::for_kafka(input, node)),
         startup_probe: Some(probes::startup()),
@@ -82,11 +95,10 @@ pub fn kafka(input: &Input<'_>, node: &Node<'_>) -> Container {
     }
 }
 
-/// Makes Kafka start only if its files match `hash`. Some settings aren't part of the node's ConfigMap: those that a
-/// broker starts with, which may change without a restart, and the master key for delegation tokens, which must not be
-/// in a ConfigMap, an argument or the environment. They're added to a copy of the configuration in the pod's
-/// `emptyDir` volume.
-pub fn check_files(kafka: &mut Container, input: &Input<'_>, node: &Node<'_>, hash: String) {
+/// Checks the files, and starts Kafka. Some settings aren't part of the node's ConfigMap: those that a broker starts
+/// with, which may change without a restart, and the master key for delegation tokens, which must not be in a ConfigMap,
+/// an argument or the environment. They're added to a copy of the configuration in the pod's `emptyDir` volume.
+fn start_script(input: &Input<'_>, node: &Node<'_>, export: &str) -> String {
     let mut configure = format!("{TOOL} node-init configure");
     if node.roles.broker {
         let _ = write!(configure, " --starting={}/{}", STARTING, startup_config::FILE);
@@ -109,53 +121,21 @@ pub fn check_files(kafka: &mut Container, input: &Input<'_>, node: &Node<'_>, ha
         MERGED_CONFIG
     };
 
-    // The JVM writes heap dumps to its working directory, and that of the image is read-only.
-    let mut mounts = node.pool.template.volume_mounts.iter();
-    kafka.working_dir = mounts
-        .find(|mount| mount.name == HEAP_DUMPS)
-        .map(|mount| mount.mount_path.clone());
-
-    let export = environment::only_for_server(kafka.env.get_or_insert_default());
     let start = with_address(input, node, format!("{export} && {START} {config}"));
 
     // `configure` waits for as long as the broker must not start. Meanwhile the shell is process 1, which ignores
     // SIGTERM without a trap, and a shell runs a trap only between commands or in `wait`.
-    let script = format!("trap 'exit 143' TERM; {configure} & wait $! && {start}");
-    kafka.command = Some(command(&["sh", "-c", &script]));
-
-    kafka.env.get_or_insert_default().push(EnvVar {
-        name: CONFIG_HASH.to_owned(),
-        value: Some(hash),
-        value_from: None,
-    });
-}
-
-/// Command that starts Kafka without checking its files. The revision is calculated from this command, so changing it
-/// would restart every node when the operator is upgraded.
-fn start(input: &Input<'_>, node: &Node<'_>) -> String {
-    let mut files = vec!["/etc/kafka/operator/server.properties".to_owned()];
-    if node.roles.broker {
-        files.push(format!("{}/{}", STARTING, startup_config::FILE));
-    }
-    if input.cluster.security.delegation_tokens.is_some() {
-        files.push(format!("{DELEGATION}/{DELEGATION_FILE}"));
-    }
-
-    let start = match files.as_slice() {
-        [only] => format!("{START} {only}"),
-        all => format!(
-            "(umask 077; cat {} > {MERGED_CONFIG}) && {START} {MERGED_CONFIG}",
-            all.join(" ")
-        ),
-    };
-    with_address(input, node, start)
+    format!("trap 'exit 143' TERM; {configure} & wait $! && {start}")
 }
 
 /// With node ports, a broker advertises the address of the Kubernetes node that its pod runs on. If only the operator
 /// knows that address, `configure` writes it to the configuration instead.
 fn with_address(input: &Input<'_>, node: &Node<'_>, start: String) -> String {
     if listener_properties::by_kubernetes_node(input, node).is_some_and(|advertised| !advertised.needs_node_addresses) {
-        format!("{start} --override \"advertised.listeners=$PK_ADVERTISED_LISTENERS\"")
+        format!(
+            "{start} --override \"advertised.listeners=${}\"",
+            environment::ADVERTISED_LISTENERS
+        )
     } else {
         start
     }

@@ -16,6 +16,9 @@ use std::collections::BTreeSet;
 /// Id of the Kafka cluster that `format` formats volumes for.
 pub const CLUSTER_ID: &str = "PK_CLUSTER_ID";
 
+/// The advertised listeners of a broker, if they depend on its Kubernetes node.
+pub const ADVERTISED_LISTENERS: &str = "PK_ADVERTISED_LISTENERS";
+
 /// Initial voters of the quorum, for `format`. It's set only during the quorum bootstrap and isn't part of the
 /// revision.
 pub const INITIAL_VOTERS: &str = "PK_INITIAL_VOTERS";
@@ -35,9 +38,9 @@ const POD_UID: &str = "PK_POD_UID";
 const LARGE_HEAP_MIB: u64 = 4096;
 
 /// Environment variable with JVM flags.
-pub const JVM: &str = "KAFKA_JVM_PERFORMANCE_OPTS";
+const JVM: &str = "KAFKA_JVM_PERFORMANCE_OPTS";
 /// JVM flags for Kafka's storage tool, which runs for about a second.
-pub const STORAGE_JVM: &str =
+const STORAGE_JVM: &str =
     "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:SharedArchiveFile=/opt/kafka/storage.jsa -Xshare:auto -Xlog:cds=off";
 
 /// Disables config providers, which could read files and the environment (CVE-2024-31141).
@@ -82,7 +85,7 @@ pub fn kafka(input: &Input<'_>, node: &Node<'_>) -> Vec<EnvVar> {
                 .iter()
                 .map(|(name, field)| from_pod_field(name, field)),
         );
-        variables.push(variable("PK_ADVERTISED_LISTENERS", &advertised.listeners));
+        variables.push(variable(ADVERTISED_LISTENERS, &advertised.listeners));
     }
     variables.extend(pod_additions::environment(&node.pool.template));
 

@@ -22,42 +22,23 @@ pub fn template(input: &Input<'_>, node: &Node<'_>, config_map: &str) -> PodTemp
         metadata: Some(pod_metadata(input, node)),
         spec: Some(pod_spec(input, node, config_map)),
     };
-    let revision = revision::of_node(&template, input, node);
-    add_without_restart(&mut template, input, node);
+    without_sidecars(template.metadata.get_or_insert_default());
+    cloud_identity::add_label(&mut template);
+    let revision = revision::annotations(&template, input, node);
 
     let annotations = template
         .metadata
         .get_or_insert_default()
         .annotations
         .get_or_insert_default();
-    annotations.insert(labels::REVISION.into(), revision);
+    annotations.extend(revision);
     annotations.insert(labels::IMAGE.into(), input.cluster.image.clone());
+    // It's no part of the revision: a certificate is reloaded, or has a rolling update of its own.
     if let Some(serial) = input.certificates.get(&node.id) {
         annotations.insert(labels::CERTIFICATE.into(), serial.clone());
     }
 
     template
-}
-
-/// Adds what isn't part of the revision. A node gets these parts with its next restart, and they cause none.
-fn add_without_restart(template: &mut PodTemplateSpec, input: &Input<'_>, node: &Node<'_>) {
-    if let Some(spec) = &mut template.spec {
-        // The sizes of the volumes, from which this limit follows, are part of the revision.
-        local_storage::cover_volumes(spec, Some(&node.pool.resources));
-
-        if let Some(kafka) = spec.containers.first_mut() {
-            containers::check_files(kafka, input, node, config_maps::full_hash(input, node));
-        }
-
-        // These matter only when a pod is scheduled.
-        let spread = spec.topology_spread_constraints.get_or_insert_default();
-        spread.extend(affinity::over_zones(input.cluster, node));
-        affinity::avoid_own_roles(spec, input.cluster, node);
-    }
-
-    // These matter only when a pod is created.
-    without_sidecars(template.metadata.get_or_insert_default());
-    cloud_identity::add_label(template);
 }
 
 /// Turns the sidecars of service meshes off, unless the pool's template decides that. The NetworkPolicies don't let a
@@ -116,12 +97,15 @@ fn pod_spec(input: &Input<'_>, node: &Node<'_>, config_map: &str) -> PodSpec {
         CONTROLLER_GRACE_SECONDS
     };
 
+    let mut spread = affinity::spread(input.cluster, node);
+    spread.extend(affinity::over_zones(input.cluster, node));
+
     let mut spec = PodSpec {
         init_containers: Some(vec![
             containers::prepare(input.operator_image, &node.pool.resources),
             containers::format(input, node),
         ]),
-        containers: vec![containers::kafka(input, node)],
+        containers: vec![containers::kafka(input, node, config_maps::full_hash(input, node))],
         volumes: Some(volumes::volumes(input, node, config_map)),
         security_context: Some(security_context::pod(
             input
@@ -137,7 +121,7 @@ fn pod_spec(input: &Input<'_>, node: &Node<'_>, config_map: &str) -> PodSpec {
         enable_service_links: Some(false),
         termination_grace_period_seconds: Some(wanted.termination_grace_period_seconds.unwrap_or(grace)),
         affinity: affinity::affinity(input.cluster, node),
-        topology_spread_constraints: Some(affinity::spread(input.cluster, node)),
+        topology_spread_constraints: Some(spread),
         tolerations: (!wanted.tolerations.is_empty()).then(|| wanted.tolerations.clone()),
         node_selector: (!wanted.node_selector.is_empty()).then(|| wanted.node_selector.clone()),
         priority_class_name: wanted.priority_class_name.clone(),
@@ -148,5 +132,7 @@ fn pod_spec(input: &Input<'_>, node: &Node<'_>, config_map: &str) -> PodSpec {
         ..PodSpec::default()
     };
     storage_plugin::add_to_pod(&mut spec, input.cluster, node);
+    local_storage::cover_volumes(&mut spec, Some(&node.pool.resources));
+    affinity::avoid_own_roles(&mut spec, input.cluster, node);
     spec
 }

@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 
 /// Text of the file. The first matching rule determines the name of a metric; an MBean without a matching rule isn't
 /// exported. `images/operator/metrics-agent` reads it, and supports only the features of the JMX exporter that are used
-/// here. The text is part of each pod's revision, so an edit restarts all nodes.
-pub const JMX_EXPORTER: &str = r#"lowercaseOutputName: true
+/// here. A node gets edited rules with its next restart.
+const JMX_EXPORTER: &str = r#"lowercaseOutputName: true
 lowercaseOutputLabelNames: true
 startDelaySeconds: 0
 includeObjectNames:
@@ -106,10 +106,7 @@ rules:
   name: kafka_server_socket_server_metrics_$3
   type: GAUGE
   labels: {listener: "$1", network_processor: "$2"}
-"#;
-
-/// One more rule, which shows clients that connect only briefly.
-pub(crate) const OPENED_CONNECTIONS_RULE: &str = r#"- pattern: "kafka.server<type=socket-server-metrics, listener=(.+), networkProcessor=(.+)><>connection-creation-total"
+- pattern: "kafka.server<type=socket-server-metrics, listener=(.+), networkProcessor=(.+)><>connection-creation-total"
   cache: true
   name: kafka_server_socket_server_metrics_connections_opened
   type: GAUGE
@@ -120,13 +117,14 @@ pub(crate) const OPENED_CONNECTIONS_RULE: &str = r#"- pattern: "kafka.server<typ
 pub(crate) fn file(plugin_domain: Option<&str>) -> String {
     const EXCLUDED: &str = "excludeObjectNames:\n";
 
-    let of_kafka = [JMX_EXPORTER, OPENED_CONNECTIONS_RULE].concat();
-    let Some(domain) = plugin_domain else { return of_kafka };
+    let Some(domain) = plugin_domain else {
+        return JMX_EXPORTER.to_owned();
+    };
 
     // The list of included MBeans ends where that of the excluded ones begins.
     let included = json!(format!("{domain}*:*"));
     let excluded = json!(format!("{domain}*:partition=*,*"));
-    let mut text = of_kafka.replacen(EXCLUDED, &format!("- {included}\n{EXCLUDED}- {excluded}\n"), 1);
+    let mut text = JMX_EXPORTER.replacen(EXCLUDED, &format!("- {included}\n{EXCLUDED}- {excluded}\n"), 1);
 
     for labels in 0..=2 {
         text += &plugin_rule(domain, labels, "-total", "COUNTER");

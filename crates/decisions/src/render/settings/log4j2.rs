@@ -46,11 +46,6 @@ fn indented_layout() -> String {
     )
 }
 
-/// A node's file as version 0.3.0 wrote it.
-pub(crate) fn without_indentation(file: &str) -> String {
-    file.replace(&indented_layout(), &layout(LogFormat::Text, "%m"))
-}
-
 /// The file of a Connect worker. Each line names its connector and task. Classes that log all their settings are
 /// silent, because the references to Secrets are resolved in them.
 pub fn of_worker(format: LogFormat, levels: &BTreeMap<String, LogLevel>) -> String {

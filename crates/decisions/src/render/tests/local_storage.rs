@@ -67,17 +67,19 @@ fn backup_objects(mut spec: Value) -> Vec<DesiredObject> {
     spec["storage"] = json!({"url": "s3://backups/orders"});
     let resource: KafkaBackup = parsed(json!({"metadata": {"name": "all"}, "spec": spec}));
 
-    backup::objects(&backup::BackupInput {
+    let objects = backup::objects(&backup::BackupInput {
         spec: None,
         group: &backup::group(&resource, "backup", "orders"),
         cluster: &valid_cluster(),
+        state: &demo().state,
         storage: &resource.spec.storage,
         pods: &resource.spec.pods,
         replicas: 1,
         operator_image: "operator:1",
         settings: String::new(),
         certificate: "1",
-    })
+    });
+    vec![objects.stateful_set]
 }
 
 fn mirror_objects() -> Vec<DesiredObject> {
@@ -85,14 +87,16 @@ fn mirror_objects() -> Vec<DesiredObject> {
     let spec = json!({"cluster": "orders", "source": source, "topics": [{"name": "pay"}]});
     let resource: KafkaMirror = parsed(json!({"metadata": {"name": "east"}, "spec": spec}));
 
-    mirror::objects(&mirror::MirrorInput {
+    let objects = mirror::objects(&mirror::MirrorInput {
         workers: None,
         mirror: &resource,
+        state: &demo().state,
         cluster: &valid_cluster(),
         operator_image: "operator:1",
         settings: String::new(),
         certificate: "1",
-    })
+    });
+    vec![objects.stateful_set]
 }
 
 fn worker_objects(template: Value) -> Vec<DesiredObject> {
@@ -141,29 +145,6 @@ fn a_limit_of_the_user_stays() {
     let objects = backup_objects(json!({"resources": {"limits": {"ephemeral-storage": "500Mi"}}}));
 
     assert_eq!(amount(pod_specs(&objects)[0], "limits"), 500 * MIB);
-}
-
-#[test]
-fn a_raised_limit_is_not_part_of_the_revision() {
-    let mut cluster = valid_cluster();
-    add_volumes(&mut cluster);
-    let raised = World::of(cluster.clone());
-
-    // This is the limit that version 0.3.0 gave these pods.
-    for pool in &mut cluster.pools {
-        let amount = |text: &str| {
-            (
-                "ephemeral-storage".to_owned(),
-                productionkafka_api::Quantity(text.to_owned()),
-            )
-        };
-        pool.resources.requests.extend([amount("64Mi")]);
-        pool.resources.limits.extend([amount("1Gi")]);
-    }
-    let former = World::of(cluster);
-
-    assert_ne!(raised.template(100), former.template(100));
-    assert_eq!(raised.revision(100), former.revision(100));
 }
 
 #[test]

@@ -192,6 +192,18 @@ fn pods_are_spread_over_zones_if_the_spec_names_no_failure_domain() {
 }
 
 #[test]
+fn another_config_map_in_a_volume_of_the_user_changes_the_revision() {
+    let revision = |name: &str| {
+        let template = serde_json::json!({"volumes": [{"name": "files", "configMap": {"name": name}}]});
+        let mut world = demo();
+        world.cluster.pools[1].template = serde_json::from_value(template).unwrap();
+        world.revision(100)
+    };
+
+    assert_ne!(revision("first"), revision("second"));
+}
+
+#[test]
 fn a_change_to_one_pool_does_not_restart_the_other() {
     let mut world = demo();
     world.cluster.pools[1].heap_mib += 1;

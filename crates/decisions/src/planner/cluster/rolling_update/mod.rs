@@ -1,5 +1,6 @@
 //! The rolling update of a cluster: which pod gets its new template and restarts next.
 
+pub mod carried_revisions;
 pub mod events;
 pub mod halt;
 pub mod pod_templates;

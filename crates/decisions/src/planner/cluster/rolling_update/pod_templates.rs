@@ -17,7 +17,7 @@
 
 use super::halt;
 use crate::model::Node;
-use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::input::BaseInput;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::render::{self, DesiredObject, labels};
 use kube::core::DynamicObject;
@@ -43,14 +43,14 @@ pub enum TemplateUpdate {
     },
 }
 
-pub fn update_of(input: &ClusterInput, node: &Node<'_>) -> TemplateUpdate {
+pub fn update_of(input: &BaseInput<'_>, node: &Node<'_>) -> TemplateUpdate {
     let recovery = input.state.recovery.as_ref();
     let is_abandoned = recovery.is_some_and(|recovery| node.roles.controller && recovery.survivor != node.id);
     if !input.state.bootstrapped || is_abandoned {
         return TemplateUpdate::AtOnce;
     }
 
-    let runs = input.snapshot.pods.iter().find(|pod| pod.name == node.names.pod);
+    let runs = input.pods.iter().find(|pod| pod.name == node.names.pod);
     match runs.map(|pod| pod.revision.clone().unwrap_or_default()) {
         Some(runs) if Some(&runs) == input.revisions.get(&node.names.stateful_set) => TemplateUpdate::AtOnce,
         Some(runs) => TemplateUpdate::InTurn { runs },
@@ -63,7 +63,7 @@ pub fn update_of(input: &ClusterInput, node: &Node<'_>) -> TemplateUpdate {
 }
 
 /// Returns the node that must run the new revision first, before the StatefulSet of node `id` is created with it.
-fn begins_after(input: &ClusterInput, id: i32) -> Option<i32> {
+fn begins_after(input: &BaseInput<'_>, id: i32) -> Option<i32> {
     if !input.state.bootstrapped {
         return None;
     }
@@ -78,8 +78,8 @@ fn begins_after(input: &ClusterInput, id: i32) -> Option<i32> {
 }
 
 /// Another node that the rolling update is replacing, if the rolling update meets the condition.
-fn on_trial(input: &ClusterInput, id: i32, condition: impl Fn(&RolloutStatus) -> bool) -> Option<i32> {
-    let rollout = halt::last_rollout(&input.cluster, &input.state, input.status()).filter(condition)?;
+fn on_trial(input: &BaseInput<'_>, id: i32, condition: impl Fn(&RolloutStatus) -> bool) -> Option<i32> {
+    let rollout = halt::last_rollout(input.cluster, input.state, input.status()).filter(condition)?;
     let current: Vec<i32> = rollout.current.iter().map(|pod| pod.node).collect();
     if current.contains(&id) {
         return None;
@@ -90,16 +90,16 @@ fn on_trial(input: &ClusterInput, id: i32, condition: impl Fn(&RolloutStatus) ->
 
 /// Another node whose pod can't start with the newest revision, while others still run an older one or the rolling
 /// update has halted there. A missing node can't be the cause of such a failure.
-fn unstartable(input: &ClusterInput, id: i32) -> Option<i32> {
+fn unstartable(input: &BaseInput<'_>, id: i32) -> Option<i32> {
     let is_newest = |pod: &&KafkaPod| {
         let set = pod.name.strip_suffix("-0").unwrap_or_default();
         input.revisions.get(set) == pod.revision.as_ref()
     };
-    let mut others = input.snapshot.pods.iter().filter(|pod| pod.node_id != Some(id));
+    let mut others = input.pods.iter().filter(|pod| pod.node_id != Some(id));
     let failing = others.clone().filter(is_newest).find(|pod| pod.unstartable)?;
 
     let is_older = others.any(|pod| pod.running && !is_newest(&pod));
-    let halted = halt::halted_node(&input.cluster, &input.state);
+    let halted = halt::halted_node(input.cluster, input.state);
     failing.node_id.filter(|failing| is_older || halted == Some(*failing))
 }
 
@@ -164,8 +164,13 @@ pub fn with_template_of(live: &DynamicObject, wanted: &DesiredObject) -> Desired
 }
 
 pub fn revision(set: &Value) -> Option<&str> {
+    annotation(set, labels::REVISION)
+}
+
+/// An annotation of the StatefulSet's pod template.
+pub fn annotation<'a>(set: &'a Value, name: &str) -> Option<&'a str> {
     let annotations = set.pointer(TEMPLATE)?.pointer("/metadata/annotations")?;
-    annotations.get(labels::REVISION)?.as_str()
+    annotations.get(name)?.as_str()
 }
 
 /// Whether the node had a pod at the time of this status. A full list leaves out running brokers first, and a status of
@@ -190,10 +195,10 @@ fn is_stopped(set: &DynamicObject) -> bool {
 /// StatefulSets that aren't applied yet, and why. A new one waits for its address, or for another node that tries a new
 /// revision; a node that runs goes on without the listener until the address is there. `exists`: whether there is such
 /// a StatefulSet.
-pub fn postponed(input: &ClusterInput, exists: impl Fn(&str) -> bool) -> BTreeMap<String, String> {
-    let missing = input.snapshot.addresses.missing(&input.cluster, &input.state);
+pub fn postponed(input: &BaseInput<'_>, exists: impl Fn(&str) -> bool) -> BTreeMap<String, String> {
+    let missing = input.addresses.missing(input.cluster, input.state);
     let why = |node: &Node<'_>| {
-        if input.snapshot.hibernation == crate::planner::hibernation::Stage::StoppingBrokers && node.roles.controller {
+        if *input.hibernation == crate::planner::hibernation::Stage::StoppingBrokers && node.roles.controller {
             return Some("it stops once all brokers have stopped".to_owned());
         }
         if exists(&node.names.stateful_set) {

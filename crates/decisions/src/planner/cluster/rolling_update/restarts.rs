@@ -102,7 +102,9 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     if let Some(refusal) = refusal {
         let message = format!("{decision}: {}", refusal.message);
         plan.report.restarts = Some(Cause::EvictionBlocked.with(&message));
-        plan.report.rollout.get_or_insert_default().blocked_by = vec![message];
+        let rollout = plan.report.rollout.get_or_insert_default();
+        rollout.blocked_by = vec![message];
+        rollout.blocked_reasons.clear();
         plan.report.refused_restart = Some(refusal);
     }
 }
