@@ -12,7 +12,10 @@ use productionkafka_decisions::planner::cluster::rolling_update::refusal::Refusa
 use productionkafka_decisions::planner::cluster::state::state_change::StateChange;
 use productionkafka_decisions::planner::feature_levels::Raise;
 use productionkafka_kafka_client::features::{FeatureChange, FeatureUpgrade};
-use productionkafka_kafka_client::{KafkaAdmin, KafkaError, Target};
+use productionkafka_kafka_client::views::ControllerRegistration;
+use productionkafka_kafka_client::{KafkaAdmin, Target};
+
+const RENEW: &str = "renew the registration of controllers that have left";
 
 pub async fn raise(executor: &mut Executor<'_>, raise: Raise, may_register: bool) -> Result<(), ReconcileError> {
     let admin = executor.admin()?;
@@ -34,9 +37,9 @@ pub async fn raise(executor: &mut Executor<'_>, raise: Raise, may_register: bool
         message = conditions::bounded(&format!("Kafka rejects it: {why}"));
         is_progress = false;
         if may_register {
-            is_progress = register_again(&*admin, input)
-                .await
-                .map_err(in_kafka("renew the registration of controllers that have left"))?;
+            let removed = removed_controllers(&*admin, input).await?;
+            register_again(&*admin, input, &removed).await?;
+            is_progress = !removed.is_empty();
             input.report.refused_level = Some(Refusal::new(None, raise, why, now));
         }
         if is_progress {
@@ -48,6 +51,26 @@ pub async fn raise(executor: &mut Executor<'_>, raise: Raise, may_register: bool
 
     input.report.upgrade.get_or_insert_default().message = Some(message);
     executor.is_busy |= is_progress;
+    Ok(())
+}
+
+/// Raises nothing: Kafka only validates the level. That shows whether the registrations are outdated, because no request
+/// returns their features.
+pub async fn unblock(executor: &mut Executor<'_>, raise: Raise) -> Result<(), ReconcileError> {
+    let admin = executor.admin()?;
+    let now = executor.context.now();
+    let input = &mut executor.input;
+
+    let removed = removed_controllers(&*admin, input).await?;
+    let mut refusal = None;
+    if !removed.is_empty() {
+        refusal = update(&*admin, raise.feature, raise.to, true).await?;
+    }
+    if refusal.is_some() {
+        register_again(&*admin, input, &removed).await?;
+    }
+
+    input.report.refused_level = Some(Refusal::new(None, raise, refusal.unwrap_or_default(), now));
     Ok(())
 }
 
@@ -80,19 +103,31 @@ async fn update(
     outcomes.map(first_error).map_err(in_kafka("raise a feature level"))
 }
 
-/// Returns whether there were removed controllers.
-async fn register_again(admin: &dyn KafkaAdmin, input: &ClusterInput) -> Result<bool, KafkaError> {
-    let registered = admin.describe_controllers(Target::Controllers).await?.brokers;
-    let features = admin.describe_features(Target::Controllers).await?.supported;
-    let removed = plan_registrations(input, registered, &features);
+/// New registrations for the removed controllers that Kafka still lists.
+async fn removed_controllers(
+    admin: &dyn KafkaAdmin,
+    input: &ClusterInput,
+) -> Result<Vec<ControllerRegistration>, ReconcileError> {
+    let registered = admin.describe_controllers(Target::Controllers).await;
+    let registered = registered.map_err(in_kafka(RENEW))?.brokers;
+    let features = admin.describe_features(Target::Controllers).await;
+    let features = features.map_err(in_kafka(RENEW))?.supported;
+    Ok(plan_registrations(input, registered, &features))
+}
 
-    for registration in &removed {
-        admin.register_controller(registration.clone()).await?;
+async fn register_again(
+    admin: &dyn KafkaAdmin,
+    input: &ClusterInput,
+    removed: &[ControllerRegistration],
+) -> Result<(), ReconcileError> {
+    for registration in removed {
+        let answer = admin.register_controller(registration.clone()).await;
+        answer.map_err(in_kafka(RENEW))?;
         tracing::info!(
             cluster = %input.cluster.names.cluster,
             controller = registration.id,
             "registered a removed controller again, so that it no longer blocks feature levels"
         );
     }
-    Ok(!removed.is_empty())
+    Ok(())
 }

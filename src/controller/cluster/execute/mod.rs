@@ -21,6 +21,7 @@ pub async fn action(executor: &mut Executor<'_>, action: Action) -> Result<(), R
         Action::SetLogLevels(levels) => broker_config::set_log_levels(executor, &levels).await,
         Action::AlterBrokerConfig(edits) => broker_config::alter(executor, &edits).await,
         Action::RaiseFeatureLevel { raise, may_register } => feature_levels::raise(executor, raise, may_register).await,
+        Action::UnblockFeatureLevel(raise) => feature_levels::unblock(executor, raise).await,
         Action::DeleteVolume { node, claim } => decommission::delete_volume(executor, claim, node).await,
         Action::MakeQuorumDynamic => feature_levels::make_quorum_dynamic(executor).await,
         Action::UnregisterControllers(ids) => decommission::unregister_controllers(executor, ids).await,

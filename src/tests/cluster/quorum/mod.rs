@@ -93,6 +93,62 @@ fn a_change_of_controllers_survives_a_kill_after_each_write() {
     });
 }
 
+#[test]
+fn removed_controllers_do_not_block_a_user_who_raises_the_levels() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        let registered = |simulation: &Simulation| simulation.kafka.state().controllers.clone();
+        simulation.kafka.state().features.insert("metadata.version".into(), 29);
+        simulation.kafka.state().supports = Some(29);
+        simulation.kafka.state().controllers.clear();
+        simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
+            cluster["spec"]["upgrade"] = json!({"finalize": "Manual"});
+        });
+        for replicas in [5, 3] {
+            edit(&simulation, |pools| pools[0]["replicas"] = json!(replicas));
+            let wanted: Vec<i32> = (0..replicas).collect();
+            until_voting(&mut simulation, &wanted).await.unwrap();
+        }
+        assert_eq!(registered(&simulation).get(&4), Some(&29));
+
+        simulation.kafka.state().supports = Some(30);
+
+        let all_support_it = |simulation: &Simulation| registered(simulation).values().eq(&[30; 5]);
+        assert!(simulation.until(all_support_it).await, "{:?}", registered(&simulation));
+        assert_eq!(simulation.kafka.state().features["metadata.version"], 29);
+        simulation.assert_no_violations();
+    });
+}
+
+/// The schema's default is newer than the Kafka that has written the volumes.
+#[test]
+fn an_upgrade_that_nobody_has_asked_for_is_not_finalised() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        let mut resource = simulation.file();
+        simulation.delete(CLUSTER.0, CLUSTER.1);
+        for _ in 0..10 {
+            simulation.tick().await;
+        }
+
+        resource["spec"]["version"] = json!(productionkafka_api::default_version());
+        resource["spec"]["upgrade"] = json!({"finalize": "Automatic", "soak": "0s"});
+        simulation.kafka.state().supports = Some(33);
+        simulation.put(CLUSTER.0, CLUSTER.1, resource);
+        simulation.settle().await.unwrap();
+
+        simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
+            cluster["spec"]["upgrade"]["soak"] = json!("1s");
+        });
+        simulation.settle().await.unwrap();
+
+        let upgrade = simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"]["upgrade"].clone();
+        assert_eq!(upgrade["unrequested"], true, "{upgrade}");
+        assert_eq!(upgrade["next"], "metadata.version from 30 to 33");
+        assert_eq!(simulation.kafka.state().features["metadata.version"], 30);
+    });
+}
+
 /// Kafka doesn't raise `metadata.version` above what every registered controller supports, and before 4.4 it never
 /// unregisters one.
 #[test]

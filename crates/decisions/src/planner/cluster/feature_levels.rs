@@ -4,17 +4,18 @@
 //!
 //! Before `metadata.version` 33, Kafka keeps the registrations of removed controllers, and raises no level that one of
 //! them didn't support. The operator then registers them again with the levels of the running controllers, as if they
-//! had been upgraded. It must not change the registration of a controller that runs or votes.
+//! had been upgraded, also if a user raises the levels. It must not change the registration of a controller that runs or votes.
 
 use super::action::{Action, BUSY_INTERVAL, Plan};
 use super::hibernation;
 use super::input::ClusterInput;
 use crate::model::time::age::is_recent;
-use crate::planner::feature_levels::{Decision, FeatureLevelInput, Raise, decide};
+use crate::model::version::METADATA;
+use crate::planner::feature_levels::{Decision, FeatureLevelInput, Raise, behind, decide};
 use crate::render::CONTROLLER_LISTENER;
 use jiff::{SignedDuration, Timestamp};
-use productionkafka_api::UpgradeStatus;
 use productionkafka_api::conditions::rfc3339;
+use productionkafka_api::{Finalize, UpgradeStatus, default_version};
 use productionkafka_kafka_client::views::{ControllerRegistration, VoterEndpoint};
 use productionkafka_kafka_client::{BrokerState, FeatureLevels};
 use std::collections::BTreeMap;
@@ -22,6 +23,10 @@ use std::collections::BTreeMap;
 /// Minimum time between two registrations of removed controllers for the same level. They don't help if Kafka rejects
 /// the level for another reason.
 const REGISTRATION_INTERVAL: SignedDuration = SignedDuration::from_mins(10);
+
+const MANUAL: &str = "spec.upgrade.finalize is Manual: raise it with kafka-features.sh, or choose Automatic";
+const UNREQUESTED: &str = "the resource was created with the default version over volumes of an older Kafka: to go back, \
+                           write that version into spec.version; to keep this one, raise the level with kafka-features.sh";
 
 pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     let cluster = &input.cluster;
@@ -42,13 +47,18 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
 
     let last = last.filter(|status| status.version == version);
     let supported = input.features().into_iter().flat_map(|features| &features.supported);
+    let unrequested = is_unrequested(input, last.as_ref());
     let decision = decide(&FeatureLevelInput {
         now: input.now,
         version: cluster.version,
         settled: input.is_settled(),
         finalized: input.features().map(|features| &features.finalized),
         supported: &supported.map(|(name, levels)| (name.clone(), levels.max)).collect(),
-        policy: cluster.upgrade.finalize,
+        policy: if unrequested {
+            Finalize::Manual
+        } else {
+            cluster.upgrade.finalize
+        },
         soak: SignedDuration::try_from(cluster.upgrade.soak).unwrap_or(SignedDuration::MAX),
         since: last.as_ref().and_then(|status| status.since.parse().ok()),
     });
@@ -60,11 +70,14 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
             since,
             next: next.as_ref().map(ToString::to_string),
             message: Some(message.to_owned()),
+            unrequested,
         })
     };
 
     plan.report.upgrade = match decision {
         Decision::Current => None,
+        // The first edit may come before all nodes run, and would make the upgrade look requested.
+        Decision::NotYet if unrequested && last.is_none() => status(None, UNREQUESTED),
         Decision::NotYet => last,
         Decision::Remember => {
             plan.again_in(BUSY_INTERVAL);
@@ -77,21 +90,40 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
                 &format!("raised after the soak, at {until}; until then you can go back to the previous version"),
             )
         }
-        Decision::Manual { next } => status(
-            Some(next),
-            "spec.upgrade.finalize is Manual: raise it with kafka-features.sh, or choose Automatic",
-        ),
+        Decision::Manual { next } => {
+            if may_register(input, &next) {
+                plan.actions.push(Action::UnblockFeatureLevel(next.clone()));
+            }
+            status(Some(next), if unrequested { UNREQUESTED } else { MANUAL })
+        }
         Decision::Raise(raise) => {
-            let last = input.report.refused_level.as_ref();
             plan.actions.push(Action::RaiseFeatureLevel {
                 raise: raise.clone(),
-                may_register: last.is_none_or(|last| {
-                    last.request != raise || !is_recent(last.asked, REGISTRATION_INTERVAL, input.now)
-                }),
+                may_register: may_register(input, &raise),
             });
             status(Some(raise), "being raised")
         }
     };
+}
+
+/// Whether the version may come from the schema's default: a manifest without `version` gets a newer Kafka when it is
+/// applied again over retained volumes. An upgrade that nobody has asked for must not become irreversible.
+fn is_unrequested(input: &ClusterInput, last: Option<&UpgradeStatus>) -> bool {
+    let cluster = &input.cluster;
+    if cluster.upgrade.finalize == Finalize::Manual {
+        return false;
+    }
+
+    let is_behind = input
+        .features()
+        .is_some_and(|features| behind(cluster.version, &features.finalized).any(|raise| raise.feature == METADATA));
+    let is_new_with_default = cluster.generation == 1 && cluster.version.to_string() == default_version();
+    is_behind && is_new_with_default || last.is_some_and(|last| last.unrequested)
+}
+
+fn may_register(input: &ClusterInput, raise: &Raise) -> bool {
+    let last = input.report.refused_level.as_ref();
+    last.is_none_or(|last| last.request != *raise || !is_recent(last.asked, REGISTRATION_INTERVAL, input.now))
 }
 
 /// The new registrations of those `registered` controllers that were removed. `features`: what the running ones

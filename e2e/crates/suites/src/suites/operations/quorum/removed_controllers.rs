@@ -32,8 +32,9 @@ fn upgraded(context: &Context) -> Result<()> {
     say(&format!("registered: {known:?}"));
     ensure!(known.len() >= 5, "Kafka 4.2 has forgotten a controller: {known:?}");
 
-    rolling_changes::upgrade_kafka(context, &json!({"version": "4.3.2"}), 30)?;
-    rolling_changes::upgrade_kafka(context, &json!({"version": "4.4.0"}), 33)?;
+    upgrade_by_hand(context, "4.3.2", 30)?;
+    let automatic = json!({"version": "4.4.0", "upgrade": {"finalize": "Automatic"}});
+    rolling_changes::upgrade_kafka(context, &automatic, 33)?;
 
     test_cluster(context).under_load("forgotten", |_| {
         context.wait_until("Kafka has forgotten those that have left", FORGOTTEN, || {
@@ -50,6 +51,23 @@ fn upgraded(context: &Context) -> Result<()> {
     let known: BTreeSet<i64> = registered(context)?.into_iter().map(i64::from).collect();
     ensure!(known == voters, "registered: {known:?}, voters: {voters:?}");
     Ok(())
+}
+
+fn upgrade_by_hand(context: &Context, version: &str, level: i64) -> Result<()> {
+    let cluster = test_cluster(context);
+    let generation = cluster.change(&json!({"version": version, "upgrade": {"finalize": "Manual"}}))?;
+    cluster.wait_settled(generation)?;
+
+    let admin = cluster.start_admin(&format!("{CLUSTER}-brokers-100-0"))?;
+    let upgrade = format!("upgrade --feature metadata.version={level}");
+    context.wait_until("kafka-features.sh raises the level", Duration::from_mins(1), || {
+        admin.tool("kafka-features.sh", &upgrade).map(Some)
+    })?;
+    cluster
+        .wait_for("the status has the level", Duration::from_mins(1), |resource| {
+            resource.status.metadata_version == Some(level)
+        })
+        .map(drop)
 }
 
 fn registered(context: &Context) -> Result<BTreeSet<i32>> {
