@@ -14,6 +14,9 @@ use std::error::Error;
 use std::fs;
 use std::path::Path;
 
+/// Prefix of the name of an empty file. Kafka ignores files in a log directory that it doesn't know.
+const RECOVERED: &str = "productionkafka-recovered-at-";
+
 pub(crate) async fn run(args: &FormatArgs) -> Result<(), NodeInitError> {
     let result = format_if_needed(args).await;
 
@@ -120,11 +123,31 @@ fn become_sole_voter(args: &FormatArgs, facts: &Facts) -> Result<(), NodeInitErr
         log_end,
         now_ms: jiff::Timestamp::now().as_millisecond(),
     };
-    match sole_voter::append_sole_voter(&order)? {
-        Outcome::Done => println!("controller {} is the only voter from offset {log_end} on", args.node_id),
-        Outcome::Already => println!("controller {} is the only voter already", args.node_id),
+    recover_once(&facts.config.metadata_directory, log_end, || {
+        match sole_voter::append_sole_voter(&order)? {
+            Outcome::Done => println!("controller {} is the only voter from offset {log_end} on", args.node_id),
+            Outcome::Already => println!("controller {} is the only voter already", args.node_id),
+        }
+        Ok(())
+    })
+}
+
+/// A pod keeps its variables, and runs its init containers again after a reboot of its machine. By then other voters
+/// have joined, and the log alone doesn't show that the decision was carried out. So a file on the volume does.
+fn recover_once(
+    metadata_directory: &Path,
+    log_end: i64,
+    recover: impl FnOnce() -> Result<(), NodeInitError>,
+) -> Result<(), NodeInitError> {
+    let path = metadata_directory.join(format!("{RECOVERED}{log_end}"));
+    if path.exists() {
+        println!("the quorum was recovered at offset {log_end} already");
+        return Ok(());
     }
-    Ok(())
+
+    recover()?;
+    let saved = fs::File::create(&path).and_then(|_| fs::File::open(metadata_directory)?.sync_all());
+    saved.map_err(|source| NodeInitError::WriteConfig { path, source })
 }
 
 /// Kafka writes ids as 22 characters of base64url.
@@ -198,4 +221,27 @@ fn explain(error: &NodeInitError) -> String {
         source = cause.source();
     }
     text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use sole_voter::SoleVoterError;
+
+    #[test]
+    fn a_recovery_that_has_succeeded_is_not_tried_again_after_a_reboot() {
+        let volume = tempfile::tempdir().unwrap();
+        let moved = |decided| {
+            recover_once(volume.path(), decided, || {
+                Err(SoleVoterError::Moved { found: 90, decided }.into())
+            })
+        };
+
+        assert!(moved(7).is_err());
+        assert!(moved(7).is_err(), "a failure doesn't count");
+
+        recover_once(volume.path(), 7, || Ok(())).unwrap();
+        assert!(moved(7).is_ok());
+        assert!(moved(80).is_err(), "a later decision is tried");
+    }
 }
