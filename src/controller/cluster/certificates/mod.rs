@@ -7,11 +7,16 @@ pub mod served;
 
 use super::snapshot::objects::ask_planner;
 use crate::controller::context::Context;
+use crate::controller::events::publish_event_of;
 use crate::error::ReconcileError;
 use crate::k8s::apply::HashedObject;
 use crate::k8s::{apply, secrets};
 use jiff::Timestamp;
+use k8s_openapi::api::core::v1::ObjectReference;
 use keys::{KeyBudget, off_thread};
+use kube::Resource;
+use kube::runtime::events::EventType;
+use productionkafka_api::ProductionKafka;
 use productionkafka_decisions::model::{Cluster, ObservedListeners};
 use productionkafka_decisions::pki::issue;
 use productionkafka_decisions::planner::cluster::certificates::annotations::RotationRequests;
@@ -25,7 +30,7 @@ use productionkafka_decisions::planner::cluster::certificates::expiry;
 use productionkafka_decisions::planner::cluster::certificates::forecast::{CertificateForecast, forecast_certificates};
 use productionkafka_decisions::planner::cluster::certificates::keys::StoredLeaf;
 use productionkafka_decisions::planner::cluster::certificates::leaf::{LeafAction, issued_leaf, parse_leaf, plan_leaf};
-use productionkafka_decisions::planner::cluster::certificates::node_certificates;
+use productionkafka_decisions::planner::cluster::certificates::node_certificates::{self, FORMER};
 use productionkafka_decisions::planner::cluster::snapshot::ServedCertificates;
 use productionkafka_decisions::planner::cluster::snapshot::objects::KubernetesView;
 use std::collections::BTreeMap;
@@ -73,6 +78,9 @@ pub async fn ensure(
     let wanted = desired_certificates(cluster, state, addresses);
     let known = known.as_deref();
     let mut stored = stored_leaves(context, cluster, &wanted, known).await?;
+    if known.is_none() {
+        report_unreadable_formers(context, cluster, &stored).await;
+    }
     let load = |role| Box::pin(ca::load(context, view, role, known, &stored));
     let (cluster_ca, clients_ca) = futures::future::try_join(load(CaRole::Cluster), load(CaRole::Clients)).await?;
 
@@ -218,21 +226,40 @@ async fn stored_leaves(
     Ok(leaves.into_iter().flatten().collect())
 }
 
+async fn report_unreadable_formers(context: &Context, cluster: &Cluster, stored: &BTreeMap<String, StoredLeaf>) {
+    let resource = ObjectReference {
+        api_version: Some(ProductionKafka::api_version(&()).into_owned()),
+        kind: Some(ProductionKafka::kind(&()).into_owned()),
+        namespace: Some(cluster.names.namespace.clone()),
+        name: Some(cluster.names.cluster.clone()),
+        uid: Some(cluster.uid.clone()),
+        ..ObjectReference::default()
+    };
+
+    for (secret, leaf) in stored {
+        if let Err(error) = node_certificates::read(leaf.data.0.get(FORMER)) {
+            let note = format!(
+                "can't read {FORMER} in Secret {secret} ({error}): its node is restarted if it runs with a former \
+                 certificate, and the next renewal writes the key again"
+            );
+            publish_event_of(
+                context,
+                &resource,
+                EventType::Warning,
+                "FormerCertificatesUnreadable",
+                &note,
+            )
+            .await;
+        }
+    }
+}
+
 async fn read_leaf(
     context: &Context,
     cluster: &Cluster,
     wanted: &DesiredCertificate,
 ) -> Result<Option<StoredLeaf>, ReconcileError> {
     let data = secrets::read(context, &cluster.names.namespace, &wanted.secret).await?;
-    if let Some(data) = &data
-        && let Err(error) = node_certificates::read(data.0.get(node_certificates::FORMER))
-    {
-        tracing::warn!(
-            secret = %wanted.secret,
-            %error,
-            "can't read the node's former certificates; it is restarted if it runs with one"
-        );
-    }
     Ok(data.map(|data| parse_leaf(wanted.layout, data)))
 }
 

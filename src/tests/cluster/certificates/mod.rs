@@ -550,3 +550,23 @@ fn topics_without_a_spare_replica_do_not_let_certificates_expire() {
         });
     }
 }
+
+#[test]
+fn an_unreadable_list_of_former_certificates_gets_an_event() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        simulation.kill();
+        simulation.edit("secrets", "orders-brokers-100-tls", |secret| {
+            secret["data"]["former.json"] = secrets::encoded("{");
+        });
+
+        simulation.settle().await.unwrap();
+
+        let events = simulation.api.state().events.clone();
+        let event = events
+            .iter()
+            .find(|event| event["reason"] == "FormerCertificatesUnreadable");
+        let note = event.unwrap()["note"].as_str().unwrap();
+        assert!(note.contains("former.json in Secret orders-brokers-100-tls"), "{note}");
+    });
+}
