@@ -4,8 +4,7 @@
 use super::executor::Executor;
 use crate::controller::internal_acls;
 use crate::error::{ReconcileError, in_kafka};
-use productionkafka_decisions::model::disks::throttled_writes::ThrottledWrites;
-use productionkafka_decisions::model::state::observed_state::DeniedWrites;
+use productionkafka_decisions::model::disks::throttled_writes::{DeniedWrites, ThrottledWrites};
 use productionkafka_decisions::planner::cluster::disks::disk_protection::denial;
 use productionkafka_decisions::planner::cluster::state::state_change::StateChange;
 use productionkafka_kafka_client::{AclBinding, KafkaAdmin, KafkaError, QuotaChange};

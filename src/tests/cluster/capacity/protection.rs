@@ -299,6 +299,7 @@ fn producers_are_only_throttled_while_the_volumes_last() {
         readings(&mut simulation, 3).await;
         assert_eq!(simulation.writes(), writes);
         assert_eq!(status(&simulation)["cause"], "WritesThrottled");
+        assert_eq!(status(&simulation)["capacity"]["writes"], "Throttled");
         assert_eq!(simulation.gauge("writes_throttled"), "1");
         let first = rate(&simulation);
         assert!(throttles(&simulation).contains(&first));

@@ -1,9 +1,68 @@
-//! What the cluster state has while `protectDisks` throttles producers.
+//! What the cluster state has while `protectDisks` throttles producers, or denies their writes.
 
 use super::volume_id::VolumeId;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
+
+/// The step that `protectDisks` has reached. `stored::write_limit` has its form in the cluster state.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum WriteLimit {
+    #[default]
+    Open,
+    Throttled(ThrottledWrites),
+    Denied(DeniedWrites),
+}
+
+impl WriteLimit {
+    /// The quota stays during a denial.
+    pub const fn throttled(&self) -> Option<&ThrottledWrites> {
+        match self {
+            Self::Open => None,
+            Self::Throttled(throttled) | Self::Denied(DeniedWrites { throttled, .. }) => Some(throttled),
+        }
+    }
+
+    pub const fn denied(&self) -> Option<&DeniedWrites> {
+        match self {
+            Self::Denied(denied) => Some(denied),
+            Self::Open | Self::Throttled(_) => None,
+        }
+    }
+
+    /// Whether writes are denied, or are about to be.
+    pub const fn stops_connectors(&self) -> bool {
+        match self {
+            Self::Open => false,
+            Self::Throttled(throttled) => throttled.denial_due_since.is_some(),
+            Self::Denied(_) => true,
+        }
+    }
+
+    /// The end of the quota doesn't end a denial, because its ACLs would be forgotten.
+    pub fn set_throttled(&mut self, throttled: Option<ThrottledWrites>) {
+        match (&mut *self, throttled) {
+            (Self::Denied(denied), Some(throttled)) => denied.throttled = throttled,
+            (Self::Denied(_), None) => {}
+            (_, throttled) => *self = throttled.map_or(Self::Open, Self::Throttled),
+        }
+    }
+
+    pub fn set_denied(&mut self, denied: Option<DeniedWrites>) {
+        *self = match denied {
+            Some(denied) => Self::Denied(denied),
+            None => self.throttled().cloned().map_or(Self::Open, Self::Throttled),
+        };
+    }
+}
+
+/// Writes that are rejected, because the quota wasn't enough.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DeniedWrites {
+    pub throttled: ThrottledWrites,
+    /// The topics, or `*`, whose Deny the operator has created and will delete.
+    pub topics: BTreeSet<String>,
+}
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]

@@ -2,9 +2,8 @@
 
 use super::limits::{MAX_NAME_BYTES, STEP_TIME};
 use super::loss::{Loss, until_there_is_room};
-use crate::model::disks::throttled_writes::ThrottledWrites;
+use crate::model::disks::throttled_writes::{DeniedWrites, ThrottledWrites};
 use crate::model::principals::EVERYONE;
-use crate::model::state::observed_state::DeniedWrites;
 use crate::model::time::age::is_recent;
 use crate::planner::cluster::action::{Action, Event, Plan};
 use crate::planner::cluster::input::ClusterInput;
@@ -28,7 +27,8 @@ pub fn denial(topic: &str) -> AclBinding {
 
 /// A connector that would drop records is awaited without a time limit: an outage loses none.
 pub fn may_begin(input: &ClusterInput, throttled: &ThrottledWrites) -> bool {
-    if !input.snapshot.writing_connectors.exist {
+    let connectors = input.snapshot.writing_connectors.as_ref();
+    if connectors.is_none_or(|connectors| !connectors.exist) {
         return throttled.denial_due_since.is_some();
     }
 
@@ -42,12 +42,10 @@ pub fn deny(loss: &Loss<'_>, throttled: &ThrottledWrites, plan: &mut Plan) {
         return;
     };
 
-    let before = input.state.observed.denied_writes.as_ref();
+    let before = input.state.observed.writes.denied();
     let mut denied = DeniedWrites {
         topics: before.map(|denied| denied.topics.clone()).unwrap_or_default(),
-        volumes: throttled.volumes.clone(),
-        until_percent: throttled.until_percent,
-        largest_topics: throttled.largest_topics.clone(),
+        throttled: throttled.clone(),
     };
 
     // An equal ACL that somebody else has created isn't recorded, so it stays afterwards.
@@ -63,7 +61,7 @@ pub fn deny(loss: &Loss<'_>, throttled: &ThrottledWrites, plan: &mut Plan) {
             note: describe(&denied),
         });
     }
-    if before != Some(&denied) || !missing.is_empty() {
+    if before.is_none() || !missing.is_empty() {
         plan.push(Action::DenyWrites { denied, missing });
     }
 }
@@ -90,7 +88,7 @@ fn is_spared(topic: &str) -> bool {
 }
 
 pub fn allow(input: &ClusterInput, plan: &mut Plan) {
-    let Some(denied) = &input.state.observed.denied_writes else {
+    let Some(denied) = input.state.observed.writes.denied() else {
         return;
     };
 
@@ -103,6 +101,6 @@ pub fn allow(input: &ClusterInput, plan: &mut Plan) {
 }
 
 pub fn describe(denied: &DeniedWrites) -> String {
-    let until = until_there_is_room(&denied.volumes, denied.until_percent, &denied.largest_topics);
+    let until = until_there_is_room(&denied.throttled);
     format!("protectDisks rejects writes {until}")
 }

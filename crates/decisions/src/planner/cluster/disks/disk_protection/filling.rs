@@ -7,7 +7,7 @@ use super::limits::{ENDANGERED_PERCENT, MIN_ENDANGERED_PERCENT};
 use crate::model::quantities::parse_bytes;
 use crate::planner::capacity::Volume;
 use crate::planner::capacity::units::{Rate, Seconds};
-use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::input::DiskInput;
 use crate::render;
 
 /// Kafka is the cause if its replicas make up at least half. The rest may be its indexes, and segments that await deletion.
@@ -27,10 +27,9 @@ pub struct Filling<'a> {
 }
 
 impl<'a> Filling<'a> {
-    pub fn of(input: &'a ClusterInput, volume: &'a Volume) -> Self {
+    pub fn of(input: DiskInput<'_>, volume: &'a Volume) -> Self {
         let on_disk = |value: fn(&Volume) -> u64| {
-            let volumes = input.snapshot.volumes.usage.iter().flat_map(|usage| &usage.volumes);
-            let neighbours = volumes.filter(|other| may_share_disk(volume, other));
+            let neighbours = input.volumes().filter(|other| may_share_disk(volume, other));
             let sum = neighbours.map(value).fold(0, u64::saturating_add);
             sum.saturating_mul(MAX_OVERHEAD)
         };
@@ -74,11 +73,11 @@ const fn may_share_disk(volume: &Volume, other: &Volume) -> bool {
 }
 
 /// Whether the size of the file system has nothing to do with that of the PVC. One that awaits its expansion has half of it.
-fn is_folder(input: &ClusterInput, volume: &Volume) -> bool {
+fn is_folder(input: DiskInput<'_>, volume: &Volume) -> bool {
     let percent_of_claim = || {
         let node = input.node(volume.node)?;
         let index = (0..node.disks.len()).find(|index| render::log_dir(*index) == volume.path)?;
-        let size = input.snapshot.volumes.sizes.get(&node.disks.get(index)?.claim)?;
+        let size = input.sizes.get(&node.disks.get(index)?.claim)?;
         let claimed = parse_bytes(&size.capacity)?.max(size.requested);
         volume.total.0.saturating_mul(100).checked_div(claimed)
     };

@@ -2,9 +2,10 @@
 
 use super::filling::Filling;
 use super::limits::THROTTLE_BEFORE;
+use crate::model::disks::throttled_writes::ThrottledWrites;
 use crate::model::state::observed_state::VolumeId;
 use crate::model::text::short_list;
-use crate::model::{Node, names};
+use crate::model::{ClusterState, Node, names};
 use crate::planner::capacity::Volume;
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::reassignment::{Partition, PlannerInput};
@@ -43,7 +44,7 @@ impl Loss<'_> {
     }
 
     pub fn fillings(&self) -> impl Iterator<Item = Filling<'_>> {
-        self.usages().map(|volume| Filling::of(self.input, volume))
+        self.usages().map(|volume| Filling::of(self.input.disks(), volume))
     }
 
     /// Whether a broker's replica is on one of the volumes. If its place isn't known, it may be.
@@ -65,7 +66,7 @@ impl Loss<'_> {
     fn outlasts_restart(&self) -> bool {
         let lasts = |id: &VolumeId| {
             let volume = self.input.volume_usage(id.node, id.index);
-            volume.is_some_and(|volume| !Filling::of(self.input, volume).may_be_full_within(THROTTLE_BEFORE))
+            volume.is_some_and(|volume| !Filling::of(self.input.disks(), volume).may_be_full_within(THROTTLE_BEFORE))
         };
         !is_active(self.input) && self.volumes.iter().all(lasts)
     }
@@ -130,16 +131,16 @@ impl Loss<'_> {
 }
 
 /// Whether writes are throttled or denied.
-pub const fn is_active(input: &ClusterInput) -> bool {
-    let observed = &input.state.observed;
-    observed.throttled_writes.is_some() || observed.denied_writes.is_some()
+pub const fn is_active(state: &ClusterState) -> bool {
+    state.observed.writes.throttled().is_some()
 }
 
-pub fn until_there_is_room(volumes: &BTreeSet<VolumeId>, percent: i32, largest_topics: &[String]) -> String {
+pub fn until_there_is_room(throttled: &ThrottledWrites) -> String {
+    let percent = throttled.until_percent;
     let name = |id: &VolumeId| format!("{} of broker {}", names::volume(id.index), id.node);
     format!(
         "until the volumes {} are below {percent} %; their largest topics are {}",
-        short_list(volumes.iter().map(name), 5).join(", "),
-        largest_topics.join(", ")
+        short_list(throttled.volumes.iter().map(name), 5).join(", "),
+        throttled.largest_topics.join(", ")
     )
 }

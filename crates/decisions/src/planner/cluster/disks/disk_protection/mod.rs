@@ -26,10 +26,10 @@ mod write_rate;
 use super::volume_growth;
 use crate::model::Node;
 use crate::model::state::observed_state::VolumeId;
-use crate::planner::capacity::{Usage, Volume};
+use crate::planner::capacity::Volume;
 use crate::planner::cluster::action::Plan;
 use crate::planner::cluster::cause::{Cause, Notice};
-use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::input::{ClusterInput, DiskInput};
 use crate::planner::cluster::snapshot::live::Read;
 pub use acls::denial;
 use filling::Filling;
@@ -38,20 +38,19 @@ use loss::{Loss, is_active};
 use std::collections::BTreeSet;
 
 /// The volumes for which a reading each minute may be too late, if the operator may do something about them.
-pub fn watched<'a>(input: &'a ClusterInput, usage: &'a Usage) -> impl Iterator<Item = &'a Volume> {
-    let cluster = &input.cluster;
+pub fn watched(input: DiskInput<'_>) -> impl Iterator<Item = &Volume> {
+    let cluster = input.cluster;
     let critical = cluster.thresholds.disk_critical_percent.min(MIN_ENDANGERED_PERCENT);
 
-    usage.volumes.iter().filter(move |volume| {
+    input.volumes().filter(move |volume| {
         let is_nearly_full = volume.percent() >= critical && Filling::of(input, volume).reaches(critical);
         let is_endangered = is_nearly_full || volume.may_be_full_within(WATCH_BEFORE);
-        is_active(input) || is_endangered && (cluster.protects_disks || volume_growth::reserve(input, volume) > 0)
+        is_active(input.state) || is_endangered && (cluster.protects_disks || volume_growth::reserve(input, volume) > 0)
     })
 }
 
 pub fn plan(input: &ClusterInput, plan: &mut Plan) {
-    let usage = input.snapshot.volumes.usage.as_deref();
-    if usage.is_some_and(|usage| watched(input, usage).next().is_some()) {
+    if watched(input.disks()).next().is_some() {
         plan.again_in(WATCH_INTERVAL);
     }
 
@@ -75,7 +74,7 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
         let Some(throttled) = throttle::adjust(&loss, plan) else {
             return release(input, plan);
         };
-        if input.state.observed.denied_writes.is_some() || acls::may_begin(input, &throttled) {
+        if input.state.observed.writes.denied().is_some() || acls::may_begin(input, &throttled) {
             acls::deny(&loss, &throttled, plan);
         }
     } else if replicas.unknown.is_empty() {
@@ -90,14 +89,8 @@ fn release(input: &ClusterInput, plan: &mut Plan) {
 
 /// If writes are limited for the sake of this volume: the usage below which that ends.
 fn protected_until(input: &ClusterInput, id: &VolumeId) -> Option<i32> {
-    let observed = &input.state.observed;
-    if let Some(throttled) = &observed.throttled_writes {
-        return throttled.volumes.contains(id).then_some(throttled.until_percent);
-    }
-
-    // Version 0.3.0 denied writes without a quota.
-    let denied = observed.denied_writes.as_ref()?;
-    denied.volumes.contains(id).then_some(denied.until_percent)
+    let throttled = input.state.observed.writes.throttled()?;
+    throttled.volumes.contains(id).then_some(throttled.until_percent)
 }
 
 fn endangered_volumes(input: &ClusterInput) -> BTreeSet<VolumeId> {
@@ -115,7 +108,7 @@ fn endangered_volumes(input: &ClusterInput) -> BTreeSet<VolumeId> {
         let percent = volume.percent();
         let is_too_full = match until {
             Some(until) => percent >= until,
-            None => percent >= ENDANGERED_PERCENT && Filling::of(input, volume).reaches(ENDANGERED_PERCENT),
+            None => percent >= ENDANGERED_PERCENT && Filling::of(input.disks(), volume).reaches(ENDANGERED_PERCENT),
         };
         is_too_full || is_full_soon(input, volume)
     };
@@ -136,7 +129,7 @@ fn is_full_soon(input: &ClusterInput, volume: &Volume) -> bool {
     let can_grow = volume_growth::can_grow(input, volume);
     let time = if can_grow { DENY_BEFORE } else { THROTTLE_BEFORE };
 
-    let filling = Filling::of(input, volume);
+    let filling = Filling::of(input.disks(), volume);
     if filling.reaches(ENDANGERED_PERCENT) {
         filling.may_be_full_within(time)
     } else {
@@ -149,7 +142,7 @@ fn is_full_soon(input: &ClusterInput, volume: &Volume) -> bool {
 pub(crate) fn brokers_blocking_restarts(input: &ClusterInput) -> BTreeSet<i32> {
     let cluster = &input.cluster;
     // With limited writes the volumes last, and a restart may be part of the remedy.
-    if !cluster.protects_disks || is_active(input) {
+    if !cluster.protects_disks || is_active(&input.state) {
         return BTreeSet::new();
     }
 
@@ -173,14 +166,14 @@ pub(crate) fn brokers_blocking_restarts(input: &ClusterInput) -> BTreeSet<i32> {
 pub fn notice(input: &ClusterInput, notices: &[Notice]) -> Option<Notice> {
     let observed = &input.state.observed;
     let remedy = || volume_growth::remedy(input, notices);
-    if let Some(denied) = &observed.denied_writes {
+    if let Some(denied) = observed.writes.denied() {
         return Some(Cause::WritesDenied.with(format!("{}; {}", acls::describe(denied), remedy())));
     }
 
-    let throttled = observed.throttled_writes.as_ref()?;
+    let throttled = observed.writes.throttled()?;
     let mut parts = vec![throttle::describe(throttled), remedy()];
     if throttled.denial_due_since.is_some()
-        && let Some(connector) = input.snapshot.writing_connectors.would_drop_records.first()
+        && let Some(connector) = input.snapshot.connector_that_would_drop_records()
     {
         parts.push(format!(
             "it rejects writes once KafkaConnector {connector} has stopped, which would drop records; if its workers \

@@ -28,7 +28,7 @@ const MIN_RELIEF: i32 = 5;
 /// Returns the state that the plan saves, or `None` if the quota is no longer needed.
 pub fn adjust(loss: &Loss<'_>, plan: &mut Plan) -> Option<ThrottledWrites> {
     let input = loss.input;
-    let before = input.state.observed.throttled_writes.as_ref();
+    let before = input.state.observed.writes.throttled();
     let mut throttled = before.cloned().unwrap_or_else(|| first(loss));
     throttled.volumes.extend(loss.volumes);
 
@@ -44,7 +44,7 @@ pub fn adjust(loss: &Loss<'_>, plan: &mut Plan) -> Option<ThrottledWrites> {
     }
 
     // During a denial, nothing fills only because of the ACLs.
-    let is_only_throttled = throttled.denial_due_since.is_none() && input.state.observed.denied_writes.is_none();
+    let is_only_throttled = throttled.denial_due_since.is_none() && input.state.observed.writes.denied().is_none();
     let lasts =
         |filling: &Filling<'_>| !filling.reaches(ENDANGERED_PERCENT) && !filling.may_be_full_within(TARGET_TIME);
     let do_all_last = since_step.len() == loss.volumes.len() && since_step.iter().all(lasts);
@@ -67,7 +67,7 @@ pub fn adjust(loss: &Loss<'_>, plan: &mut Plan) -> Option<ThrottledWrites> {
     }
 
     let have_stopped =
-        throttled.denial_due_since.is_some() && input.snapshot.writing_connectors.would_drop_records.is_empty();
+        throttled.denial_due_since.is_some() && input.snapshot.connector_that_would_drop_records().is_none();
     throttled.connectors_stopped_at = have_stopped.then(|| throttled.connectors_stopped_at.unwrap_or(input.now));
 
     // If the quotas can't be read, the denial must still follow.
@@ -125,7 +125,7 @@ fn first(loss: &Loss<'_>) -> ThrottledWrites {
 }
 
 pub fn remove(input: &ClusterInput, plan: &mut Plan) {
-    let Some(throttled) = &input.state.observed.throttled_writes else {
+    let Some(throttled) = input.state.observed.writes.throttled() else {
         return;
     };
 
@@ -143,6 +143,6 @@ pub fn remove(input: &ClusterInput, plan: &mut Plan) {
 
 pub fn describe(throttled: &ThrottledWrites) -> String {
     let rate = Rate(throttled.bytes_per_second.into());
-    let until = until_there_is_room(&throttled.volumes, throttled.until_percent, &throttled.largest_topics);
+    let until = until_there_is_room(throttled);
     format!("protectDisks limits each user to {rate} for each broker {until}")
 }

@@ -17,7 +17,7 @@ pub fn of_busiest_leader(loss: &Loss<'_>) -> u64 {
         .flat_map(|usage| &usage.volumes)
     {
         // Several brokers may fill one disk.
-        let rate = Filling::of(loss.input, volume).last_rate;
+        let rate = Filling::of(loss.input.disks(), volume).last_rate;
         let rate = if volume.last_log_rate.0 > 0 {
             rate.min(volume.last_log_rate)
         } else {

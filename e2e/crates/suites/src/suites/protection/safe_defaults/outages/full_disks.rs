@@ -136,7 +136,7 @@ impl<'a> Stage<'a> {
         let after = Processes::of(self.cluster.context, NAMESPACE, &PODS)?;
         ensure!(after.is_same(&before), "a broker has stopped");
         ensure!(
-            self.cluster.status("capacity.writes")? == "Open",
+            self.cluster.status("capacity.writes")? != "Denied",
             "{}",
             self.cluster.status("nextAction")?
         );
