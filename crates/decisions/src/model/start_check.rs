@@ -4,19 +4,38 @@ use super::cluster::Cluster;
 use super::state::cluster_state::ClusterState;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
 
 /// Key in the ConfigMap that all brokers mount.
 pub const FILE: &str = "start-check.json";
 
 /// The container ends once with this code (`EX_TEMPFAIL`), so that the pod's status says why Kafka doesn't start.
 pub const BLOCKED_EXIT_CODE: u8 = 75;
-/// The words by which the operator recognises the message of a broker that waits for room. They follow the log
-/// directory.
-pub const VOLUME_FULL: &str = "is full; enlarge the volume";
+/// The last line of its termination message has the [`StartBlock`] as JSON after this text.
+pub const BLOCK_PREFIX: &str = "blocked by: ";
 
 /// Annotation of a pod that lets its broker start once although other replicas may lose records. Its value is `true` or a
 /// time, and a new value counts again.
 pub const ACCEPT_DATA_LOSS: &str = "productionkafka.dev/accept-data-loss";
+
+/// Why the check doesn't let Kafka start. A pod outlives the operator that has created it, so the JSON must stay readable.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum StartBlock {
+    /// With the log directory.
+    VolumeFull(PathBuf),
+    /// Other replicas could lose records.
+    RecordsAtRisk,
+    /// After a crash, another broker may have more records, and doesn't answer.
+    BrokerAbsent,
+    QuorumRecovering,
+}
+
+impl StartBlock {
+    /// The text with which the container ends: the message for people, and then the reason for the operator.
+    pub fn report(&self, message: &str) -> String {
+        format!("{message}\n{BLOCK_PREFIX}{}", serde_json::json!(self))
+    }
+}
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
@@ -66,7 +85,6 @@ impl StartCheck {
     }
 
     /// Leaves out new and abandoned brokers, whose pods may not even have a Kubernetes node yet.
-    #[doc(hidden)]
     pub fn brokers_with_records(&self) -> BTreeSet<i32> {
         let ids = self.brokers.keys().copied();
         ids.filter(|broker| self.has_used(*broker, 0) && !self.abandoned.contains(broker))

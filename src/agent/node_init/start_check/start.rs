@@ -11,7 +11,7 @@ use crate::agent::node_init::disks::log_directories::METADATA_PARTITION;
 use crate::agent::node_init::disks::{format, trim};
 use crate::agent::node_init::properties::NodeConfig;
 use crate::agent::node_init::{NodeInitError, own_vote};
-use productionkafka_decisions::model::start_check::{self, StartCheck, VOLUME_FULL};
+use productionkafka_decisions::model::start_check::{self, StartBlock, StartCheck};
 use productionkafka_decisions::planner::start_check::broker_start::{
     REASONS_PREFIX, REPORT_PREFIX, StartObstacle, WAIT_ENDED, WaitReasons,
 };
@@ -79,6 +79,7 @@ impl Marker {
 
 struct Block {
     reason: BlockReason,
+    for_operator: StartBlock,
     /// Other waits must not use up the time that missing brokers get.
     has_time_limit: bool,
     is_short: bool,
@@ -146,7 +147,8 @@ async fn wait_until_unblocked(
         has_waited = true;
 
         let message = format!("the broker doesn't start, because {}", block.message);
-        println!("{message}\n{}", block.details);
+        let report = block.for_operator.report(&message);
+        println!("{report}\n{}", block.details);
 
         // A report interrupts the exchange with the other brokers, so short waits get none. That includes the short wait
         // for another reason with which a long one often ends.
@@ -159,7 +161,7 @@ async fn wait_until_unblocked(
                 logs: check.known_logs(),
             });
             write(&marker_path, &json!(marker).to_string())?;
-            write(Path::new(TERMINATION_LOG), &message)?;
+            write(Path::new(TERMINATION_LOG), &report)?;
             return Err(NodeInitError::StartBlocked(message));
         }
 
@@ -206,10 +208,11 @@ fn full_volume(config: &NodeConfig, full_at_start: &[PathBuf], is_full: impl Fn(
 
         is_full(directory).then(|| Block {
             reason,
+            for_operator: StartBlock::VolumeFull(directory.clone()),
             has_time_limit: false,
             is_short: false,
             message: format!(
-                "{} {VOLUME_FULL}, or see docs/runbooks/disk-full.md",
+                "{} is full; enlarge the volume, or see docs/runbooks/disk-full.md",
                 directory.display()
             ),
             details: String::new(),
@@ -231,8 +234,9 @@ fn replica_block(decision: &StartDecision, cluster: &StartCheck) -> Option<Block
     let reasons = json!(WaitReasons::of(&decision.obstacles));
     Some(Block {
         reason,
+        for_operator: obstacle.block(),
         has_time_limit: decision.waits_with_time_limit(),
-        is_short: decision.is_short_wait,
+        is_short: decision.is_short_wait(),
         message: start_messages::explain(obstacle, cluster),
         details: format!("{REPORT_PREFIX}{replicas}\n{REASONS_PREFIX}{reasons}"),
     })
@@ -265,6 +269,7 @@ fn write(path: &Path, text: &str) -> Result<(), NodeInitError> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use productionkafka_decisions::planner::start_check::broker_start::WaitLimit;
 
     #[test]
     fn a_full_volume_without_the_metadata_log_blocks_only_after_an_attempt() {
@@ -303,7 +308,10 @@ mod tests {
         assert!(!has_time_limit(vec![in_sync()]));
         assert!(has_time_limit(vec![
             in_sync(),
-            StartObstacle::BrokerAbsent { broker: 100 }
+            StartObstacle::BrokerAbsent {
+                broker: 100,
+                limit: WaitLimit::Long
+            }
         ]));
     }
 

@@ -46,7 +46,7 @@ pub fn explain(obstacle: &StartObstacle, cluster: &StartCheck) -> String {
         StartObstacle::Unreachable { cause } => {
             format!("a volume is empty or was restored, and no other broker answers; start them, or {skip}: {cause}")
         }
-        StartObstacle::BrokerAbsent { broker } => format!(
+        StartObstacle::BrokerAbsent { broker, .. } => format!(
             "broker {broker} hasn't answered the comparison of logs, and may have records that others have lost in a \
              crash; the wait ends by itself when broker {broker} answers, or after {minutes} minutes in which no broker \
              reads its logs; only if its Kubernetes node stays down, run {elect} (docs/runbooks/power-cut.md)"

@@ -5,6 +5,7 @@
 //! truncate their logs to that one's. A broker that is neither in the ISR nor the last leader is harmless: Kafka sees
 //! that it hasn't stopped cleanly.
 
+use crate::model::start_check::StartBlock;
 use productionkafka_kafka_client::{LogEnd, PartitionState, ReplicaLogs};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -28,7 +29,6 @@ pub struct LocalLog {
 
 impl LocalLog {
     /// A replica that is on none of the broker's volumes.
-    #[doc(hidden)]
     pub const MISSING: Self = Self {
         end_offset: 0,
         epoch: LogEnd::UNKNOWN_EPOCH,
@@ -75,14 +75,52 @@ pub enum StartObstacle {
     Unreachable {
         cause: String,
     },
-    /// After a crash, this broker hasn't said yet what its logs have. This wait has a time limit.
+    /// After a crash, this broker hasn't said yet what its logs have.
     BrokerAbsent {
         broker: i32,
+        limit: WaitLimit,
     },
-    /// After a crash, this broker still copies records. This wait has the same limit.
+    /// After a crash, this broker still copies records.
     BrokerCopying {
         broker: i32,
     },
+}
+
+/// When a wait ends although its obstacle is still there.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum WaitLimit {
+    /// At `SHORT_WAIT`, which needs nobody's attention.
+    Short,
+    /// At `TIME_LIMIT`.
+    Long,
+    /// The absent broker recovers its logs, which can take an hour. The startup probe of its pod limits that time, and the
+    /// clock of all other waits stands still.
+    AfterRecovery,
+}
+
+impl StartObstacle {
+    /// `None` if only Kafka, another broker or a person ends the wait.
+    pub const fn limit(&self) -> Option<WaitLimit> {
+        match self {
+            Self::BrokerAbsent { limit, .. } => Some(*limit),
+            Self::NotCopied { .. } | Self::BrokerCopying { .. } => Some(WaitLimit::Long),
+            Self::FewerRecords { .. }
+            | Self::ReplicaUnknown { .. }
+            | Self::NoQuorum { .. }
+            | Self::InSync { .. }
+            | Self::QuorumRecovering
+            | Self::Unreachable { .. } => None,
+        }
+    }
+
+    /// What the operator is told.
+    pub const fn block(&self) -> StartBlock {
+        match self {
+            Self::BrokerAbsent { .. } => StartBlock::BrokerAbsent,
+            Self::QuorumRecovering => StartBlock::QuorumRecovering,
+            _ => StartBlock::RecordsAtRisk,
+        }
+    }
 }
 
 /// What `elect` needs to know to end the wait of a broker.
@@ -101,7 +139,7 @@ impl WaitReasons {
         let mut reasons = Self::default();
         for obstacle in obstacles {
             match obstacle {
-                StartObstacle::ReplicaUnknown { broker, .. } | StartObstacle::BrokerAbsent { broker } => {
+                StartObstacle::ReplicaUnknown { broker, .. } | StartObstacle::BrokerAbsent { broker, .. } => {
                     reasons.absent_brokers.insert(*broker);
                 }
                 StartObstacle::FewerRecords { partition, .. } => {
@@ -126,24 +164,15 @@ impl WaitReasons {
 #[serde(rename_all = "camelCase")]
 pub struct WaitingReplica {
     pub end_offset: i64,
-    /// Leader epoch of the last batch. It is -1 if there is none, or if the pod is from version 0.3.0.
-    #[serde(default = "unknown_epoch")]
+    /// Leader epoch of the last batch. It is -1 if there is none.
     pub epoch: i32,
     pub blocks_start: bool,
-}
-
-const fn unknown_epoch() -> i32 {
-    LogEnd::UNKNOWN_EPOCH
 }
 
 /// By name of the partition.
 pub type WaitingReplicas = BTreeMap<String, WaitingReplica>;
 
-/// The most important obstacle for a broker that has stopped cleanly, or whose replica may be stale.
-pub fn obstacle(own_id: i32, local: LocalLog, state: &PartitionState, logs: &ReplicaLogs) -> Option<StartObstacle> {
-    obstacles(own_id, local, state, logs).into_iter().min()
-}
-
+/// For a broker that has stopped cleanly, or whose replica may be stale.
 pub(crate) fn obstacles(
     own_id: i32,
     local: LocalLog,
@@ -246,14 +275,17 @@ mod tests {
             (intact(90), offline(), &both, "None"),
             (intact(0), offline(), &logs(&[]), "None"),
         ] {
-            let found = format!("{:?}", obstacle(1, local, &state, logs));
+            let found = format!("{:?}", obstacles(1, local, &state, logs).into_iter().min());
             assert!(found.contains(expected), "{found} for {local:?} in {state:?}");
         }
     }
 
     #[test]
     fn abandoning_brokers_ends_a_wait_only_if_nothing_else_is_left() {
-        let absent = |broker| StartObstacle::BrokerAbsent { broker };
+        let absent = |broker| StartObstacle::BrokerAbsent {
+            broker,
+            limit: WaitLimit::Long,
+        };
         let behind = |partition: &str| StartObstacle::FewerRecords {
             partition: partition.into(),
             own_end: 0,
@@ -272,11 +304,5 @@ mod tests {
             let ends = WaitReasons::of(&obstacles).end_without(&[3].into(), &["elected-0".into()].into());
             assert_eq!(ends, expected, "{obstacles:?}");
         }
-    }
-
-    #[test]
-    fn the_report_of_a_pod_from_version_0_3_has_no_epoch() {
-        let replica: WaitingReplica = serde_json::from_str(r#"{"endOffset":5,"blocksStart":true}"#).unwrap();
-        assert_eq!(replica.epoch, LogEnd::UNKNOWN_EPOCH);
     }
 }

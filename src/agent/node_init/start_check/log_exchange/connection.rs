@@ -34,7 +34,7 @@ pub enum Request {
     Read { partition: String, after: LogEnd },
 }
 
-/// Pods of version 0.4.0 know only the first form, and treat the second like no answer.
+/// The answer to [`Request::Compare`].
 #[derive(Serialize, Deserialize)]
 #[serde(untagged)]
 pub enum Comparison {

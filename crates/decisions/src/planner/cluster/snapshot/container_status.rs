@@ -2,8 +2,9 @@
 //!
 //! This module must not decide whether a failing pod stops a rolling update: the planner does.
 
-use crate::model::start_check::{BLOCKED_EXIT_CODE, VOLUME_FULL};
+use crate::model::start_check::{BLOCKED_EXIT_CODE, StartBlock};
 use crate::model::text::{first_chars, log_line};
+use crate::stored::start_block;
 use k8s_openapi::api::core::v1::{ContainerState, ContainerStateTerminated, ContainerStatus, PodStatus};
 
 /// Waiting reasons of a container that is still starting normally.
@@ -16,7 +17,8 @@ const OUT_OF_MEMORY: &str = "OOMKilled";
 const SIGTERM_EXIT_CODE: i32 = 143;
 /// Exit code after SIGKILL (128 + 9).
 const SIGKILL_EXIT_CODE: i32 = 137;
-const WAS_KILLED: &str = "was killed (signal 9)";
+/// Waiting reason of a container that has ended several times in a row.
+const CRASH_LOOP: &str = "CrashLoopBackOff";
 
 /// The kubelet forgets the crashes of a container after this time.
 const BACKOFF_RESET: jiff::SignedDuration = jiff::SignedDuration::from_mins(10);
@@ -61,14 +63,22 @@ pub fn unstartable(status: &PodStatus) -> bool {
 /// Why the check before the start of Kafka waits. The container ends once with the reason, and then checks again and
 /// again.
 pub fn start_blocked(status: &PodStatus) -> Option<String> {
-    Some(first_chars(blocked_container(status)?.message.as_deref()?, 500))
+    let (message, _) = start_block::read(blocked_container(status)?.message.as_deref()?);
+    Some(first_chars(message, 500))
+}
+
+/// The same for programs.
+pub fn start_block(status: &PodStatus) -> Option<StartBlock> {
+    let (_, block) = start_block::read(blocked_container(status)?.message.as_deref()?);
+    Some(block)
 }
 
 /// When that check has found that a volume is full.
 pub fn volume_full_at(status: &PodStatus) -> Option<jiff::Timestamp> {
-    let ended = blocked_container(status)?;
-    let is_full = ended.message.as_ref()?.contains(VOLUME_FULL);
-    Some(ended.finished_at.as_ref().filter(|_| is_full)?.0)
+    match start_block(status)? {
+        StartBlock::VolumeFull(_) => Some(blocked_container(status)?.finished_at.as_ref()?.0),
+        _ => None,
+    }
 }
 
 fn blocked_container(status: &PodStatus) -> Option<&ContainerStateTerminated> {
@@ -113,10 +123,26 @@ pub fn has_ended_once(container: &ContainerStatus) -> bool {
     times.is_some_and(|(ended, before)| ended.0.duration_since(before.0) > BACKOFF_RESET)
 }
 
-/// Whether a message of [`last_failure`] is about a process that was killed, and that the kubelet restarts without a
-/// delay. Nobody has to fix anything then.
-pub(crate) fn is_single_kill(failure: &str) -> bool {
-    failure.contains(WAS_KILLED) && !failure.contains("CrashLoopBackOff")
+/// Whether [`last_failure`] is about a process that was killed, and that the kubelet restarts without a delay. Nobody has
+/// to fix anything then.
+pub(super) fn is_single_kill(status: &PodStatus) -> bool {
+    let fails_now = |container: &&ContainerStatus| {
+        let state = container.state.as_ref();
+        state.is_some_and(|state| failing_now(container, state).is_some())
+    };
+    let has_failed = |container: &&ContainerStatus| container.last_state.as_ref().and_then(failure).is_some();
+    let Some(container) = all(status).find(fails_now).or_else(|| all(status).find(has_failed)) else {
+        return false;
+    };
+
+    let state = container.state.as_ref();
+    let waits_for = state.and_then(|state| state.waiting.as_ref()?.reason.as_deref());
+    let is_delayed = waits_for.is_some_and(|reason| reason == CRASH_LOOP || PULL_FAILURE_REASONS.contains(&reason));
+
+    let ended = container.state.iter().chain(&container.last_state).find_map(failure);
+    let was_killed = ended
+        .is_some_and(|ended| ended.exit_code == SIGKILL_EXIT_CODE && ended.reason.as_deref() != Some(OUT_OF_MEMORY));
+    was_killed && !is_delayed
 }
 
 fn all(status: &PodStatus) -> impl Iterator<Item = &ContainerStatus> {
@@ -152,9 +178,13 @@ fn failing_now(container: &ContainerStatus, state: &ContainerState) -> Option<St
     })
 }
 
+fn failure(state: &ContainerState) -> Option<&ContainerStateTerminated> {
+    let ended = state.terminated.as_ref()?;
+    (ended.exit_code != 0 && ended.exit_code != SIGTERM_EXIT_CODE).then_some(ended)
+}
+
 fn ended_badly(container: &ContainerStatus, state: &ContainerState) -> Option<String> {
-    let is_failure = |ended: &&ContainerStateTerminated| ended.exit_code != 0 && ended.exit_code != SIGTERM_EXIT_CODE;
-    let ended = state.terminated.as_ref().filter(is_failure)?;
+    let ended = failure(state)?;
     let reason = ended.reason.as_deref().unwrap_or_default();
 
     let name = &container.name;
@@ -163,7 +193,9 @@ fn ended_badly(container: &ContainerStatus, state: &ContainerState) -> Option<St
     let cause = if reason == OUT_OF_MEMORY {
         format!("{OUT_OF_MEMORY}, it needed more memory than its limit")
     } else if ended.exit_code == SIGKILL_EXIT_CODE {
-        return Some(format!("container {name} {WAS_KILLED}"));
+        return Some(format!("container {name} was killed (signal 9)"));
+    } else if ended.exit_code == i32::from(BLOCKED_EXIT_CODE) {
+        bounded(start_block::read(ended.message.as_deref().unwrap_or(reason)).0)
     } else {
         bounded(&termination_cause(ended.message.as_deref().unwrap_or(reason)))
     };
@@ -373,9 +405,10 @@ mod tests {
 
         let killed = failure(&ended(137), &json!({}));
         assert_eq!(killed, "container kafka was killed (signal 9)");
-        assert!(is_single_kill(&killed));
-        assert!(is_single_kill(&failure(&json!({"running": {}}), &ended(137))));
-        assert!(!is_single_kill(&failure(&waiting("CrashLoopBackOff"), &ended(137))));
+        assert!(is_single_kill(&status(&ended(137), &json!({}))));
+        assert!(is_single_kill(&status(&json!({"running": {}}), &ended(137))));
+        assert!(!is_single_kill(&status(&waiting("CrashLoopBackOff"), &ended(137))));
+        assert!(!is_single_kill(&status(&ended(1), &ended(137))));
         assert_eq!(failure(&ended(134), &json!({})), "container kafka ended with 134");
     }
 }

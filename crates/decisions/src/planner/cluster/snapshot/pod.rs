@@ -2,14 +2,11 @@
 
 use super::container_status;
 use super::pod_phase::{FORCE, RESTART};
-use crate::model::start_check::ACCEPT_DATA_LOSS;
+use crate::model::start_check::{ACCEPT_DATA_LOSS, StartBlock};
 use crate::model::version::KAFKA_VERSION;
 use crate::render::{LISTENERS, labels};
 use k8s_openapi::api::core::v1::{ContainerState, Pod, PodSpec, PodStatus};
 use kube::ResourceExt;
-
-/// The beginning of the message for a pod that the scheduler has rejected.
-pub const UNSCHEDULABLE: &str = "no Kubernetes node can take the pod";
 
 /// Longest annotation that is kept, in bytes. The operator writes hashes and serial numbers of at most 64.
 const LONGEST_ANNOTATION: usize = 1024;
@@ -69,13 +66,19 @@ pub struct KafkaPod {
     pub waiting: Option<String>,
     /// Why the pod isn't running, in the words of Kubernetes.
     pub trouble: Option<String>,
+    /// That is only a killed process, which the kubelet restarts without a delay.
+    pub was_killed_once: bool,
+    /// The scheduler has rejected it.
+    pub is_unschedulable: bool,
     /// Kubernetes can't start one of its containers, for example because the image doesn't exist.
     pub unstartable: bool,
     /// The init container that keeps Kafka from starting.
     pub failed_init_container: Option<String>,
     /// Why the pod's own check doesn't let Kafka start.
     pub start_blocked: Option<String>,
-    /// When that check has found a volume full. `start_blocked` names its log directory.
+    /// The same for programs.
+    pub start_block: Option<StartBlock>,
+    /// When that check has found a volume full.
     pub volume_full_at: Option<jiff::Timestamp>,
     pub accepts_data_loss: bool,
     /// Identifies that consent: it changes with the pod, and with the value of the annotation.
@@ -135,9 +138,12 @@ impl KafkaPod {
                 .filter(|why| is_waiting_for_volume(why))
                 .or_else(|| status.and_then(container_status::orderly_exit)),
             trouble: status.and_then(trouble),
+            was_killed_once: status.is_some_and(container_status::is_single_kill),
+            is_unschedulable: status.and_then(unscheduled_reason).is_some(),
             unstartable: status.is_some_and(container_status::unstartable),
             failed_init_container: status.and_then(container_status::failed_init_container),
             start_blocked: status.and_then(container_status::start_blocked),
+            start_block: status.and_then(container_status::start_block),
             volume_full_at: status.and_then(container_status::volume_full_at),
             accepts_data_loss: consent.is_some(),
             loss_consent: consent.map(|value| format!("{} {value}", pod.uid().unwrap_or_default())),
@@ -285,7 +291,7 @@ fn unscheduled_reason(status: &PodStatus) -> Option<String> {
         .split_once(" nodes are available: ")
         .map_or(cause, |(_, cause)| cause);
     let cause = cause.replace("were unschedulable", "were cordoned");
-    Some(format!("{UNSCHEDULABLE}: {cause}"))
+    Some(format!("no Kubernetes node can take the pod: {cause}"))
 }
 
 /// Whether the scheduler waits for a volume that is still being provisioned.

@@ -27,7 +27,7 @@ mod peers;
 #[cfg(test)]
 mod tests;
 
-use super::broker_start::{self, LocalLog, StartObstacle, WaitingReplica, WaitingReplicas};
+use super::broker_start::{self, LocalLog, StartObstacle, WaitLimit, WaitingReplica, WaitingReplicas};
 use after_recovery::Wait;
 pub use peers::{KnownLogs, MissingRecords, Peer, StoredLog, StoredLogs};
 use productionkafka_kafka_client::{LogEnd, PartitionState, ReplicaLogs};
@@ -107,10 +107,6 @@ pub struct StartDecision {
     /// Each of these ends an obstacle, and loses no record that a known replica has.
     pub elections: Vec<FullerReplica>,
     pub without_leader: WaitingReplicas,
-    /// An absent broker is recovering its logs, which can take an hour. The startup probe of its pod limits that time.
-    pub waits_for_recovery: bool,
-    /// The wait for absent brokers ends at [`SHORT_WAIT`].
-    pub is_short_wait: bool,
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -122,17 +118,15 @@ pub struct FullerReplica {
 }
 
 impl StartDecision {
-    /// Whether an obstacle ends at [`TIME_LIMIT`].
+    /// Whether the clock runs.
     pub fn waits_with_time_limit(&self) -> bool {
-        let has_limit = |obstacle: &StartObstacle| {
-            matches!(
-                obstacle,
-                StartObstacle::BrokerAbsent { .. }
-                    | StartObstacle::BrokerCopying { .. }
-                    | StartObstacle::NotCopied { .. }
-            )
-        };
-        !self.waits_for_recovery && self.obstacles.iter().any(has_limit)
+        let longest = self.obstacles.iter().filter_map(StartObstacle::limit).max();
+        matches!(longest, Some(WaitLimit::Short | WaitLimit::Long))
+    }
+
+    pub fn is_short_wait(&self) -> bool {
+        let mut limits = self.obstacles.iter().filter_map(StartObstacle::limit);
+        limits.any(|limit| limit == WaitLimit::Short)
     }
 }
 
@@ -197,10 +191,7 @@ impl StartInput<'_> {
                     }
                 }
             }
-            Err(_) if self.volumes.are_intact() => {
-                decision.obstacles = self.obstacles_before_quorum(known);
-                decision.is_short_wait = !decision.obstacles.is_empty();
-            }
+            Err(_) if self.volumes.are_intact() => decision.obstacles = self.obstacles_before_quorum(known),
             Err(cause) => decision.obstacles = self.without_kafka(cause, known),
         }
 
@@ -252,7 +243,7 @@ impl StartInput<'_> {
             return Vec::new();
         }
 
-        self.waits_for(&self.absent(self.brokers.iter().copied(), known))
+        self.waits_for(&self.absent(self.brokers.iter().copied(), known), |_| WaitLimit::Short)
     }
 
     /// The broker may be the last leader of any of its partitions, and any other broker may have a replica.
@@ -265,7 +256,7 @@ impl StartInput<'_> {
 
         let absent = self.absent(self.brokers.iter().copied(), known);
         let not_copied = known.not_copied(self.waited >= TIME_LIMIT);
-        not_copied.chain(self.waits_for(&absent)).collect()
+        not_copied.chain(self.waits_for(&absent, |_| WaitLimit::Long)).collect()
     }
 
     /// For a replica that may be stale, or after a clean shutdown.
@@ -303,10 +294,15 @@ impl StartInput<'_> {
         let awaited =
             stopped().filter(|broker| known.read_by_peers.contains_key(broker) || kafka.is_awaited(partition, *broker));
         let absent = self.absent(awaited, known);
-        let waits = self.waits_for(&absent);
+        let waits = self.waits_for(&absent, |broker| {
+            if kafka.recovering.contains(&broker) {
+                WaitLimit::AfterRecovery
+            } else {
+                WaitLimit::Long
+            }
+        });
         let has_waited = waits.is_empty();
         decision.obstacles.extend(waits);
-        decision.waits_for_recovery |= !absent.is_disjoint(&kafka.recovering);
 
         // Replicas that run come first, because only they can be elected.
         let of_running = running.iter().map(|(broker, log)| (*broker, log.end));
@@ -358,13 +354,16 @@ impl StartInput<'_> {
             .collect()
     }
 
-    fn waits_for(&self, absent: &BTreeSet<i32>) -> Vec<StartObstacle> {
+    fn waits_for(&self, absent: &BTreeSet<i32>, limit: impl Fn(i32) -> WaitLimit) -> Vec<StartObstacle> {
         if self.waited >= TIME_LIMIT {
             return Vec::new();
         }
         absent
             .iter()
-            .map(|&broker| StartObstacle::BrokerAbsent { broker })
+            .map(|&broker| StartObstacle::BrokerAbsent {
+                broker,
+                limit: limit(broker),
+            })
             .collect()
     }
 }

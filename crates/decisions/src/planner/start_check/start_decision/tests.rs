@@ -161,7 +161,7 @@ fn an_intact_node_with_both_roles_waits_shortly_for_the_nodes_that_its_quorum_ne
 
         let decision = decide(&first, &known);
         assert_eq!(kinds(&decision), expected, "{case}");
-        assert_eq!(decision.is_short_wait, !expected.is_empty(), "{case}");
+        assert_eq!(decision.is_short_wait(), !expected.is_empty(), "{case}");
     }
 }
 
@@ -277,7 +277,8 @@ fn the_last_leader_waits_only_for_a_replica_that_may_have_more_and_can_answer() 
         };
 
         let decision = decide(&input(Some(&kafka), Duration::ZERO), &known(&[]));
-        let expected = Vec::from_iter(waits.then_some(StartObstacle::BrokerAbsent { broker: 3 }));
+        let limit = WaitLimit::Long;
+        let expected = Vec::from_iter(waits.then_some(StartObstacle::BrokerAbsent { broker: 3, limit }));
         assert_eq!(decision.obstacles, expected, "broker 3 {broker_3}");
     }
 }
@@ -310,7 +311,10 @@ fn the_clock_stands_still_while_an_awaited_broker_recovers_its_logs() {
         };
 
         let decision = decide(&input(Some(&kafka), Duration::ZERO), &known(&[]));
-        assert_eq!(decision.obstacles, [StartObstacle::BrokerAbsent { broker: 3 }]);
+        assert!(matches!(
+            decision.obstacles[..],
+            [StartObstacle::BrokerAbsent { broker: 3, .. }]
+        ));
         assert_eq!(decision.waits_with_time_limit(), has_time_limit, "{recovering:?}");
     }
 }
