@@ -9,6 +9,7 @@ use jiff::Timestamp;
 use productionkafka_api::{
     ConditionType, NodePhase, NodeStatus, ProductionKafka, ProductionKafkaStatus, RebalancePhase, RolloutPhase,
 };
+use productionkafka_decisions::planner::cluster::cause::Cause;
 use productionkafka_decisions::planner::cluster::status::{has_shared_disk, summary};
 use productionkafka_decisions::planner::rolling_update::node_list;
 
@@ -48,8 +49,9 @@ pub fn entry(resource: &ProductionKafka, now: Timestamp) -> Entry {
         Some(runs) if *runs != resource.spec.version => format!("{runs} → {}", resource.spec.version),
         _ => resource.spec.version.clone(),
     };
+    let ready = status.brokers.map_or_else(|| "?".to_owned(), |count| count.to_string());
     Entry {
-        summary: format!("Kafka {version}, {} brokers", status.brokers.as_deref().unwrap_or("?")),
+        summary: format!("Kafka {version}, {ready} brokers"),
         facts: facts.into_iter().flatten().collect(),
         nodes: status
             .nodes
@@ -107,8 +109,23 @@ fn restarts_fact(status: &ProductionKafkaStatus, now: Timestamp) -> Option<Fact>
         .as_ref()
         .map(|since| format!(" for {}", age(since, now)))
         .unwrap_or_default();
-    // The headline has it already.
-    let is_new = |why: &&String| !status.next_action.as_ref().is_some_and(|next| next.contains(*why));
+    let is_in_headline = matches!(
+        Cause::of(status),
+        Some(
+            Cause::RolloutHalted
+                | Cause::EvictionBlocked
+                | Cause::Rolling
+                | Cause::RolloutWaiting
+                | Cause::RestoringLeaders
+                | Cause::Paused
+                | Cause::MaintenanceWindowClosed
+        )
+    );
+    let blocks = if is_in_headline {
+        Vec::new()
+    } else {
+        rollout.blocked_by.clone()
+    };
     let queue = (rollout.waiting > 0).then(|| {
         format!(
             "{} to go, next: {}",
@@ -120,9 +137,7 @@ fn restarts_fact(status: &ProductionKafkaStatus, now: Timestamp) -> Option<Fact>
     Some(Fact::new(
         Topic::Restarts,
         format!("{phase}{since}"),
-        queue
-            .into_iter()
-            .chain(rollout.blocked_by.iter().filter(is_new).cloned()),
+        queue.into_iter().chain(blocks),
     ))
 }
 

@@ -3,18 +3,18 @@
 use super::entry::{Diagnosis, Health, command};
 use super::runbook::Runbook;
 use super::text::{brokers, count, number};
-use super::{dependents, readiness};
+use super::{blocked_start, dependents, readiness};
 use jiff::Timestamp;
 use productionkafka_api::{
-    Condition, ConditionStatus, ConditionType, NodePhase, ProductionKafka, ProductionKafkaStatus,
+    Condition, ConditionStatus, ConditionType, NodePhase, NodeReason, ProductionKafka, ProductionKafkaStatus,
 };
 use productionkafka_decisions::planner::cluster::cause::Cause;
-use productionkafka_decisions::planner::cluster::certificates::expiry::{CERTIFICATE_EXPIRED, EXPIRES_SOON};
+use productionkafka_decisions::planner::cluster::certificates::expiry::EXPIRES_SOON;
 use productionkafka_decisions::planner::cluster::certificates::external_ca::CA_EXPIRING;
-use productionkafka_decisions::planner::cluster::listeners::certificate_names::{self, NAMES_MISSING};
+use productionkafka_decisions::planner::cluster::listeners::certificate_names::NAMES_MISSING;
 use productionkafka_decisions::planner::cluster::shared_nodes;
-use productionkafka_decisions::planner::cluster::snapshot::pod::UNSCHEDULABLE;
-use productionkafka_decisions::planner::cluster::status::{has_shared_disk, loss_message, summary};
+use productionkafka_decisions::planner::cluster::status::{EXPIRED, has_shared_disk, summary};
+use productionkafka_decisions::stored;
 
 pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus, now: Timestamp) -> Vec<Diagnosis> {
     let cause = Cause::of(status);
@@ -96,8 +96,9 @@ fn condition(status: &ProductionKafkaStatus, kind: ConditionType) -> Option<&Con
 }
 
 fn expired_certificate(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
-    let ready = condition(status, ConditionType::Ready).filter(|ready| ready.reason == CERTIFICATE_EXPIRED)?;
-    Some(Diagnosis::new(Health::Critical, CERTIFICATE_EXPIRED, &ready.message).see(Runbook::CertificateExpiry))
+    let cause = Cause::CertificateExpired;
+    let ready = condition(status, ConditionType::Ready).filter(|ready| ready.reason == cause.reason())?;
+    Some(of_cause(cause, &ready.message))
 }
 
 /// The condition has one reason, but its message lists all problems. Missing names become a diagnosis of their own, so
@@ -107,31 +108,23 @@ fn invalid_certificates(resource: &ProductionKafka, status: &ProductionKafkaStat
         return Vec::new();
     };
 
-    // The status has no field for the affected listeners, so they are recognised by the operator's own words.
-    let listeners = &resource.spec.listeners;
-    let subjects = listeners
-        .iter()
-        .map(|listener| certificate_names::subject(&listener.name));
-    let subjects: Vec<String> = subjects.collect();
-    let is_about_names = |sentence: &&str| subjects.iter().any(|subject| sentence.starts_with(subject));
-    let (about_names, others): (Vec<&str>, Vec<&str>) = invalid.message.split("; ").partition(is_about_names);
-
     let mut all = Vec::new();
-    if !about_names.is_empty() {
-        let is_every_listener = about_names.len() == listeners.len();
+    let mut has_other_problems = true;
+    if let Some(problems) = &status.certificate_problems {
+        let is_every_listener = problems.missing_names.len() == resource.spec.listeners.len();
         let health = if is_every_listener {
             Health::Critical
         } else {
             Health::Warning
         };
-        all.push(Diagnosis::new(health, NAMES_MISSING, about_names.join("; ")));
+        all.push(Diagnosis::new(health, NAMES_MISSING, problems.missing_names.join("; ")));
 
-        invalid.message = others.join("; ");
+        has_other_problems = invalid.reason != NAMES_MISSING;
+        invalid.message = problems.others.clone().unwrap_or_default();
     }
 
-    let is_named_already = all.iter().any(|names| names.reason == invalid.reason)
-        || expired_certificate(status).is_some_and(|expired| expired.message == invalid.message);
-    if !is_named_already {
+    let is_named_already = invalid.reason == EXPIRED && expired_certificate(status).is_some();
+    if has_other_problems && !is_named_already {
         all.push(invalid);
     }
 
@@ -144,7 +137,7 @@ fn data_loss(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
     let message = &status.data_loss.as_ref()?.message;
 
     let mut diagnosis = of_cause(Cause::DataLost, message);
-    if !loss_message::is_certain(message) {
+    if !stored::data_loss::is_certain(status) {
         diagnosis.health = Health::Warning;
     }
     Some(diagnosis)
@@ -184,17 +177,14 @@ fn expired_exception(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
 pub fn first_step(runbook: Runbook, status: &ProductionKafkaStatus) -> Option<String> {
     // A pod that is missing, pending or unschedulable has no log.
     let down = status.nodes.iter().find(|node| {
-        let is_unschedulable = node
-            .message
-            .as_ref()
-            .is_some_and(|message| message.contains(UNSCHEDULABLE));
+        let is_unschedulable = node.reason == Some(NodeReason::Unschedulable);
         !matches!(node.phase, NodePhase::Running | NodePhase::Missing | NodePhase::Pending) && !is_unschedulable
     });
 
     Some(match runbook {
         Runbook::BrokerFailure => format!("logs --node {}", down?.id),
         Runbook::UnderReplicatedPartitions => "topics --under-replicated".into(),
-        Runbook::LostReplicas if status.replication.as_ref()?.offline > 0 => "elect".into(),
+        Runbook::LostReplicas | Runbook::PowerCut if status.replication.as_ref()?.offline > 0 => "elect".into(),
         Runbook::QuorumLoss => "quorum".into(),
         Runbook::ConsumerLag => "groups --lagging".into(),
         Runbook::DiskFull => "topics".into(),
@@ -207,9 +197,17 @@ fn next_action(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
     let find = |kind| condition(status, kind);
     let ready = find(ConditionType::Ready)?;
     let message = status.next_action.as_ref().unwrap_or(&ready.message);
+    let holds = |kind| find(kind).filter(|condition| condition.status == ConditionStatus::True);
+
+    // An expired certificate has a diagnosis of its own. It must not hide an invalid spec, which may prevent its renewal.
+    if Cause::of(status) == Some(Cause::CertificateExpired) {
+        let stalled = holds(ConditionType::Stalled)?;
+        return Some(Diagnosis::new(Health::Warning, &stalled.reason, &stalled.message));
+    }
 
     if let Some(cause) = Cause::of(status).filter(|cause| *cause != Cause::Settled) {
         let mut diagnosis = of_cause(cause, message);
+        diagnosis.runbook = blocked_start::runbook_behind(cause, status).or(diagnosis.runbook);
         if cause == Cause::DataLost
             && let Some(loss) = data_loss(status)
         {
@@ -222,12 +220,8 @@ fn next_action(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
     }
 
     // Another version of the operator writes no cause, or one that this version doesn't know.
-    let holds = |kind| find(kind).filter(|condition| condition.status == ConditionStatus::True);
     Some(
         match (holds(ConditionType::Stalled), holds(ConditionType::Reconciling)) {
-            (Some(stalled), _) if ready.reason == CERTIFICATE_EXPIRED => {
-                Diagnosis::new(Health::Warning, &stalled.reason, &stalled.message)
-            }
             _ if ready.status != ConditionStatus::True => Diagnosis::new(Health::Warning, &ready.reason, message),
             (Some(stalled), _) => Diagnosis::new(Health::Warning, &stalled.reason, message),
             (None, Some(busy)) => Diagnosis::new(Health::Progressing, &busy.reason, message),
@@ -237,51 +231,10 @@ fn next_action(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
 }
 
 fn of_cause(cause: Cause, message: &str) -> Diagnosis {
-    use Cause as C;
-    let is = |health| Diagnosis::new(health, cause.into(), message);
-    match cause {
-        C::QuorumLost | C::NoLeader | C::QuorumRecovering => is(Health::Critical).see(Runbook::QuorumLoss),
-        C::PartitionsOffline => is(Health::Critical).see(Runbook::UnderReplicatedPartitions),
-        C::StartBlocked | C::DataLost => is(Health::Critical).see(Runbook::LostReplicas),
-        C::AuthorityLost => is(Health::Critical).see(Runbook::CertificateExpiry),
-        C::IdentityLost | C::VolumesLost => is(Health::Critical).see(Runbook::Deletion),
-        C::ListenerUnreachable => is(Health::Critical).see(Runbook::BrokerFailure),
-        C::VolumeFull | C::WritesThrottled | C::WritesDenied => is(Health::Critical).see(Runbook::DiskFull),
-        C::VolumeCannotGrow => is(Health::Warning).see(Runbook::DiskFull),
-        C::KafkaNotObserved => is(Health::Unknown).see(Runbook::OperatorDown),
-        C::Failing | C::DataLossUnknown | C::AclsFailing => is(Health::Warning).see(Runbook::OperatorDown),
-        C::NodesFailing | C::PodRejected | C::NodesStarting | C::StaleMetadata => {
-            is(Health::Warning).see(Runbook::BrokerFailure)
-        }
-        C::RolloutHalted | C::RolloutWaiting | C::EvictionBlocked | C::ImageOfAnotherVersion => {
-            is(Health::Warning).see(Runbook::Upgrade)
-        }
-        C::TieredStorageFailing => is(Health::Warning).see(Runbook::TieredStorage),
-        C::UnderReplicated => is(Health::Warning).see(Runbook::UnderReplicatedPartitions),
-        C::VolumeDeleted | C::DeletionHeld => is(Health::Warning).see(Runbook::Deletion),
-        C::InvalidSpec
-        | C::RequestUnreadable
-        | C::ConfigRefused
-        | C::Waiting
-        | C::VolumeCannotChange
-        | C::BrokersUnknown
-        | C::HibernationBlocked
-        | C::SettingsNotInForce => is(Health::Warning),
-        C::CreatingCertificates
-        | C::Hibernating
-        | C::ChangingVoters
-        | C::Restarting
-        | C::ElectingLeaders
-        | C::AddressPending
-        | C::Rolling
-        | C::RestoringLeaders
-        | C::QuorumChanging
-        | C::DisksWaiting
-        | C::NodesLeaving
-        | C::Rebalancing
-        | C::ListenerChanging => is(Health::Progressing),
-        C::Hibernated | C::Paused | C::MaintenanceWindowClosed => is(Health::Paused),
-        C::Settled => is(Health::Healthy),
+    let properties = cause.properties();
+    Diagnosis {
+        runbook: properties.runbook,
+        ..Diagnosis::new(properties.health, cause.into(), message)
     }
 }
 
@@ -289,10 +242,8 @@ fn of_cause(cause: Cause, message: &str) -> Diagnosis {
 fn unmet(status: &ProductionKafkaStatus, kind: ConditionType) -> Option<Diagnosis> {
     let found = condition(status, kind).filter(|found| found.status == ConditionStatus::False)?;
 
-    let health = found
-        .reason
-        .parse()
-        .map_or(Health::Warning, |cause| of_cause(cause, "").health.min(Health::Warning));
+    let cause = found.reason.parse::<Cause>();
+    let health = cause.map_or(Health::Warning, |cause| cause.properties().health.min(Health::Warning));
     Some(Diagnosis::new(health, &found.reason, &found.message))
 }
 
@@ -320,9 +271,14 @@ fn unavailable_partitions(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
             "too few replicas are in sync for writes with acks=all to {}{cause}",
             count(all.under_min_isr, "partition")
         );
-        Diagnosis::new(Health::Critical, "UnderMinIsr", message)
+        Diagnosis::new(Health::Critical, readiness::UNDER_MIN_ISR, message)
     };
-    Some(diagnosis.see(Runbook::UnderReplicatedPartitions))
+    let of_node = if is_about_node {
+        blocked_start::runbook(&status.nodes)
+    } else {
+        None
+    };
+    Some(diagnosis.see(of_node.unwrap_or(Runbook::UnderReplicatedPartitions)))
 }
 
 fn filling_disk(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> Option<Diagnosis> {

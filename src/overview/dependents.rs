@@ -48,13 +48,12 @@ fn serialize_shared<S: serde::Serializer>(resource: &Arc<Dependent>, serializer:
 }
 
 impl Dependent {
-    #[expect(clippy::needless_pass_by_value, reason = "a released signature")]
-    pub fn parse(kind: DependentKind, object: DynamicObject) -> Result<Self, String> {
+    pub fn parse(kind: DependentKind, object: &DynamicObject) -> Result<Self, String> {
         let unreadable = |error| format!("this version can't read a {kind}; use that of the operator: {error}");
 
         Ok(match kind {
-            DependentKind::KafkaTopic => Self::of_topic(&json::typed(&object).map_err(unreadable)?),
-            DependentKind::KafkaUser => Self::of_user(&json::typed(&object).map_err(unreadable)?),
+            DependentKind::KafkaTopic => Self::of_topic(&json::typed(object).map_err(unreadable)?),
+            DependentKind::KafkaUser => Self::of_user(&json::typed(object).map_err(unreadable)?),
         })
     }
 

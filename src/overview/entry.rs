@@ -1,8 +1,9 @@
 //! What is shown of one resource.
 
-use super::runbook::{Runbook, RunbookPage};
+use super::runbook::Runbook;
 use kube::core::ObjectMeta;
 use productionkafka_api::{Condition, LaggingGroup, NodePhase, NodeStatus, ReplicationStatus};
+pub use productionkafka_decisions::planner::cluster::cause::Health;
 use serde::Serialize;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, strum::Display, strum::EnumIter)]
@@ -31,23 +32,6 @@ impl Kind {
     }
 }
 
-/// The worst first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, strum::Display, strum::EnumIter)]
-pub enum Health {
-    Critical,
-    Unknown,
-    Warning,
-    Progressing,
-    Paused,
-    Healthy,
-}
-
-impl Health {
-    pub fn needs_attention(self) -> bool {
-        self <= Self::Warning
-    }
-}
-
 /// One statement about the health of a resource.
 #[derive(Clone, Debug, Serialize)]
 pub struct Diagnosis {
@@ -70,19 +54,12 @@ impl Diagnosis {
         }
     }
 
-    /// If the message names a runbook, that one counts: it is about the cause, and the reason may be only an effect.
     #[must_use]
     pub fn see(self, runbook: Runbook) -> Self {
-        let named = RunbookPage::named_in(&self.message);
         Self {
-            runbook: Some(named.map_or(runbook, RunbookPage::nearest_listed)),
+            runbook: Some(runbook),
             ..self
         }
-    }
-
-    pub(crate) fn runbook_page(&self) -> Option<RunbookPage> {
-        let runbook = self.runbook?;
-        Some(RunbookPage::named_in(&self.message).unwrap_or(RunbookPage::Listed(runbook)))
     }
 
     /// A status of an earlier generation proves nothing about the present spec.

@@ -1,13 +1,14 @@
 //! The health of all resources, for `status` in the terminal and for the status page. It comes from their statuses
 //! and pods alone, so it needs no access to Kafka or to Secrets.
 
+mod blocked_start;
 pub(crate) mod cluster;
 mod cluster_problems;
 pub mod dependents;
-pub(crate) mod details;
 pub mod entry;
 pub mod page;
 mod partitions;
+pub mod pods;
 pub(crate) mod problems;
 mod readiness;
 pub mod runbook;

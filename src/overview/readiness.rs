@@ -1,11 +1,14 @@
 //! What the overview says while brokers aren't ready: progress while a cluster or a new broker starts, and an outage if
 //! no other broker serves.
 
+use super::blocked_start;
 use super::entry::{Diagnosis, Health};
 use super::runbook::Runbook;
 use jiff::{SignedDuration, Timestamp};
 use productionkafka_api::{NodePhase, NodeStatus, ProductionKafkaStatus};
+use productionkafka_decisions::planner::cluster::cause::Cause;
 use productionkafka_decisions::planner::cluster::status::first_start::{is_first_start, is_waking, unready_since};
+use productionkafka_decisions::planner::cluster::status::{VOTERS_BEHIND, VOTERS_MISSING};
 use productionkafka_decisions::planner::rolling_update::POD_START_TIMEOUT;
 
 const NO_BROKER: &str = "no broker is ready";
@@ -13,19 +16,16 @@ const NO_BROKER: &str = "no broker is ready";
 /// The only broker of a cluster usually restarts within this time.
 const RESTART_TIME: SignedDuration = SignedDuration::from_secs(30);
 
-/// Problems that every cluster has until its nodes have started.
-const REASONS_OF_A_START: [&str; 10] = [
-    "KafkaNotObserved",
-    "ListenerUnreachable",
-    "NoLeader",
-    "NodesStarting",
-    "PartitionsOffline",
-    "StaleMetadata",
-    "UnderMinIsr",
-    "UnderReplicated",
-    "VotersBehind",
-    "VotersMissing",
-];
+const NO_BROKER_REASON: &str = "NoBroker";
+pub const UNDER_MIN_ISR: &str = "UnderMinIsr";
+
+/// Whether every cluster has this problem until its nodes have started.
+fn is_usual_at_start(reason: &str) -> bool {
+    match reason.parse::<Cause>() {
+        Ok(cause) => cause.properties().is_usual_at_start,
+        Err(_) => [UNDER_MIN_ISR, VOTERS_BEHIND, VOTERS_MISSING].contains(&reason),
+    }
+}
 
 fn is_starting(status: &ProductionKafkaStatus, now: Timestamp) -> bool {
     is_first_start(status, now) || is_waking(status, now)
@@ -51,16 +51,16 @@ fn is_new_broker(node: &NodeStatus) -> bool {
 
 /// While the cluster or a new broker starts, the usual problems of a start are only progress.
 pub fn excuse_start(all: &mut [Diagnosis], status: &ProductionKafkaStatus, now: Timestamp) {
-    let excused: &[&str] = if is_starting(status, now) {
-        &REASONS_OF_A_START
+    let is_excused: fn(&str) -> bool = if is_starting(status, now) {
+        is_usual_at_start
     } else if is_adding_brokers(status, now) {
-        &["NodesStarting"]
+        |reason| reason == Cause::NodesStarting.reason()
     } else {
         return;
     };
 
     for diagnosis in all {
-        if excused.contains(&diagnosis.reason.as_str()) {
+        if is_excused(&diagnosis.reason) {
             diagnosis.health = Health::Progressing;
             diagnosis.runbook = None;
         }
@@ -69,7 +69,7 @@ pub fn excuse_start(all: &mut [Diagnosis], status: &ProductionKafkaStatus, now: 
 
 /// Without a broker, no listener works, and nobody counts offline partitions.
 pub fn no_broker(status: &ProductionKafkaStatus, now: Timestamp) -> Option<Diagnosis> {
-    if !status.brokers.as_ref()?.starts_with("0/") || is_starting(status, now) {
+    if status.brokers?.ready > 0 || is_starting(status, now) {
         return None;
     }
 
@@ -86,12 +86,13 @@ pub fn no_broker(status: &ProductionKafkaStatus, now: Timestamp) -> Option<Diagn
 
     let why = broker.message.as_deref().unwrap_or_default();
     let message = format!("{NO_BROKER}; broker {}: {why}", broker.id);
-    Some(Diagnosis::new(Health::Critical, "NoBroker", message).see(Runbook::BrokerFailure))
+    let runbook = blocked_start::runbook([broker]).unwrap_or(Runbook::BrokerFailure);
+    Some(Diagnosis::new(Health::Critical, NO_BROKER_REASON, message).see(runbook))
 }
 
 /// A critical cause stays the headline, but it must also say that no broker is ready.
 pub fn name_outage_in_headline(all: &mut [Diagnosis]) {
-    let is_outage = |diagnosis: &Diagnosis| diagnosis.reason == "NoBroker";
+    let is_outage = |diagnosis: &Diagnosis| diagnosis.reason == NO_BROKER_REASON;
     if !all.iter().any(is_outage) {
         return;
     }

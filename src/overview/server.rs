@@ -1,6 +1,5 @@
 //! Serves the status page. Responses come from memory, and no request changes anything.
 
-use super::details::{Details, FullOverview};
 use super::page::{self, Page};
 use super::runbook::Manual;
 use super::snapshot::Overview;
@@ -22,32 +21,10 @@ pub enum Access {
     Local { port: u16, token: String },
 }
 
-pub struct StatusServer {
+pub struct PageServer {
     pub overview: Box<dyn Fn() -> Overview + Send + Sync>,
     pub access: Access,
     pub manual: Manual,
-}
-
-/// The same with the addresses and pods of clusters.
-pub(crate) struct PageServer {
-    pub overview: Box<dyn Fn() -> FullOverview + Send + Sync>,
-    pub access: Access,
-    pub manual: Manual,
-}
-
-impl StatusServer {
-    pub fn routes(self) -> Router {
-        let overview = move || FullOverview {
-            overview: (self.overview)(),
-            details: Details::default(),
-        };
-        let server = PageServer {
-            overview: Box::new(overview),
-            access: self.access,
-            manual: self.manual,
-        };
-        server.routes()
-    }
 }
 
 impl PageServer {
@@ -131,11 +108,11 @@ impl PageServer {
         typed(
             "text/html; charset=utf-8",
             Page {
-                overview: &overview.overview,
+                overview: &overview,
                 manual: &self.manual,
                 filter: &percent_decode_str(&filter).decode_utf8_lossy(),
             }
-            .render_with(&overview.details, chosen),
+            .render(chosen),
         )
     }
 }

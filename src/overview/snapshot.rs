@@ -1,17 +1,19 @@
 //! All entries at one moment. The terminal, the page and their JSON show this type.
 
 use super::dependents::{self, Dependent, Row};
-use super::entry::{Diagnosis, Entry, Health, Kind, RecentEvent};
+use super::entry::{Diagnosis, Entry, Health, Kind, Node, RecentEvent};
+use super::pods::{PodSummary, has_lost_all_brokers, without_ready_brokers};
 use super::runbook::Runbook;
 use super::{cluster, workloads};
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Event;
+use kube::ResourceExt as _;
 use kube::core::{DynamicObject, ObjectMeta};
 use productionkafka_api::{
     KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore, NodePhase, ProductionKafka, json,
 };
 use serde::Serialize;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// Number of events that are shown for a resource.
@@ -38,15 +40,14 @@ pub enum Observed {
 }
 
 impl Observed {
-    #[expect(clippy::needless_pass_by_value, reason = "a released signature")]
-    pub fn parse(kind: Kind, object: DynamicObject) -> Self {
+    pub fn parse(kind: Kind, object: &DynamicObject) -> Self {
         let parsed = match kind {
-            Kind::ProductionKafka => json::typed(&object).map(Arc::new).map(Self::Cluster),
-            Kind::KafkaMirror => json::typed(&object).map(Arc::new).map(Self::Mirror),
-            Kind::KafkaConnect => json::typed(&object).map(Arc::new).map(Self::Connect),
-            Kind::KafkaConnector => json::typed(&object).map(Arc::new).map(Self::Connector),
-            Kind::KafkaBackup => json::typed(&object).map(Arc::new).map(Self::Backup),
-            Kind::KafkaRestore => json::typed(&object).map(Arc::new).map(Self::Restore),
+            Kind::ProductionKafka => json::typed(object).map(Arc::new).map(Self::Cluster),
+            Kind::KafkaMirror => json::typed(object).map(Arc::new).map(Self::Mirror),
+            Kind::KafkaConnect => json::typed(object).map(Arc::new).map(Self::Connect),
+            Kind::KafkaConnector => json::typed(object).map(Arc::new).map(Self::Connector),
+            Kind::KafkaBackup => json::typed(object).map(Arc::new).map(Self::Backup),
+            Kind::KafkaRestore => json::typed(object).map(Arc::new).map(Self::Restore),
             Kind::TopicsAndUsers => {
                 return Self::unreadable(kind, &object.metadata, "no resource has this kind".into());
             }
@@ -76,10 +77,43 @@ pub struct Overview {
     pub topics_and_users: Vec<Row>,
     /// What couldn't be checked.
     pub notes: Vec<String>,
+    listeners: Vec<ListenerAddress>,
+    pods: Vec<PodSummary>,
+}
+
+#[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct ListenerAddress {
+    namespace: String,
+    cluster: String,
+    pub name: String,
+    pub bootstrap_servers: String,
+}
+
+impl ListenerAddress {
+    fn all_of(cluster: &ProductionKafka) -> impl Iterator<Item = Self> {
+        let all = cluster.status.iter().flat_map(|status| &status.listeners);
+        all.map(|listener| Self {
+            namespace: cluster.namespace().unwrap_or_default(),
+            cluster: cluster.name_any(),
+            name: listener.name.clone(),
+            bootstrap_servers: listener.bootstrap_servers.clone(),
+        })
+    }
+
+    fn belongs_to(&self, entry: &Entry) -> bool {
+        entry.kind == Kind::ProductionKafka && entry.namespace == self.namespace && entry.name == self.cluster
+    }
 }
 
 impl Overview {
+    /// From the statuses alone.
     pub fn of(observed: &[Observed], now: Timestamp) -> Self {
+        Self::with_pods(observed, Vec::new(), now)
+    }
+
+    pub fn with_pods(observed: &[Observed], pods: Vec<PodSummary>, now: Timestamp) -> Self {
+        let mut listeners = Vec::new();
         let mut items = Vec::new();
         let mut rows = Vec::new();
         let mut notes = Vec::new();
@@ -87,7 +121,14 @@ impl Overview {
         let mut is_outdated = false;
         for observation in observed {
             match observation {
-                Observed::Cluster(resource) => items.push(cluster::entry(resource, now)),
+                Observed::Cluster(resource) => {
+                    listeners.extend(ListenerAddress::all_of(resource));
+                    items.push(if has_lost_all_brokers(resource, &pods) {
+                        cluster::entry(&without_ready_brokers(resource), now)
+                    } else {
+                        cluster::entry(resource, now)
+                    });
+                }
                 Observed::Mirror(resource) => items.push(workloads::mirror(resource, now)),
                 Observed::Connect(resource) => items.push(workloads::connect(resource)),
                 Observed::Connector(resource) => items.push(workloads::connector(resource)),
@@ -120,12 +161,16 @@ impl Overview {
         }
 
         items.sort_by_cached_key(|entry| (entry.diagnosis.health, entry.kind, entry.title()));
-        Self {
+        let mut overview = Self {
             time: now,
             items,
             topics_and_users: rows,
             notes,
-        }
+            listeners,
+            pods,
+        };
+        overview.drop_pods_without_entry();
+        overview
     }
 
     /// Keeps the chosen resources, what belongs to them, and the kinds that can't be listed.
@@ -136,6 +181,30 @@ impl Overview {
         });
         self.topics_and_users
             .retain(|row| chosen.iter().any(|cluster| row.resource.belongs_to(cluster)));
+
+        let entries = &self.items;
+        self.listeners
+            .retain(|listener| entries.iter().any(|entry| listener.belongs_to(entry)));
+        self.drop_pods_without_entry();
+    }
+
+    fn drop_pods_without_entry(&mut self) {
+        let mut used = BTreeSet::new();
+        for entry in &self.items {
+            used.extend(entry.nodes.iter().map(|node| (&entry.namespace, &node.status.pod)));
+        }
+        self.pods.retain(|pod| used.contains(&(&pod.namespace, &pod.name)));
+    }
+
+    pub fn listeners_of(&self, entry: &Entry) -> Vec<&ListenerAddress> {
+        let all = self.listeners.iter();
+        all.filter(|listener| listener.belongs_to(entry)).collect()
+    }
+
+    /// `None` if the pod doesn't exist, or if pods can't be listed.
+    pub fn pod_of(&self, entry: &Entry, node: &Node) -> Option<&PodSummary> {
+        let mut all = self.pods.iter();
+        all.find(|pod| pod.namespace == entry.namespace && pod.name == node.status.pod)
     }
 
     /// The entries that belong to no other one.

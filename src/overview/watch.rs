@@ -1,8 +1,8 @@
 //! Keeps the resources of an overview in memory, with one list and one watch for each kind.
 
 use super::dependents::{Dependent, DependentKind};
-use super::details::{FullOverview, PodSummary};
 use super::entry::Kind;
+use super::pods::PodSummary;
 use super::snapshot::{Observed, Overview};
 use futures::TryStreamExt as _;
 use k8s_openapi::api::apps::v1::Deployment;
@@ -93,10 +93,6 @@ impl Watches {
     }
 
     pub fn overview(&self) -> Overview {
-        self.full_overview().overview
-    }
-
-    pub(crate) fn full_overview(&self) -> FullOverview {
         let listings = self.listings.borrow();
         let observed: Vec<Observed> = listings
             .iter()
@@ -112,7 +108,7 @@ impl Watches {
             Item::Pod(pod) => Some(pod.clone()),
             _ => None,
         });
-        FullOverview::of(&observed, pods.collect(), jiff::Timestamp::now())
+        Overview::with_pods(&observed, pods.collect(), jiff::Timestamp::now())
     }
 }
 
@@ -151,8 +147,8 @@ impl Source {
         object.metadata.annotations = None;
 
         let observed = match self {
-            Self::Resources(kind) => Observed::parse(kind, object),
-            Self::Dependents(kind) => match Dependent::parse(kind, object) {
+            Self::Resources(kind) => Observed::parse(kind, &object),
+            Self::Dependents(kind) => match Dependent::parse(kind, &object) {
                 Ok(resource) => Observed::Dependent(Arc::new(resource)),
                 Err(why) => Observed::Note(why),
             },
@@ -221,8 +217,6 @@ async fn keep_watching(source: Source, api: Api<DynamicObject>, listings: Listin
             Some(status) if status.code == 404 && source == Source::Resources(Kind::ProductionKafka) => Some(Err(
                 "Kubernetes doesn't know this kind: check the context, or install the operator".into(),
             )),
-            // Earlier versions have fewer kinds.
-            Some(status) if status.code == 404 => Some(Ok(BTreeMap::new())),
             Some(status) => Some(Err(status.message.clone())),
             None => Some(Err(with_causes(&error))),
         };

@@ -6,8 +6,8 @@ pub mod ui;
 use super::error::{CommandError, CommandResult, exit_code};
 use super::flags::{KubeFlags, OutputFlag};
 use super::output;
-use crate::overview::details::FullOverview;
 use crate::overview::runbook::Manual;
+use crate::overview::snapshot::Overview;
 use crate::overview::watch::Watches;
 use std::process::ExitCode;
 use std::time::Duration;
@@ -43,7 +43,7 @@ pub async fn run(args: Args) -> CommandResult {
     };
     let watches = Watches::start(&client, namespace).await.map_err(CommandError::Failed)?;
     let current = || {
-        let mut overview = watches.full_overview();
+        let mut overview = watches.overview();
         if let Some(name) = &args.name {
             overview.retain(|entry| entry.name == *name);
         }
@@ -55,8 +55,7 @@ pub async fn run(args: Args) -> CommandResult {
         return Ok(ExitCode::SUCCESS);
     }
 
-    let all = current();
-    let overview = &all.overview;
+    let overview = current();
     if overview.items.is_empty() {
         let place = match namespace {
             None => "any namespace".to_owned(),
@@ -69,9 +68,9 @@ pub async fn run(args: Args) -> CommandResult {
     }
 
     if args.output.is_json() {
-        output::json(&all);
+        output::json(&overview);
     } else {
-        output::styled(screen::text(&all, &args.manual));
+        output::styled(screen::text(&overview, &args.manual));
     }
 
     let needs_attention = overview
@@ -82,7 +81,7 @@ pub async fn run(args: Args) -> CommandResult {
 }
 
 /// Returns once nobody reads the output.
-async fn print_on_change(args: &Args, current: impl Fn() -> FullOverview) {
+async fn print_on_change(args: &Args, current: impl Fn() -> Overview) {
     let terminal = console::Term::stdout();
     let mut shown = None;
 

@@ -1,7 +1,6 @@
 //! An overview as text. The first line names the worst problem.
 
 use crate::cli::output::terminal::{bold, coloured, plain, table};
-use crate::overview::details::{Details, FullOverview};
 use crate::overview::entry::{Entry, Node};
 use crate::overview::runbook::Manual;
 use crate::overview::snapshot::Overview;
@@ -12,8 +11,7 @@ const MAX_NODES: usize = 12;
 const MAX_DETAILS: usize = 4;
 const MAX_TOPICS_AND_USERS: usize = 10;
 
-pub fn text(all: &FullOverview, manual: &Manual) -> String {
-    let overview = &all.overview;
+pub fn text(overview: &Overview, manual: &Manual) -> String {
     let Some(worst) = overview.items.first() else {
         return String::new();
     };
@@ -21,9 +19,9 @@ pub fn text(all: &FullOverview, manual: &Manual) -> String {
     let mut parts = vec![diagnosis_headline(worst, manual)];
     let mut listed: Vec<&Entry> = overview.items.iter().collect();
     if let [only] = *overview.roots() {
-        parts.push(facts_table(only, &all.details, !std::ptr::eq(only, worst)));
+        parts.push(facts_table(only, overview, !std::ptr::eq(only, worst)));
         if !only.nodes.is_empty() {
-            parts.push(nodes_table(only, all));
+            parts.push(nodes_table(only, overview));
         }
         listed.retain(|entry| !std::ptr::eq(*entry, only));
     }
@@ -88,16 +86,16 @@ fn diagnosis_headline(entry: &Entry, manual: &Manual) -> String {
     if let Some(command) = &diagnosis.command {
         lines.push(format!("  command: {}\n", plain(command)));
     }
-    if let Some(runbook) = diagnosis.runbook_page() {
+    if let Some(runbook) = diagnosis.runbook {
         lines.push(format!(
             "  runbook: {}\n",
-            runbook.url(manual).unwrap_or_else(|| runbook.path())
+            manual.url(runbook).unwrap_or_else(|| runbook.path())
         ));
     }
     lines.concat()
 }
 
-fn facts_table(entry: &Entry, details: &Details, needs_diagnosis: bool) -> String {
+fn facts_table(entry: &Entry, overview: &Overview, needs_diagnosis: bool) -> String {
     let mut rows = vec![[bold(&entry.name), plain(&entry.summary)]];
 
     let main_diagnosis = needs_diagnosis.then_some(&entry.diagnosis);
@@ -108,7 +106,7 @@ fn facts_table(entry: &Entry, details: &Details, needs_diagnosis: bool) -> Strin
         ]);
     }
 
-    for (index, listener) in details.listeners_of(entry).into_iter().enumerate() {
+    for (index, listener) in overview.listeners_of(entry).into_iter().enumerate() {
         rows.push([
             bold(if index == 0 { "Bootstrap" } else { "" }),
             plain(format_args!(
@@ -136,7 +134,7 @@ fn facts_table(entry: &Entry, details: &Details, needs_diagnosis: bool) -> Strin
     table(None, rows)
 }
 
-fn nodes_table(entry: &Entry, overview: &FullOverview) -> String {
+fn nodes_table(entry: &Entry, overview: &Overview) -> String {
     let all = &entry.nodes;
     let mut shown: Vec<&Node> = all.iter().collect();
     shown.sort_by_key(|node| node.health);
@@ -153,8 +151,8 @@ fn nodes_table(entry: &Entry, overview: &FullOverview) -> String {
             .as_ref()
             .map(|why| format!(": {}", shortened(why, 400)))
             .unwrap_or_default();
-        let pod = overview.details.pod_of(entry, node);
-        let restarts = pod.map(|pod| format!("{}{}", pod.restarts, pod.last_restart(overview.overview.time)));
+        let pod = overview.pod_of(entry, node);
+        let restarts = pod.map(|pod| format!("{}{}", pod.restarts, pod.last_restart(overview.time)));
         [
             plain(node.status.id),
             plain(node.role()),

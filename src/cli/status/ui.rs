@@ -7,7 +7,7 @@ use crate::overview::runbook::Manual;
 use crate::overview::server::{Access, PageServer};
 use crate::overview::watch::Watches;
 use productionkafka_runtime::server::AdminServer;
-use productionkafka_runtime::shutdown::Shutdown;
+use productionkafka_runtime::shutdown;
 use std::io::IsTerminal as _;
 use std::net::Ipv4Addr;
 use std::process::ExitCode;
@@ -43,7 +43,7 @@ pub async fn run(args: Args) -> CommandResult {
     let server = AdminServer::bind((Ipv4Addr::LOCALHOST, args.port.unwrap_or(0)).into()).await?;
     let failed = |error| CommandError::Io("start the server".into(), error);
     let port = server.local_addr().map_err(failed)?.port();
-    let shutdown = Shutdown::on_signals().map_err(failed)?;
+    let shutdown = shutdown::on_signals().map_err(failed)?;
 
     let mut random = [0; 16];
     aws_lc_rs::rand::fill(&mut random).map_err(|error| failed(std::io::Error::other(error)))?;
@@ -63,7 +63,7 @@ pub async fn run(args: Args) -> CommandResult {
     }
 
     let page = PageServer {
-        overview: Box::new(move || watches.full_overview()),
+        overview: Box::new(move || watches.overview()),
         access: Access::Local { port, token },
         manual: args.manual,
     };

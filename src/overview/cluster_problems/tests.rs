@@ -32,7 +32,7 @@ fn the_runbook_of_each_cause_covers_it() {
         assert_covered(&diagnosis);
     }
 
-    assert_covered(&of_cause(Cause::StartBlocked, &Runbook::DiskFull.path()));
+    assert_covered(&of_cause(Cause::StartBlocked, "").see(Runbook::DiskFull));
 }
 
 #[test]
@@ -138,14 +138,34 @@ fn only_a_certain_loss_is_critical() {
     let ready = json!({"type": "Ready", "status": "True", "reason": "AllNodesRunning", "message": "",
         "lastTransitionTime": "2027-01-01T00:00:00Z"});
 
-    for (message, health) in [
-        ("Kafka may have lost records of clicks-0", Health::Warning),
-        ("Kafka has lost at least payments-0 (offsets 5 to 9)", Health::Critical),
+    let entry = |reason: &str, certain: bool| json!({"topic": "a", "reason": reason, "certain": certain});
+
+    for (message, entries, health) in [
+        ("any words", json!([entry("NewVolume", false)]), Health::Warning),
+        ("any words", json!([entry("TopicLost", true)]), Health::Critical),
+        // The last release has written no entries.
+        ("Kafka may have lost records of clicks-0", json!([]), Health::Warning),
+        (
+            "Kafka has lost at least payments-0 (offsets 5 to 9)",
+            json!([]),
+            Health::Critical,
+        ),
     ] {
         for cause in ["DataLost", "InvalidSpec", "Hibernated"] {
-            let loss = json!({"noticedAt": "2027-01-01T00:00:00Z", "message": message});
+            let loss = json!({"noticedAt": "2027-01-01T00:00:00Z", "message": message, "entries": entries});
             let status = json!({"cause": cause, "conditions": [ready], "dataLoss": loss});
             assert_eq!(problem("DataLost", status).health, health, "{cause}: {message}");
         }
     }
+}
+
+#[test]
+fn missing_names_and_an_expiring_certificate_are_two_problems() {
+    let condition = json!({"type": "CertificatesValid", "status": "False", "reason": "Expiring", "message": "both",
+        "lastTransitionTime": "2027-01-01T00:00:00Z"});
+    let problems = json!({"missingNames": ["a name"], "others": "a date"});
+    let status = json!({"conditions": [condition], "certificateProblems": problems});
+
+    assert_eq!(problem("NamesMissing", status.clone()).message, "a name");
+    assert_eq!(problem("Expiring", status).message, "a date");
 }

@@ -4,12 +4,10 @@ mod parts;
 mod tables;
 
 use self::parts::{MAX_MESSAGE_CHARS, badge};
-use super::details::Details;
 use super::entry::{Diagnosis, Entry, Fact, Health, Kind, Node, Topic};
-use super::runbook::{Manual, RunbookPage};
+use super::runbook::{Manual, Runbook};
 use super::snapshot::Overview;
 use super::text::{age, count, shortened};
-use jiff::Timestamp;
 use maud::{DOCTYPE, Markup, html};
 use productionkafka_api::{LoadPercent, ProductionKafkaStatus, ReplicationStatus};
 use productionkafka_runtime::printable;
@@ -38,10 +36,6 @@ pub struct Page<'a> {
 
 impl Page<'_> {
     pub fn render(&self, chosen: Option<&str>) -> String {
-        self.render_with(&Details::default(), chosen)
-    }
-
-    pub(crate) fn render_with(&self, details: &Details, chosen: Option<&str>) -> String {
         let entry = self
             .overview
             .items
@@ -73,7 +67,7 @@ impl Page<'_> {
                     main {
                         @if let Some(entry) = entry {
                             // Its own element, so that the open sections behind it keep their place in an update.
-                            .parts { (self.resource_view(entry, details)) }
+                            .parts { (self.resource_view(entry)) }
                             .parts { (tables::lagging_groups(&entry.lagging_groups)) }
                             .parts { (tables::topics_and_users(&self.overview.topics_and_users, self.filter)) }
                             (self.conditions_and_events(entry))
@@ -121,7 +115,7 @@ impl Page<'_> {
         }
     }
 
-    fn resource_view(&self, entry: &Entry, details: &Details) -> Markup {
+    fn resource_view(&self, entry: &Entry) -> Markup {
         let related: Vec<&Entry> = self
             .overview
             .items
@@ -142,9 +136,9 @@ impl Page<'_> {
             @for other in related.iter().filter(|other| is_worse(other)).take(3) {
                 (self.diagnosis(&other.diagnosis, Some(other)))
             }
-            @if !entry.nodes.is_empty() { (nodes_by_zone(entry, details, self.overview.time)) }
+            @if !entry.nodes.is_empty() { (nodes_by_zone(entry, self.overview)) }
             .facts { @for fact in &entry.facts { (self.fact(fact, entry)) } }
-            (tables::listeners(&details.listeners_of(entry)))
+            (tables::listeners(&self.overview.listeners_of(entry)))
             @if !related.is_empty() {
                 h2 { @if entry.kind == Kind::KafkaConnect { "Connectors" } @else { "Mirrors, Connect and backups" } }
                 .rows { @for other in related.iter().take(MAX_RELATED) { (row(other, other)) } }
@@ -162,17 +156,17 @@ impl Page<'_> {
                     b { @if let Some(owner) = owner { (owner.title()) ": " } (diagnosis.reason) }
                     " " (diagnosis.message)
                 }
-                (self.help(diagnosis.command.as_deref(), diagnosis.runbook_page()))
+                (self.help(diagnosis.command.as_deref(), diagnosis.runbook))
             }
         }
     }
 
-    fn help(&self, command: Option<&str>, runbook: Option<RunbookPage>) -> Markup {
+    fn help(&self, command: Option<&str>, runbook: Option<Runbook>) -> Markup {
         html! {
             footer {
                 @if let Some(command) = command { code { @for word in command.split(' ') { span { (word) } " " } } }
                 @if let Some(runbook) = runbook {
-                    @if let Some(url) = runbook.url(self.manual) {
+                    @if let Some(url) = self.manual.url(runbook) {
                         a href=(url) { "Runbook" }
                     } @else {
                         span { (runbook.path()) }
@@ -191,7 +185,7 @@ impl Page<'_> {
                     (partition_health_bar(all))
                 }
                 ul { @for detail in &fact.details { li { (detail) } } }
-                (self.help(fact.command.as_deref(), fact.runbook.map(RunbookPage::Listed)))
+                (self.help(fact.command.as_deref(), fact.runbook))
             }
         }
     }
@@ -226,10 +220,17 @@ impl Page<'_> {
 }
 
 fn row(entry: &Entry, worst: &Entry) -> Markup {
+    // Most rows are clusters, so these go without their kind.
+    let title = if entry.kind == Kind::ProductionKafka && !entry.name.is_empty() {
+        format!("{}/{}", entry.namespace, entry.name)
+    } else {
+        entry.title()
+    };
+
     html! {
         a href={ "?show=" (id(entry)) } {
             (badge(worst.diagnosis.health))
-            b { (entry.title().trim_start_matches("cluster ")) }
+            b { (title) }
             span {
                 @if worst.kind != entry.kind { (worst.kind.noun()) " " (worst.name) ": " }
                 (shortened(&worst.diagnosis.message, MAX_MESSAGE_CHARS))
@@ -239,7 +240,8 @@ fn row(entry: &Entry, worst: &Entry) -> Markup {
     }
 }
 
-fn nodes_by_zone(entry: &Entry, details: &Details, now: Timestamp) -> Markup {
+fn nodes_by_zone(entry: &Entry, overview: &Overview) -> Markup {
+    let now = overview.time;
     let all = &entry.nodes;
     let mut zones: BTreeMap<Option<&str>, Vec<&Node>> = BTreeMap::new();
     for node in all {
@@ -260,7 +262,7 @@ fn nodes_by_zone(entry: &Entry, details: &Details, now: Timestamp) -> Markup {
                                 p { (node.role()) " " b { (node.status.id) } }
                                 em { (node.state()) }
                                 small { (node.status.pod) }
-                                @if let Some(pod) = details.pod_of(entry, node) {
+                                @if let Some(pod) = overview.pod_of(entry, node) {
                                     @if let Some(name) = &pod.kubernetes_node { small { "on " (name) } }
                                     @if pod.restarts > 0 {
                                         small { (count(pod.restarts, "restart")) (pod.last_restart(now)) }

@@ -2,8 +2,8 @@
 
 use super::parts::{MAX_MESSAGE_CHARS, badge};
 use crate::overview::dependents::{DependentKind, Row};
-use crate::overview::details::ListenerAddress;
 use crate::overview::entry::Health;
+use crate::overview::snapshot::ListenerAddress;
 use crate::overview::text::{count, number, shortened};
 use maud::{Markup, html};
 use productionkafka_api::LaggingGroup;

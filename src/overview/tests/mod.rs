@@ -3,11 +3,11 @@
 mod situations;
 
 use super::dependents::{Dependent, DependentKind};
-use super::details::{Details, FullOverview, PodSummary};
 use super::entry::{Health, Kind};
 use super::page::{self, Page};
+use super::pods::PodSummary;
 use super::runbook::{Manual, Runbook};
-use super::server::{Access, StatusServer};
+use super::server::{Access, PageServer};
 use super::snapshot::{Observed, Overview};
 use crate::cli::status::screen;
 use productionkafka_decisions::render::labels::{BROKER, CLUSTER};
@@ -23,7 +23,7 @@ fn resource(name: &str) -> Value {
 
 fn observed(resource: Value) -> Observed {
     let kind = Kind::iter().find(|kind| resource["kind"] == kind.to_string()).unwrap();
-    Observed::parse(kind, serde_json::from_value(resource).unwrap())
+    Observed::parse(kind, &serde_json::from_value(resource).unwrap())
 }
 
 fn overview(all: &[Observed]) -> Overview {
@@ -32,11 +32,7 @@ fn overview(all: &[Observed]) -> Overview {
 
 fn text(overview: &Overview) -> String {
     console::set_colors_enabled(false);
-    let all = FullOverview {
-        overview: overview.clone(),
-        details: Details::default(),
-    };
-    screen::text(&all, &Manual::default())
+    screen::text(overview, &Manual::default())
 }
 
 #[test]
@@ -61,6 +57,8 @@ fn the_first_line_tells_the_situations_of_the_runbooks_apart() {
         );
     }
 
+    // A power cut has the reason of any blocked start, and a test of its own.
+    runbooks.insert(Runbook::PowerCut);
     assert_eq!(runbooks, Runbook::iter().collect());
     assert!(
         runbooks
@@ -105,7 +103,7 @@ fn a_cluster_shows_its_addresses_and_each_pod_with_its_kubernetes_node_and_resta
         PodSummary::of(&serde_json::from_value(pod).unwrap())
     };
     let pods = vec![pod("other", "worker-of-others"), pod("kafka", "worker-7")];
-    let all = FullOverview::of(
+    let all = Overview::with_pods(
         &[observed(resource("orders"))],
         pods,
         "2026-12-01T09:30:00Z".parse().unwrap(),
@@ -114,11 +112,11 @@ fn a_cluster_shows_its_addresses_and_each_pod_with_its_kubernetes_node_and_resta
     console::set_colors_enabled(false);
     let manual = &Manual::default();
     let page = Page {
-        overview: &all.overview,
+        overview: &all,
         manual,
         filter: "",
     };
-    let page = page.render_with(&all.details, Some("ProductionKafka/kafka/orders"));
+    let page = page.render(Some("ProductionKafka/kafka/orders"));
 
     for shown in [screen::text(&all, manual), page] {
         for expected in [
@@ -248,7 +246,7 @@ async fn the_local_page_needs_its_host_name_and_its_token() {
         port: 7,
         token: "secret".into(),
     };
-    let routes = StatusServer {
+    let routes = PageServer {
         overview: Box::new(|| overview(&[])),
         access,
         manual: Manual::default(),
@@ -287,7 +285,7 @@ fn topic_of_shop(name: &str, reason: &str) -> Observed {
         "spec": {"cluster": "orders", "clusterNamespace": "kafka"},
         "status": {"conditions": [condition("Ready", reason == "Ready"), condition("Stalled", reason == "NotAllowed")]},
     });
-    let topic = Dependent::parse(DependentKind::KafkaTopic, serde_json::from_value(topic).unwrap());
+    let topic = Dependent::parse(DependentKind::KafkaTopic, &serde_json::from_value(topic).unwrap());
     Observed::Dependent(topic.unwrap().into())
 }
 
@@ -330,28 +328,27 @@ fn the_page_of_5000_topics_has_the_problems_first_and_a_filter() {
 }
 
 #[test]
-fn a_broker_that_waits_for_room_has_the_runbook_for_full_disks() {
-    let mut cluster = resource("start-blocked");
-    cluster["status"]["nextAction"] = json!("fix: node 102 doesn't start; see docs/runbooks/disk-full.md");
-
-    let all = overview(&[observed(cluster)]);
-
-    assert_eq!(all.items[0].diagnosis.runbook, Some(Runbook::DiskFull));
-}
-
-#[test]
-fn the_runbook_is_the_one_that_the_headline_names() {
-    for cause in ["NoLeader", "NodesStarting", "NodesFailing", "StartBlocked"] {
-        for name in ["power-cut", "disk-full", "lost-replicas"] {
-            let path = format!("docs/runbooks/{name}.md");
-            assert!(std::path::Path::new(&path).exists());
+fn the_runbook_is_that_of_the_blocked_broker_in_the_text_and_in_json() {
+    for cause in ["NoLeader", "NodesFailing", "StartBlocked"] {
+        for (reason, name) in [
+            ("BrokerAbsent", "power-cut"),
+            ("VolumeFull", "disk-full"),
+            ("RecordsAtRisk", "lost-replicas"),
+        ] {
             let mut cluster = resource("orders");
             cluster["status"]["cause"] = json!(cause);
-            cluster["status"]["nextAction"] = json!(format!("wait: the broker doesn't start ({path})"));
+            let node = json!({"id": 0, "pod": "pod", "pool": "all", "roles": "Controller,Broker", "phase": "Failing",
+                "reason": reason});
+            cluster["status"]["nodes"] = json!([node]);
 
-            let shown = text(&overview(&[observed(cluster)]));
+            let all = overview(&[observed(cluster)]);
 
-            assert!(shown.contains(&format!("runbook: {path}\n")), "{shown}");
+            let shown = text(&all);
+            assert!(
+                shown.contains(&format!("runbook: docs/runbooks/{name}.md\n")),
+                "{shown}"
+            );
+            assert_eq!(json!(all)["items"][0]["runbook"], name);
         }
     }
 }
@@ -458,8 +455,8 @@ fn the_pods_show_an_outage_before_the_status_has_it() {
         cluster["metadata"]["name"] = json!("orders");
         cluster["spec"]["maintenance"] = json!({"hibernated": is_hibernated});
 
-        let all = FullOverview::of(&[observed(cluster)], pods, time.parse().unwrap());
+        let all = Overview::with_pods(&[observed(cluster)], pods, time.parse().unwrap());
 
-        assert_eq!(all.overview.items[0].diagnosis.reason, reason);
+        assert_eq!(all.items[0].diagnosis.reason, reason);
     }
 }

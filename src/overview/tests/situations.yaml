@@ -114,7 +114,8 @@ situations:
         QuorumHealthy: ["False", NoLeader, there is no active controller]
     names-missing:
       conditions:
-        CertificatesValid: ["False", NamesMissing, "clients of listener scram can't connect, because the certificate in Secret edge isn't valid for broker-100.example.com"]
+        CertificatesValid: ["False", NamesMissing, &names "clients of listener scram can't connect, because the certificate in Secret edge isn't valid for broker-100.example.com"]
+      certificateProblems: {missingNames: [*names]}
     ca-lost: {cause: AuthorityLost, nextAction: "wait: the Secret of the cluster CA is missing"}
     deleted: {cause: Paused, nextAction: "wait: paused", conditions: {DeletionHeld: ["True", DeletionProtection, the resource was deleted]}}
     volume-deleted: {cause: VolumeDeleted, nextAction: "node 100: its PVC is being deleted"}
