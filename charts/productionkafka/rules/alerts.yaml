@@ -304,12 +304,7 @@ groups:
       description: "Kafka keeps running. The condition DeletionHeld says how to complete the deletion."
       runbook_url: RUNBOOKS/deletion.md
   - alert: KafkaDataLost
-    expr: >-
-      productionkafka_cluster_data_lost == 1
-      unless on (namespace, name)
-      label_replace(
-        productionkafka_resource_problem{kind="ProductionKafka", reason="DataLost", health="Warning"},
-        "name", "$1", "resource", "(.*)")
+    expr: productionkafka_cluster_data_certainly_lost == 1
     for: 1m
     labels: {severity: critical}
     annotations:
@@ -317,7 +312,7 @@ groups:
       description: "status.dataLoss names the partitions and offsets."
       runbook_url: RUNBOOKS/lost-replicas.md
   - alert: KafkaDataPossiblyLost
-    expr: productionkafka_resource_problem{kind="ProductionKafka", reason="DataLost", health="Warning"}
+    expr: productionkafka_resource_problem{kind="ProductionKafka", reason="DataLost", health!="Critical"}
     for: 1m
     labels: {severity: warning}
     annotations:

@@ -23,6 +23,11 @@ pub struct NodeStatus {
     /// Why the phase isn't `Running`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub message: Option<String>,
+    /// For programs, if the node doesn't start: `Unschedulable`, `VolumeFull`, `RecordsAtRisk`, `BrokerAbsent` or
+    /// `QuorumRecovering`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<String>")]
+    pub reason: Option<NodeReason>,
     /// The broker is being decommissioned.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub leaving: bool,
@@ -79,6 +84,22 @@ pub enum NodePhase {
     Hibernated,
     /// A phase of another version of the operator.
     #[default]
+    #[serde(other)]
+    Unknown,
+}
+
+/// Why a node doesn't start.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum NodeReason {
+    /// No Kubernetes node can take the pod.
+    Unschedulable,
+    VolumeFull,
+    /// Other replicas could lose records.
+    RecordsAtRisk,
+    /// After a crash, another broker may have more records, and doesn't answer.
+    BrokerAbsent,
+    QuorumRecovering,
+    /// A reason of another version of the operator.
     #[serde(other)]
     Unknown,
 }

@@ -619,7 +619,7 @@ tests:
         runbook_url: RUNBOOKS/backup.md
 - interval: 1m
   input_series:
-  - series: 'productionkafka_cluster_data_lost{namespace="kafka",name="orders"}'
+  - series: 'productionkafka_cluster_data_certainly_lost{namespace="kafka",name="orders"}'
     values: 1x10
   alert_rule_test:
   - eval_time: 6m
@@ -632,8 +632,8 @@ tests:
         runbook_url: RUNBOOKS/lost-replicas.md
 - interval: 1m
   input_series:
-  - series: 'productionkafka_cluster_data_lost{namespace="kafka",name="orders"}'
-    values: 1x10
+  - series: 'productionkafka_cluster_data_certainly_lost{namespace="kafka",name="orders"}'
+    values: 0x10
   - series: 'productionkafka_resource_problem{namespace="kafka",kind="ProductionKafka",resource="orders",health="Warning",reason="DataLost"}'
     values: 1x10
   alert_rule_test:

@@ -2,12 +2,11 @@
 //! an action is written with the resourceVersion that was read, so that two processes can't both perform the action.
 
 use super::cache::ClusterCache;
-use super::metrics;
 use crate::controller::context::Context;
 use crate::controller::events::publish_event;
+use crate::controller::status::{Finished, finish_status_after};
 use crate::error::{ErrorCategory, ReconcileError};
 use crate::k8s::request::bounded;
-use crate::k8s::resource_status::{write_status, write_status_at};
 use kube::ResourceExt;
 use kube::api::Api;
 use kube::runtime::events::EventType;
@@ -18,7 +17,7 @@ use productionkafka_decisions::planner::cluster::cause::Cause;
 use productionkafka_decisions::planner::cluster::certificates::expiry::EXPIRES_SOON;
 use productionkafka_decisions::planner::cluster::certificates::external_ca::CA_EXPIRING;
 use productionkafka_decisions::planner::cluster::status::first_start;
-use productionkafka_decisions::planner::pod_eviction;
+use productionkafka_decisions::stored;
 use std::collections::BTreeSet;
 
 /// Writes `wanted` as the status of the resource. The metrics get the same values.
@@ -26,21 +25,27 @@ pub async fn write(
     context: &Context,
     resource: &ProductionKafka,
     cache: &mut ClusterCache,
-    mut wanted: ProductionKafkaStatus,
+    wanted: ProductionKafkaStatus,
 ) -> Result<(), ReconcileError> {
-    add_eviction(context, resource, cache, &mut wanted);
-    metrics::publish(context, resource, &wanted, cache);
+    cache.status.computed = Some(wanted.clone());
+    write_at(context, resource, cache, wanted, None).await
+}
 
-    let last = &mut cache.status.written;
-    let old = last.clone().or_else(|| resource.status.clone());
-    if old.as_ref() == Some(&wanted) {
-        *last = Some(wanted);
-        return Ok(());
+/// With a `resource_version`, the write fails if the resource has changed since.
+async fn write_at(
+    context: &Context,
+    resource: &ProductionKafka,
+    cache: &mut ClusterCache,
+    wanted: ProductionKafkaStatus,
+    resource_version: Option<String>,
+) -> Result<(), ReconcileError> {
+    let old = cache.status.written.as_ref().or(resource.status.as_ref());
+
+    let Finished { status, is_written } = finish_status_after(context, resource, old, resource_version, wanted).await?;
+    if is_written {
+        publish_events(context, resource, old, &status).await;
     }
-
-    write_status(context, resource, &wanted).await?;
-    publish_events(context, resource, old.as_ref(), &wanted).await;
-    *last = Some(wanted);
+    cache.status.written = Some(status);
     Ok(())
 }
 
@@ -51,51 +56,31 @@ pub async fn write_intent(
     context: &Context,
     resource: &ProductionKafka,
     cache: &mut ClusterCache,
-    mut wanted: ProductionKafkaStatus,
+    wanted: ProductionKafkaStatus,
 ) -> Result<bool, ReconcileError> {
-    add_eviction(context, resource, cache, &mut wanted);
-    metrics::publish(context, resource, &wanted, cache);
+    cache.status.computed = Some(wanted.clone());
 
-    let last = &mut cache.status.written;
     let namespace = resource.namespace().unwrap_or_default();
     let name = resource.name_any();
     let api: Api<ProductionKafka> = Api::namespaced(context.client.clone(), &namespace);
     let live = bounded("get", "ProductionKafka", &namespace, &name, api.get(&name)).await?;
 
-    let old = last.clone().or_else(|| resource.status.clone());
+    let old = cache.status.written.as_ref().or(resource.status.as_ref());
     let rollout = |status: Option<&ProductionKafkaStatus>| status.and_then(|status| status.rollout.clone());
     let is_unchanged = live.uid() == resource.uid()
         && live.metadata.generation == resource.metadata.generation
         && live.metadata.deletion_timestamp == resource.metadata.deletion_timestamp
-        && rollout(live.status.as_ref()) == rollout(old.as_ref());
+        && rollout(live.status.as_ref()) == rollout(old);
     if !is_unchanged {
-        *last = live.status;
+        cache.status.written = live.status;
         return Ok(false);
     }
 
     context.ensure_leader()?;
-    if old.as_ref() != Some(&wanted) {
-        match write_status_at(context, resource, &wanted, live.metadata.resource_version).await {
-            Err(error) if error.category() == ErrorCategory::Conflict => return Ok(false),
-            result => result?,
-        }
-        publish_events(context, resource, old.as_ref(), &wanted).await;
-        *last = Some(wanted);
+    match write_at(context, resource, cache, wanted, live.metadata.resource_version).await {
+        Err(error) if error.category() == ErrorCategory::Conflict => Ok(false),
+        result => result.map(|()| true),
     }
-    Ok(true)
-}
-
-fn add_eviction(
-    context: &Context,
-    resource: &ProductionKafka,
-    cache: &ClusterCache,
-    wanted: &mut ProductionKafkaStatus,
-) {
-    let old = cache.status.written.as_ref().or(resource.status.as_ref());
-    let old = old.map_or(&[][..], |old| &old.conditions);
-
-    let evicted = context.stores.eviction_condition(resource, old, context.now());
-    pod_eviction::add(evicted, &mut wanted.conditions, &mut wanted.next_action);
 }
 
 /// Conditions that report a problem when they're true.
@@ -122,9 +107,9 @@ async fn publish_events(
     old: Option<&ProductionKafkaStatus>,
     new: &ProductionKafkaStatus,
 ) {
-    let former_loss = old.and_then(|old| old.data_loss.as_ref());
+    let former_loss = old.and_then(stored::data_loss::read);
     if let Some(loss) = &new.data_loss
-        && former_loss.is_none_or(|former| former.message != loss.message)
+        && former_loss.is_none_or(|former| former.entries != loss.entries)
     {
         publish_event(
             context,

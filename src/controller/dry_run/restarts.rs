@@ -159,7 +159,14 @@ fn changed_pod_parts(why: &[RestartReason], differs: &[String]) -> Vec<String> {
 fn part(path: &str) -> Option<String> {
     let annotation = |name: &str| format!("metadata.annotations.{name}");
     let prepare = format!("spec.initContainers[{PREPARE}].image");
-    let marks = [labels::REVISION, labels::CERTIFICATE, labels::IMAGE].map(annotation);
+    let marks = [
+        labels::REVISION,
+        labels::CERTIFICATE,
+        labels::IMAGE,
+        labels::TEMPLATE_HASH,
+        labels::RENDERED_BY,
+    ]
+    .map(annotation);
 
     if marks.iter().any(|mark| path == mark) || path == prepare {
         return None;

@@ -1,9 +1,11 @@
 //! `status` of a `ProductionKafka`: bounded whatever the size of the cluster, and written only when it differs.
 
+pub(crate) mod broker_count;
+pub(crate) mod data_loss;
 pub(crate) mod exceptions;
 pub(crate) mod tiered_storage;
 
-use super::{ExceptionStatus, LoadPercent, NodeStatus, TieredStorageStatus};
+use super::{BrokerCount, DataLossStatus, ExceptionStatus, LoadPercent, NodeStatus, TieredStorageStatus};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -28,10 +30,16 @@ pub struct ProductionKafkaStatus {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub finalized_features: Vec<String>,
     /// Ready and desired brokers, for example `3/3`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub brokers: Option<String>,
+    #[serde(
+        default,
+        deserialize_with = "broker_count::read",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[schemars(with = "Option<String>")]
+    pub brokers: Option<BrokerCount>,
     /// Conditions: `Ready`, `Reconciling`, `Stalled` and others.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"]))]
     pub conditions: Vec<Condition>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub quorum: Option<QuorumStatus>,
@@ -46,6 +54,8 @@ pub struct ProductionKafkaStatus {
     /// How clients reach each listener.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub listeners: Vec<ListenerStatus>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub certificate_problems: Option<CertificateProblems>,
     /// Names in `bootstrapAliases` that a Service of somebody else still has.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub pending_aliases: Vec<String>,
@@ -103,8 +113,7 @@ impl ProductionKafkaStatus {
             return None;
         }
 
-        let (ready, desired) = self.brokers.as_ref()?.split_once('/')?;
-        Some([ready.parse().ok()?, desired.parse().ok()?])
+        self.brokers.map(|count| [count.ready.into(), count.desired.into()])
     }
 }
 
@@ -123,14 +132,15 @@ pub struct NotReadyStatus {
     pub examples: Vec<String>,
 }
 
-/// The last loss of records or topics, until it is acknowledged.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+/// The parts of the message of `CertificatesValid`, while the certificate of a listener is missing a name.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
-pub struct DataLossStatus {
-    /// When the operator noticed it (RFC 3339).
-    pub noticed_at: String,
-    /// What is lost at least.
-    pub message: String,
+pub struct CertificateProblems {
+    /// One message for each such listener. Clients that check host names can't connect to it.
+    pub missing_names: Vec<String>,
+    /// What else is wrong with certificates.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub others: Option<String>,
 }
 
 /// A standard condition (`metav1.Condition`).
@@ -147,6 +157,7 @@ pub struct Condition {
     /// Reason for people.
     pub message: String,
     /// When the status last changed (RFC 3339).
+    #[schemars(extend("format" = "date-time"))]
     pub last_transition_time: String,
     /// Generation of the spec that the condition is about.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -209,8 +220,9 @@ pub struct VoterStatus {
     pub directory_id: String,
     /// It has all committed records.
     pub caught_up: bool,
-    /// When it last had all committed records, if it is behind now.
+    /// When it last had all committed records, if it is behind now (RFC 3339).
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("format" = "date-time"))]
     pub last_caught_up: Option<String>,
 }
 
@@ -288,7 +300,7 @@ pub struct CapacityStatus {
     /// By how much the busiest broker exceeds its fair share.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub imbalance: Option<LoadPercent>,
-    /// `Denied` while `protectDisks` rejects writes, otherwise `Open`. Absent with `protectDisks: false`.
+    /// `Throttled` or `Denied` while `protectDisks` limits writes, otherwise `Open`. Absent with `protectDisks: false`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub writes: Option<Writes>,
     /// While `protectDisks` throttles writes: the bytes per second that each user may send to each broker.
@@ -299,6 +311,7 @@ pub struct CapacityStatus {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum Writes {
     Open,
+    Throttled,
     Denied,
 }
 
@@ -342,6 +355,7 @@ pub struct UpgradeStatus {
     /// Version that all nodes run.
     pub version: String,
     /// Since when all nodes run it (RFC 3339).
+    #[schemars(extend("format" = "date-time"))]
     pub since: String,
     /// The next level to raise, such as `metadata.version from 30 to 33`. Absent if there is none.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -349,6 +363,9 @@ pub struct UpgradeStatus {
     /// When the operator raises it, or why not.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub message: Option<String>,
+    /// The resource was created with the default version over volumes of an older Kafka, so the operator raises no level.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub unrequested: bool,
 }
 
 /// Progress of restarts. Absent if there is nothing to report. The operator lists a pod in `current` before it restarts it.
@@ -359,6 +376,7 @@ pub struct RolloutStatus {
     pub phase: RolloutPhase,
     /// When the phase began (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("format" = "date-time"))]
     pub since: Option<String>,
     /// Hash of the configuration that all nodes should run.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -374,6 +392,7 @@ pub struct RolloutStatus {
     pub soaking: Option<i32>,
     /// Since when it leads its partitions again (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("format" = "date-time"))]
     pub soaking_since: Option<String>,
     /// Pods that are being replaced.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -383,6 +402,7 @@ pub struct RolloutStatus {
     pub canary: bool,
     /// When the operator decided to replace `current` (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("format" = "date-time"))]
     pub current_since: Option<String>,
     /// Nodes that wait for their restart, at most 10, the next first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -393,6 +413,9 @@ pub struct RolloutStatus {
     /// What the next restart waits for, at most 10 entries and a count.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub blocked_by: Vec<String>,
+    /// The reasons of the first entries of `blockedBy`, each in one word, for programs.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub blocked_reasons: Vec<String>,
     /// Pods restarted since the preferred leaders were restored.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub restore_leaders: bool,
@@ -437,6 +460,7 @@ pub struct AnsweredRestart {
     /// Node id.
     pub node: i32,
     /// Time of the request (RFC 3339).
+    #[schemars(extend("format" = "date-time"))]
     pub asked: String,
 }
 
@@ -449,11 +473,14 @@ pub struct RebalanceStatus {
     /// What the operator moves replicas for.
     pub goal: RebalanceGoal,
     /// When it began (RFC 3339).
+    #[schemars(extend("format" = "date-time"))]
     pub since: String,
     /// When it ended (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("format" = "date-time"))]
     pub finished: Option<String>,
     /// Time of the last request that was completed (RFC 3339).
+    // Without `format`: it comes from an annotation, and a year that Kubernetes rejects would block the whole status.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub answered: Option<String>,
     /// Brokers that are being decommissioned.
@@ -474,6 +501,7 @@ pub struct RebalanceStatus {
     pub bytes_left: i64,
     /// Expected end at the present pace (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("format" = "date-time"))]
     pub expected: Option<String>,
     /// What it waits for, at most 10 entries and a count.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

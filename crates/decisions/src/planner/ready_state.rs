@@ -1,18 +1,20 @@
 //! The state of a topic, user or other resource of a cluster, and its conditions.
 
-use super::reasons::CommonReason;
-use crate::model::validate::findings::Findings;
+use super::reasons::{CommonReason, Reason};
+use crate::model::validate::findings::{Finding, Findings};
 use kube::ResourceExt;
 use productionkafka_api::conditions::{condition, is_true, merge};
 use productionkafka_api::metadata::over_limit;
 use productionkafka_api::{Condition, ConditionStatus, ConditionType};
 
-/// State of a resource, as its conditions report it. The reason comes from an enum in `planner::reasons`.
+/// State of a resource, as its conditions report it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ReadyState {
     stage: Stage,
-    reason: &'static str,
+    reason: Reason,
     message: String,
+    /// The field that the message is about.
+    finding: Option<Box<Finding>>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,29 +25,34 @@ enum Stage {
 }
 
 impl ReadyState {
-    pub fn ready(message: &str) -> Self {
+    fn new(stage: Stage, reason: Reason, message: &str) -> Self {
         Self {
-            stage: Stage::Ready,
-            reason: CommonReason::Ready.into(),
+            stage,
+            reason,
             message: message.to_owned(),
+            finding: None,
         }
+    }
+
+    pub fn ready(message: &str) -> Self {
+        Self::new(Stage::Ready, CommonReason::Ready.into(), message)
     }
 
     /// The resource waits for something else.
-    pub fn waiting(reason: impl Into<&'static str>, message: &str) -> Self {
-        Self {
-            stage: Stage::Waiting,
-            reason: reason.into(),
-            message: message.to_owned(),
-        }
+    pub fn waiting(reason: impl Into<Reason>, message: &str) -> Self {
+        Self::new(Stage::Waiting, reason.into(), message)
     }
 
     /// The resource can't be applied until somebody corrects it.
-    pub fn refused(reason: impl Into<&'static str>, message: &str) -> Self {
+    pub fn refused(reason: impl Into<Reason>, message: &str) -> Self {
+        Self::new(Stage::Refused, reason.into(), message)
+    }
+
+    /// The resource can't be applied until somebody corrects this field.
+    pub fn invalid(reason: impl Into<Reason>, finding: &Finding) -> Self {
         Self {
-            stage: Stage::Refused,
-            reason: reason.into(),
-            message: message.to_owned(),
+            finding: Some(Box::new(finding.clone())),
+            ..Self::refused(reason, &finding.to_string())
         }
     }
 
@@ -64,7 +71,7 @@ impl ReadyState {
     }
 
     #[must_use]
-    pub fn with_reason(self, reason: impl Into<&'static str>) -> Self {
+    pub fn with_reason(self, reason: impl Into<Reason>) -> Self {
         Self {
             reason: reason.into(),
             ..self
@@ -72,16 +79,19 @@ impl ReadyState {
     }
 
     pub const fn reason(&self) -> &'static str {
-        self.reason
+        self.reason.name()
     }
 
-    pub fn has_reason(&self, reason: impl Into<&'static str>) -> bool {
-        let reason: &'static str = reason.into();
-        self.reason == reason
+    pub fn has_reason(&self, reason: impl Into<Reason>) -> bool {
+        self.reason == reason.into()
     }
 
     pub fn message(&self) -> &str {
         &self.message
+    }
+
+    pub fn finding(&self) -> Option<&Finding> {
+        self.finding.as_deref()
     }
 
     pub fn is_ready(&self) -> bool {
@@ -101,7 +111,7 @@ impl ReadyState {
                 ConditionStatus::False
             }
         };
-        let condition_of = |kind, is_true| condition(kind, status(is_true), self.reason, &self.message, generation);
+        let condition_of = |kind, is_true| condition(kind, status(is_true), self.reason(), &self.message, generation);
 
         // What was ready stays ready while its cluster is hibernated. Otherwise Flux and Helm would wait for it.
         let was_ready = is_true(old, ConditionType::Ready)
@@ -128,7 +138,7 @@ pub const OVER_LIMIT: &str = CommonReason::OperatorMemoryExhausted.into_str();
 
 /// The state of a stub.
 pub fn of_stub(resource: &impl ResourceExt) -> Option<ReadyState> {
-    over_limit(resource).map(|message| ReadyState::refused(OVER_LIMIT, message))
+    over_limit(resource).map(|message| ReadyState::refused(CommonReason::OperatorMemoryExhausted, message))
 }
 
 /// State of a new resource for a topic or user that exists in Kafka, while another resource can't be read.

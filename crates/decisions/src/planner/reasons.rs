@@ -5,6 +5,43 @@
 
 use strum::{EnumIter, EnumMessage, IntoStaticStr};
 
+/// Declares [`Reason`], with a conversion from the reasons of each kind.
+macro_rules! any_reason {
+    ($($variant:ident($reasons:ident)),*) => {
+        /// A reason of any kind.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        pub enum Reason {
+            $($variant($reasons)),*
+        }
+
+        impl Reason {
+            /// The name that a condition has.
+            pub const fn name(self) -> &'static str {
+                match self {
+                    $(Self::$variant(reason) => reason.into_str()),*
+                }
+            }
+        }
+
+        $(impl From<$reasons> for Reason {
+            fn from(reason: $reasons) -> Self {
+                Self::$variant(reason)
+            }
+        })*
+    };
+}
+
+any_reason!(
+    Common(CommonReason),
+    Topic(TopicReason),
+    User(UserReason),
+    Mirror(MirrorReason),
+    Connect(ConnectReason),
+    Connector(ConnectorReason),
+    Backup(BackupReason),
+    Restore(RestoreReason)
+);
+
 /// Reasons that several kinds have.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, EnumIter, EnumMessage, IntoStaticStr)]
 #[strum(const_into_str)]

@@ -40,7 +40,6 @@ impl ElectionInput {
         self.end(partition, broker).map(|end| end.offset)
     }
 
-    #[doc(hidden)]
     pub fn end(&self, partition: &PartitionState, broker: i32) -> Option<LogEnd> {
         let id = partition.id();
         if let Some(log) = self.running.get(&id).and_then(|logs| logs.get(&broker)) {

@@ -4,13 +4,13 @@
 //! The offsets are only in memory, because an idle cluster must cause no writes. A power failure also ends the
 //! operator, so a new process reports a possible loss where a partition depends on a PVC that was created again.
 
+use super::kafka::KafkaReading;
 use futures::future::join_all;
 use jiff::{SignedDuration, Timestamp};
-use productionkafka_api::DataLossStatus;
+use productionkafka_api::{DataLossEntry, DataLossReason, DataLossStatus, LostOffsets};
 use productionkafka_decisions::model::time::age::is_recent;
-use productionkafka_decisions::planner::cluster::input::ClusterInput;
-use productionkafka_decisions::planner::cluster::status::{data_loss, loss_message};
-use productionkafka_decisions::planner::rolling_update::ShortList;
+use productionkafka_decisions::planner::cluster::input::BaseInput;
+use productionkafka_decisions::planner::cluster::status::data_loss;
 use productionkafka_kafka_client::{
     KafkaAdmin, KafkaError, LogEnd, LogEnds, PartitionState, PartitionsView, TopicId, TopicPartition,
 };
@@ -61,7 +61,7 @@ struct LeaderAnswer {
 
 impl HighWatermarks {
     /// Returns the high watermarks if it has read them just now.
-    pub async fn observe(&mut self, admin: Option<&dyn KafkaAdmin>, input: &ClusterInput) -> Option<LogEnds> {
+    pub async fn observe(&mut self, input: &BaseInput<'_>, kafka: &KafkaReading) -> Option<LogEnds> {
         self.loss.take_if(|loss| {
             input
                 .status()
@@ -74,7 +74,7 @@ impl HighWatermarks {
         self.checked_brokers = &self.checked_brokers & &returned;
         self.is_incomplete |= self.checked_brokers != returned;
 
-        let Some((admin, view)) = admin.zip(input.partitions()) else {
+        let Some((admin, view)) = kafka.admin_and_partitions() else {
             self.is_incomplete = true;
             return None;
         };
@@ -85,7 +85,7 @@ impl HighWatermarks {
         }
         self.read_at = Some(input.now);
 
-        let mut lost = ShortList::default();
+        let mut lost = Vec::new();
         if view.errors.is_empty() && input.state.recovery.is_none() {
             self.forget_missing_topics(view, &mut lost);
         }
@@ -98,22 +98,37 @@ impl HighWatermarks {
             self.checked_brokers.extend(checked);
         }
 
-        let mut possibly_lost = ShortList::default();
         for id in self.unverifiable.extract_if(.., |id| ends.contains_key(id)) {
-            possibly_lost.push(|| id.to_string());
+            lost.push(DataLossEntry::new(DataLossReason::NewVolume, &id.topic, [id.partition]));
         }
 
-        for message in describe(&lost, &possibly_lost) {
-            tracing::warn!("{message}");
-            self.loss = Some(data_loss::with_new_loss(input, self.loss.as_ref(), &message));
-        }
+        self.add_losses(input, lost);
         Some(ends)
     }
 
-    /// The next reading is then due at once, because it may show which offsets are lost.
-    pub(crate) fn add_possible_loss(&mut self, input: &ClusterInput, message: &str) {
-        self.loss = Some(data_loss::with_new_loss(input, self.loss.as_ref(), message));
-        self.is_incomplete = true;
+    /// After a new loss, the next reading is due at once, because it may show which offsets are lost.
+    pub fn add_possible_losses(&mut self, input: &BaseInput<'_>, losses: Vec<DataLossEntry>) {
+        self.is_incomplete |= !losses.is_empty();
+        self.add_losses(input, losses);
+    }
+
+    fn add_losses(&mut self, input: &BaseInput<'_>, losses: Vec<DataLossEntry>) {
+        if losses.is_empty() {
+            return;
+        }
+
+        // The status has only the first ones.
+        for loss in &losses {
+            tracing::warn!(
+                topic = loss.topic,
+                partitions = ?loss.partitions,
+                offsets = ?loss.offsets,
+                reason = ?loss.reason,
+                certain = loss.certain,
+                "Kafka has lost records, or may have"
+            );
+        }
+        self.loss = Some(data_loss::with_new_losses(input, self.loss.as_ref(), losses));
     }
 
     fn note_unverifiable(&mut self, view: &PartitionsView, brokers: &BTreeSet<i32>) {
@@ -128,13 +143,13 @@ impl HighWatermarks {
         }
     }
 
-    fn forget_missing_topics(&mut self, view: &PartitionsView, lost: &mut ShortList) {
+    fn forget_missing_topics(&mut self, view: &PartitionsView, lost: &mut Vec<DataLossEntry>) {
         let first_partitions = PartitionState::by_topic(&view.partitions).filter_map(<[_]>::first);
         let existing: BTreeSet<TopicId> = first_partitions.map(|partition| partition.topic_id).collect();
         let is_loss = std::mem::take(&mut self.has_seen_recovery);
         for (_, topic) in Arc::make_mut(&mut self.topics).extract_if(.., |id, _| !existing.contains(id)) {
             if is_loss {
-                lost.push(|| format!("topic {}", topic.name));
+                lost.push(DataLossEntry::new(DataLossReason::TopicLost, &topic.name, []));
             }
         }
     }
@@ -143,7 +158,7 @@ impl HighWatermarks {
         &mut self,
         admin: &dyn KafkaAdmin,
         view: &PartitionsView,
-        lost: &mut ShortList,
+        lost: &mut Vec<DataLossEntry>,
     ) -> LogEnds {
         let by_leader = self.by_leader(view);
         let requests = by_leader
@@ -204,7 +219,7 @@ impl HighWatermarks {
         partition: &PartitionState,
         ends: &LogEnds,
         epoch_ends: &EpochEnds,
-        lost: &mut ShortList,
+        lost: &mut Vec<DataLossEntry>,
     ) {
         let name = &partition.topic;
         let from_first = ends.range(TopicPartition::new(name, 0)..);
@@ -226,7 +241,13 @@ impl HighWatermarks {
             {
                 let kept = if epoch_end < 0 { end.offset } else { epoch_end };
                 if kept < known.offset {
-                    lost.push(|| format!("{id} (offsets {kept} to {})", known.offset - 1));
+                    lost.push(DataLossEntry {
+                        offsets: Some(LostOffsets {
+                            first: kept,
+                            last: known.offset - 1,
+                        }),
+                        ..DataLossEntry::new(DataLossReason::LogTruncated, name, [id.partition])
+                    });
                 }
             }
         }
@@ -268,15 +289,4 @@ fn has_read_all(view: &PartitionsView, ends: &LogEnds, broker: i32) -> bool {
         .iter()
         .filter(|partition| partition.replicas.contains(&broker));
     partitions.all(|partition| ends.contains_key(&partition.id()))
-}
-
-fn describe(lost: &ShortList, possibly_lost: &ShortList) -> impl Iterator<Item = String> + use<> {
-    let possible = (!possibly_lost.is_empty()).then(|| {
-        format!(
-            "Kafka may have lost records of {:.800}, because the last leader has a new PVC",
-            possibly_lost.to_string()
-        )
-    });
-    let certain = (!lost.is_empty()).then(|| format!("{} {:.800}", loss_message::CERTAIN_LOSS, lost.to_string()));
-    possible.into_iter().chain(certain)
 }

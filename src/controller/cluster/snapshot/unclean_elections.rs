@@ -5,12 +5,13 @@
 //! acknowledged records if its kernel has survived. Such an election isn't reported.
 
 use super::broker_processes::{BrokerProcesses, Process};
+use super::kafka::KafkaReading;
 use jiff::{SignedDuration, Timestamp};
+use productionkafka_api::{DataLossEntry, DataLossReason};
 use productionkafka_decisions::model::time::age::is_recent;
-use productionkafka_decisions::planner::cluster::input::ClusterInput;
+use productionkafka_decisions::planner::cluster::input::BaseInput;
 use productionkafka_decisions::planner::cluster::snapshot::ElectionCheck;
 use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
-use productionkafka_decisions::planner::cluster::status::loss_message;
 use productionkafka_kafka_client::log::Leader;
 use productionkafka_kafka_client::log::metadata_log::{LeaderChange, Leadership};
 use productionkafka_kafka_client::{KafkaAdmin, KafkaError, PartitionState, PartitionsView, TopicId};
@@ -36,18 +37,27 @@ pub struct UncleanElections {
 }
 
 impl UncleanElections {
-    /// Returns the message of a new possible loss.
-    pub async fn observe(&mut self, admin: &dyn KafkaAdmin, input: &ClusterInput) -> Option<String> {
+    /// Returns the new possible losses.
+    pub async fn observe(
+        &mut self,
+        admin: &dyn KafkaAdmin,
+        input: &BaseInput<'_>,
+        kafka: &KafkaReading,
+    ) -> Vec<DataLossEntry> {
         self.check.problem = None;
-        let view = input.partitions()?;
-        let quorum = input.quorum()?;
-        let end = quorum.high_watermark?;
+        let quorum = kafka.current.as_ref().and_then(|current| current.quorum.as_ref());
+        let Some((view, quorum)) = kafka.partitions().zip(quorum) else {
+            return Vec::new();
+        };
+        let Some((leader, end)) = quorum.leader_id.zip(quorum.high_watermark) else {
+            return Vec::new();
+        };
         let controller = Leader {
-            id: quorum.leader_id?,
+            id: leader,
             epoch: Some(quorum.leader_epoch),
         };
 
-        // Version 0.3.0 has saved no offset. The log gets shorter only when the quorum is recovered.
+        // Without a saved offset, the search begins now. The log gets shorter only when the quorum is recovered.
         let known = self.check.next_offset.or(input.state.observed.elections_checked_until);
         self.check.next_offset = Some(known.map_or(end, |offset| offset.min(end)));
 
@@ -59,20 +69,20 @@ impl UncleanElections {
             Err(timeout) => self.note_failure(&timeout.to_string(), input.now),
         }
 
-        let pods = &input.snapshot.pods;
+        let pods = input.pods;
         let mut elected = PartitionsByTopic::new();
         for change in &changes {
             self.follow(change, pods, &mut elected);
         }
 
         // An earlier observation that stands in for a failed one is older than the pods.
-        let snapshots = input.snapshot.kafka.as_ref().zip(input.snapshot.kafka_before.as_ref());
+        let snapshots = kafka.current.as_ref().zip(kafka.before.as_ref());
         let is_repeated = snapshots.is_some_and(|(now, before)| Arc::ptr_eq(now, before));
         if self.check.next_offset == Some(end) && !is_repeated {
             self.processes.remember_ready(pods);
             self.forget_deleted_topics(view);
         }
-        describe_unclean_elections(view, elected)
+        possible_losses(view, elected)
     }
 
     /// Records after `end` are left for the next time, because the names of their topics may not be known yet.
@@ -139,39 +149,28 @@ impl UncleanElections {
     }
 }
 
-fn describe_unclean_elections(view: &PartitionsView, mut elected: PartitionsByTopic) -> Option<String> {
+fn possible_losses(view: &PartitionsView, mut elected: PartitionsByTopic) -> Vec<DataLossEntry> {
+    let entry = |topic: &str, partitions| DataLossEntry::new(DataLossReason::UncleanElection, topic, partitions);
     if elected.is_empty() {
-        return None;
+        return Vec::new();
     }
 
-    let mut names = Vec::new();
+    let mut losses = Vec::new();
     for first in PartitionState::by_topic(&view.partitions).filter_map(<[_]>::first) {
-        let Some(partitions) = elected.remove(&first.topic_id) else {
-            continue;
-        };
-        let topic = &first.topic;
-        let numbers: Vec<String> = partitions.iter().map(ToString::to_string).collect();
-        tracing::warn!(
-            topic,
-            partitions = numbers.join(", "),
-            "an unclean leader election may have lost records"
-        );
-
-        names.push(match Vec::from_iter(partitions).as_slice() {
-            [only] => format!("{topic}-{only}"),
-            several => format!("{topic} ({} partitions)", several.len()),
-        });
+        if let Some(partitions) = elected.remove(&first.topic_id) {
+            losses.push(entry(&first.topic, partitions));
+        }
     }
 
     // The other topics were deleted, unless Kafka has failed to describe some.
     if !view.errors.is_empty() {
-        names.extend(elected.keys().map(|id| format!("the topic with id {id}")));
+        losses.extend(
+            elected
+                .into_iter()
+                .map(|(id, partitions)| entry(&id.to_string(), partitions)),
+        );
     }
-    if names.is_empty() {
-        return None;
-    }
-
-    Some(loss_message::of_elections(names.iter().map(String::as_str)))
+    losses
 }
 
 #[cfg(test)]

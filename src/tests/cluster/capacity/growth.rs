@@ -3,7 +3,7 @@
 use super::{BROKERS, CLAIMS, allow_expansion, edit_brokers, fill, readings, sizes, status};
 use crate::tests::simulation::kafka::{brokers, replication};
 use crate::tests::simulation::{CLUSTER, Fault, Simulation, clock, on_one_thread};
-use productionkafka_decisions::model::start_check::{BLOCKED_EXIT_CODE, VOLUME_FULL};
+use productionkafka_decisions::model::start_check::{BLOCKED_EXIT_CODE, StartBlock};
 use serde_json::{Value, json};
 
 fn set_volume(simulation: &Simulation, volume: &Value) {
@@ -22,7 +22,9 @@ async fn growing(max_size: &str) -> Simulation {
 /// The broker's container ends, and reports that this volume is full.
 fn block_start(simulation: &Simulation, broker: i32, volume: usize) {
     let pod = format!("orders-brokers-{broker}-0");
-    let message = format!("{} {VOLUME_FULL}", productionkafka_decisions::render::log_dir(volume));
+    let directory = productionkafka_decisions::render::log_dir(volume);
+    let message =
+        StartBlock::VolumeFull(directory.as_str().into()).report(&format!("{directory} is full; enlarge the volume"));
 
     simulation.end_process(&pod);
     simulation.edit("pods", &pod, |pod| {

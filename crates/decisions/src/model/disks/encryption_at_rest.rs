@@ -24,16 +24,17 @@ pub enum VolumeEncryption {
     Shown(String),
     /// What is missing.
     NotShown(String),
+    /// Somebody has stated that the volume isn't encrypted. Without any evidence, it may well be.
+    Denied(String),
 }
 
 /// The reason of `EncryptedAtRest` without evidence.
 pub(crate) const NOT_SHOWN: &str = "NotShown";
-const DENIED: &str = "is annotated as not encrypted";
 
 impl VolumeEncryption {
-    /// Whether somebody has stated that the volume isn't encrypted. Without any evidence, it may well be.
-    pub(crate) fn is_denied(&self) -> bool {
-        matches!(self, Self::NotShown(why) if why.ends_with(DENIED))
+    pub fn message(&self) -> &str {
+        let (Self::Shown(message) | Self::NotShown(message) | Self::Denied(message)) = self;
+        message
     }
 }
 
@@ -72,7 +73,7 @@ pub fn judge(class: &StorageClassFact) -> VolumeEncryption {
     let name = &class.name;
     if let Some(why) = class.vouched.as_deref().map(str::trim).filter(|why| !why.is_empty()) {
         return match why {
-            "false" => VolumeEncryption::NotShown(format!("StorageClass {name} {DENIED}")),
+            "false" => VolumeEncryption::Denied(format!("StorageClass {name} is annotated as not encrypted")),
             why => VolumeEncryption::Shown(format!("StorageClass {name}, vouched for: {why}")),
         };
     }

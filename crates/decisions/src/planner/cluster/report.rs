@@ -53,7 +53,7 @@ pub struct Report {
     pub refused_voter_change: Option<Refusal<Step>>,
     /// The deletion of the pod with this uid.
     pub refused_deletion: Option<Refusal<String>>,
-    /// A feature level for which removed controllers were registered again.
+    /// The last feature level for which removed controllers were looked for, to register them again.
     pub refused_level: Option<Refusal<Raise>>,
 }
 

@@ -15,7 +15,6 @@ pub struct ShortList {
 }
 
 impl ShortList {
-    #[doc(hidden)]
     pub fn push(&mut self, name: impl FnOnce() -> String) {
         if self.shown.len() < MAX_LISTED {
             self.shown.push(name());
@@ -23,7 +22,6 @@ impl ShortList {
         self.total += 1;
     }
 
-    #[doc(hidden)]
     pub const fn is_empty(&self) -> bool {
         self.total == 0
     }
@@ -178,6 +176,7 @@ pub enum BlockedReason {
 
 impl BlockedReason {
     pub const REASSIGNING: &str = "Reassigning";
+    pub const SINGLE_REPLICA: &str = "SingleReplica";
 
     /// Stable name for events and metrics.
     pub const fn name(&self) -> &'static str {
@@ -206,7 +205,7 @@ impl BlockedReason {
             Self::AddressCached { .. } => "AddressCached",
             Self::MinIsr { .. } => "WouldBreakMinIsr",
             Self::LastReplica { .. } => "LastEligibleReplica",
-            Self::SingleReplica { .. } => "SingleReplica",
+            Self::SingleReplica { .. } => Self::SINGLE_REPLICA,
             Self::DiskReplaced { .. } => "DiskReplaced",
             Self::Reassigning { .. } => Self::REASSIGNING,
             Self::Majority { .. } => "WouldBreakMajority",
@@ -414,8 +413,8 @@ impl BlockedReasons {
         }
     }
 
-    /// One line per reason. The last line counts the reasons that aren't shown.
-    pub fn lines(&self) -> Vec<String> {
+    /// The reasons that get a line.
+    pub fn listed(&self) -> Vec<&BlockedReason> {
         let has_closer_reason = |(id, distance): (i32, u8)| {
             let mut others = self.shown.iter().filter_map(BlockedReason::about);
             others.any(|(node, other_distance)| node == id && other_distance < distance)
@@ -426,12 +425,12 @@ impl BlockedReasons {
             _ => !reason.about().is_some_and(has_closer_reason),
         };
 
-        let mut lines: Vec<String> = self
-            .shown
-            .iter()
-            .filter(is_worth_showing)
-            .map(ToString::to_string)
-            .collect();
+        self.shown.iter().filter(is_worth_showing).collect()
+    }
+
+    /// One line per listed reason. The last line counts the reasons that aren't shown.
+    pub fn lines(&self) -> Vec<String> {
+        let mut lines: Vec<String> = self.listed().into_iter().map(ToString::to_string).collect();
 
         let more = self.total.saturating_sub(self.shown.len());
         if more > 0 {

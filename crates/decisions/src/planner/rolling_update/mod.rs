@@ -43,12 +43,9 @@ pub use input::{
     RemoteReadProblem, RestartReason, SingleReplica, Software, Voter,
 };
 pub use plan::plan;
-pub use restart_reasons::{POD_START_TIMEOUT, POD_START_TIMEOUT as STUCK, reasons as reasons_to_restart};
+pub use restart_reasons::POD_START_TIMEOUT;
 pub use simulate::{BlockedStep, SimulatedUpdate, simulate, unseen};
 pub use state::{Batch, Member, State};
-
-// Former names.
-pub use guards::MIN_READY_AFTER_RESTART as STABLE;
 
 #[cfg(test)]
 mod tests;

@@ -365,6 +365,10 @@ fn update_reported_state(input: &PlannerInput<'_>, state: &mut State, due: &[Out
         Decision::Halted { .. } => vec![decision.to_string()],
         _ => Vec::new(),
     };
+    state.blocked_reasons = match decision {
+        Decision::Hold { reasons, .. } => reasons.listed().iter().map(|reason| reason.name().to_owned()).collect(),
+        _ => Vec::new(),
+    };
 }
 
 fn ends_by_itself(reasons: &BlockedReasons) -> bool {

@@ -23,6 +23,8 @@ pub struct State {
     /// Every node that waits for its restart, in order.
     pub queue: Vec<i32>,
     pub blocked_by: Vec<String>,
+    /// The names of the reasons in `blocked_by`.
+    pub blocked_reasons: Vec<String>,
     /// Whether pods were replaced since preferred leaders were last restored.
     pub restore_leaders: bool,
     /// When preferred leaders were last elected since a pod was replaced.
@@ -78,6 +80,7 @@ impl State {
             }),
             queue: status.queue.clone(),
             blocked_by: status.blocked_by.clone(),
+            blocked_reasons: status.blocked_reasons.clone(),
             restore_leaders: status.restore_leaders,
             elected: parse_time(status.leaders_elected_at.as_ref()),
             answered: answered
@@ -107,6 +110,7 @@ impl State {
             queue: self.queue.iter().take(MAX_LISTED).copied().collect(),
             waiting: i32::try_from(self.queue.len()).unwrap_or(i32::MAX),
             blocked_by: self.blocked_by.clone(),
+            blocked_reasons: self.blocked_reasons.clone(),
             restore_leaders: self.restore_leaders,
             leaders_elected_at: self.elected.map(|at| at.to_string()),
             answered: self

@@ -1,13 +1,19 @@
 //! The answer to "what happens next?". `nextAction`, the conditions `Ready`, `Reconciling` and `Stalled`, their events
 //! and the metric `productionkafka_cluster_cause` come from it, and so does the table in docs/status.md.
 
+mod properties;
+
 use crate::model::text::first_chars;
 use productionkafka_api::ProductionKafkaStatus;
+pub use properties::{Advice, CauseProperties, Effect, Health, Runbook};
 use strum::{EnumIter, EnumMessage, EnumString, IntoStaticStr};
 
 /// Why a cluster isn't settled, the most urgent first. Each description has two lines: what it means, and what to do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, EnumIter, EnumMessage, EnumString, IntoStaticStr)]
 pub enum Cause {
+    /// An expired certificate locks clients out.
+    /// [Renew it](runbooks/certificate-expiry.md).
+    CertificateExpired,
     /// The operator keeps the last valid values of the invalid fields, and applies the rest.
     /// Correct the fields that the message names.
     InvalidSpec,
@@ -175,102 +181,84 @@ pub enum Cause {
     Settled,
 }
 
-/// What a cause means for `Reconciling` and `Stalled`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Effect {
-    Progresses,
-    /// Nothing happens, as intended.
-    Rests,
-    /// Nothing happens until a person changes something.
-    Stalls,
-    /// It's about the health of the cluster, not about a change.
-    None,
-}
-
-pub struct CauseProperties {
-    /// The beginning of `nextAction`.
-    pub prefix: &'static str,
-    pub effect: Effect,
-    pub allows_ready: bool,
-}
-
-const ACT: &str = "";
-const WAIT: &str = "wait: ";
-const FIX: &str = "fix: ";
-const RETRY: &str = "retry: ";
-const CORRECT: &str = "correct the resource: ";
-const READY: bool = true;
-const UNREADY: bool = false;
-
 impl Cause {
     /// `None` if an earlier or a later version of the operator has written the status.
     pub fn of(status: &ProductionKafkaStatus) -> Option<Self> {
         status.cause.as_ref()?.parse().ok()
     }
 
-    pub fn properties(self) -> CauseProperties {
-        let row = |prefix, effect, allows_ready| CauseProperties {
-            prefix,
-            effect,
-            allows_ready,
+    /// The columns are the fields of [`CauseProperties`], in their order.
+    #[rustfmt::skip]
+    pub const fn properties(self) -> CauseProperties {
+        use Advice::{Act, Correct, Fix, Retry, Sleep, Wait};
+        use Effect::{NoChange, Progresses, Rests, Stalls};
+        use Health::{Critical, Healthy, Paused, Progressing, Unknown, Warning};
+        use Runbook as R;
+        const READY: bool = true;
+        const UNREADY: bool = false;
+        const BLOCKS: bool = true;
+        const USUAL: bool = true;
+        const NO: bool = false;
+
+        let (advice, effect, allows_ready, blocks_restarts, is_usual_at_start, health, runbook) = match self {
+            Self::CertificateExpired      => (Fix,     Rests,      UNREADY, NO,     NO,    Critical,    Some(R::CertificateExpiry)),
+            Self::InvalidSpec             => (Correct, Stalls,     UNREADY, NO,     NO,    Warning,     None),
+            Self::Waiting                 => (Correct, Progresses, UNREADY, NO,     NO,    Warning,     None),
+            Self::IdentityLost            => (Retry,   Progresses, UNREADY, NO,     NO,    Critical,    Some(R::Deletion)),
+            Self::Failing                 => (Retry,   Progresses, READY,   NO,     NO,    Warning,     Some(R::OperatorDown)),
+            Self::CreatingCertificates    => (Act,     Progresses, READY,   NO,     NO,    Progressing, None),
+            Self::VolumesLost             => (Fix,     Stalls,     UNREADY, BLOCKS, NO,    Critical,    Some(R::Deletion)),
+            Self::Hibernating             => (Wait,    Progresses, UNREADY, BLOCKS, NO,    Progressing, None),
+            Self::Hibernated              => (Sleep,   Rests,      READY,   NO,     NO,    Paused,      None),
+            Self::AuthorityLost           => (Wait,    NoChange,   UNREADY, BLOCKS, NO,    Critical,    Some(R::CertificateExpiry)),
+            Self::QuorumRecovering        => (Wait,    NoChange,   UNREADY, BLOCKS, NO,    Critical,    Some(R::QuorumLoss)),
+            Self::QuorumLost              => (Fix,     NoChange,   UNREADY, BLOCKS, NO,    Critical,    Some(R::QuorumLoss)),
+            Self::NoLeader                => (Wait,    NoChange,   UNREADY, BLOCKS, USUAL, Critical,    Some(R::QuorumLoss)),
+            Self::WritesDenied            => (Fix,     NoChange,   UNREADY, BLOCKS, NO,    Critical,    Some(R::DiskFull)),
+            Self::RolloutHalted           => (Fix,     Stalls,     READY,   NO,     NO,    Warning,     Some(R::Upgrade)),
+            Self::ChangingVoters          => (Act,     Progresses, READY,   NO,     NO,    Progressing, None),
+            Self::Restarting              => (Act,     Progresses, READY,   NO,     NO,    Progressing, None),
+            Self::ElectingLeaders         => (Act,     Progresses, READY,   NO,     NO,    Progressing, None),
+            Self::EvictionBlocked         => (Wait,    Progresses, READY,   BLOCKS, NO,    Warning,     Some(R::Upgrade)),
+            Self::BrokersUnknown          => (Wait,    Progresses, READY,   BLOCKS, NO,    Warning,     None),
+            Self::AddressPending          => (Wait,    Progresses, READY,   BLOCKS, NO,    Progressing, None),
+            Self::NodesFailing            => (Fix,     NoChange,   UNREADY, BLOCKS, NO,    Warning,     Some(R::BrokerFailure)),
+            Self::StartBlocked            => (Fix,     NoChange,   UNREADY, BLOCKS, NO,    Critical,    Some(R::LostReplicas)),
+            Self::Rolling                 => (Wait,    Progresses, READY,   BLOCKS, NO,    Progressing, None),
+            Self::PodRejected             => (Fix,     NoChange,   UNREADY, BLOCKS, NO,    Warning,     Some(R::BrokerFailure)),
+            Self::NodesStarting           => (Wait,    NoChange,   UNREADY, BLOCKS, USUAL, Warning,     Some(R::BrokerFailure)),
+            Self::KafkaNotObserved        => (Wait,    NoChange,   UNREADY, BLOCKS, USUAL, Unknown,     Some(R::OperatorDown)),
+            Self::PartitionsOffline       => (Wait,    NoChange,   UNREADY, BLOCKS, USUAL, Critical,    Some(R::UnderReplicatedPartitions)),
+            Self::ListenerUnreachable     => (Wait,    NoChange,   UNREADY, BLOCKS, USUAL, Critical,    Some(R::BrokerFailure)),
+            Self::RequestUnreadable       => (Correct, Stalls,     READY,   NO,     NO,    Warning,     None),
+            Self::ConfigRefused           => (Correct, Stalls,     READY,   NO,     NO,    Warning,     None),
+            Self::RolloutWaiting          => (Wait,    Progresses, READY,   BLOCKS, NO,    Warning,     Some(R::Upgrade)),
+            Self::RestoringLeaders        => (Wait,    Progresses, READY,   BLOCKS, NO,    Progressing, None),
+            Self::Paused                  => (Wait,    Rests,      READY,   NO,     NO,    Paused,      None),
+            Self::MaintenanceWindowClosed => (Wait,    Rests,      READY,   NO,     NO,    Paused,      None),
+            Self::HibernationBlocked      => (Wait,    Progresses, READY,   BLOCKS, NO,    Warning,     None),
+            Self::QuorumChanging          => (Wait,    Progresses, READY,   BLOCKS, NO,    Progressing, None),
+            Self::DisksWaiting            => (Wait,    Progresses, READY,   BLOCKS, NO,    Progressing, None),
+            Self::SettingsNotInForce      => (Act,     Progresses, READY,   NO,     NO,    Warning,     None),
+            Self::NodesLeaving            => (Wait,    Progresses, READY,   BLOCKS, NO,    Progressing, None),
+            Self::ImageOfAnotherVersion   => (Correct, Rests,      READY,   NO,     NO,    Warning,     Some(R::Upgrade)),
+            Self::WritesThrottled         => (Fix,     NoChange,   READY,   NO,     NO,    Critical,    Some(R::DiskFull)),
+            Self::TieredStorageFailing    => (Fix,     NoChange,   READY,   NO,     NO,    Warning,     Some(R::TieredStorage)),
+            Self::UnderReplicated         => (Wait,    NoChange,   READY,   BLOCKS, USUAL, Warning,     Some(R::UnderReplicatedPartitions)),
+            Self::StaleMetadata           => (Wait,    NoChange,   READY,   BLOCKS, USUAL, Warning,     Some(R::BrokerFailure)),
+            Self::VolumeDeleted           => (Act,     NoChange,   READY,   NO,     NO,    Warning,     Some(R::Deletion)),
+            Self::Rebalancing             => (Wait,    NoChange,   READY,   BLOCKS, NO,    Progressing, None),
+            Self::VolumeFull              => (Fix,     NoChange,   READY,   BLOCKS, NO,    Critical,    Some(R::DiskFull)),
+            Self::VolumeCannotGrow        => (Fix,     NoChange,   READY,   NO,     NO,    Warning,     Some(R::DiskFull)),
+            Self::VolumeCannotChange      => (Fix,     NoChange,   READY,   NO,     NO,    Warning,     None),
+            Self::AclsFailing             => (Retry,   NoChange,   READY,   NO,     NO,    Warning,     Some(R::OperatorDown)),
+            Self::ListenerChanging        => (Wait,    NoChange,   READY,   NO,     NO,    Progressing, None),
+            Self::DataLost                => (Fix,     NoChange,   READY,   NO,     NO,    Critical,    Some(R::LostReplicas)),
+            Self::DataLossUnknown         => (Retry,   NoChange,   READY,   NO,     NO,    Warning,     Some(R::OperatorDown)),
+            Self::DeletionHeld            => (Wait,    NoChange,   READY,   NO,     NO,    Warning,     Some(R::Deletion)),
+            Self::Settled                 => (Act,     NoChange,   READY,   NO,     NO,    Healthy,     None),
         };
-
-        match self {
-            Self::InvalidSpec => row(CORRECT, Effect::Stalls, UNREADY),
-            Self::Waiting => row(CORRECT, Effect::Progresses, UNREADY),
-            Self::IdentityLost => row(RETRY, Effect::Progresses, UNREADY),
-            Self::Failing => row(RETRY, Effect::Progresses, READY),
-            Self::CreatingCertificates
-            | Self::ChangingVoters
-            | Self::Restarting
-            | Self::ElectingLeaders
-            | Self::SettingsNotInForce => row(ACT, Effect::Progresses, READY),
-            Self::VolumesLost => row(FIX, Effect::Stalls, UNREADY),
-            Self::Hibernating => row(WAIT, Effect::Progresses, UNREADY),
-            Self::Hibernated => row("hibernated: ", Effect::Rests, READY),
-            Self::AuthorityLost
-            | Self::QuorumRecovering
-            | Self::NoLeader
-            | Self::NodesStarting
-            | Self::KafkaNotObserved
-            | Self::PartitionsOffline
-            | Self::ListenerUnreachable => row(WAIT, Effect::None, UNREADY),
-            Self::QuorumLost | Self::NodesFailing | Self::StartBlocked | Self::PodRejected | Self::WritesDenied => {
-                row(FIX, Effect::None, UNREADY)
-            }
-            Self::RolloutHalted => row(FIX, Effect::Stalls, READY),
-            Self::EvictionBlocked
-            | Self::BrokersUnknown
-            | Self::AddressPending
-            | Self::Rolling
-            | Self::RolloutWaiting
-            | Self::RestoringLeaders
-            | Self::HibernationBlocked
-            | Self::QuorumChanging
-            | Self::DisksWaiting
-            | Self::NodesLeaving => row(WAIT, Effect::Progresses, READY),
-            Self::RequestUnreadable | Self::ConfigRefused => row(CORRECT, Effect::Stalls, READY),
-            Self::Paused | Self::MaintenanceWindowClosed => row(WAIT, Effect::Rests, READY),
-            Self::ImageOfAnotherVersion => row(CORRECT, Effect::Rests, READY),
-            Self::UnderReplicated
-            | Self::StaleMetadata
-            | Self::Rebalancing
-            | Self::ListenerChanging
-            | Self::DeletionHeld => row(WAIT, Effect::None, READY),
-            Self::VolumeDeleted | Self::Settled => row(ACT, Effect::None, READY),
-            Self::WritesThrottled
-            | Self::VolumeFull
-            | Self::VolumeCannotGrow
-            | Self::VolumeCannotChange
-            | Self::DataLost
-            | Self::TieredStorageFailing => row(FIX, Effect::None, READY),
-            Self::AclsFailing | Self::DataLossUnknown => row(RETRY, Effect::None, READY),
-        }
-    }
-
-    /// Whether the operator waits for Kafka, Kubernetes or a repair.
-    pub fn is_wait(self) -> bool {
-        matches!(self.properties().prefix, WAIT | FIX)
+        CauseProperties { advice, effect, allows_ready, blocks_restarts, is_usual_at_start, health, runbook }
     }
 
     /// The reason of conditions and events. Some causes share one.
@@ -289,7 +277,11 @@ impl Cause {
     pub fn with(self, message: impl Into<String>) -> Notice {
         let message: String = message.into();
         let message = first_chars(&message, 1_100);
-        Notice { cause: self, message }
+        Notice {
+            cause: self,
+            message,
+            object: None,
+        }
     }
 }
 
@@ -298,11 +290,23 @@ impl Cause {
 pub struct Notice {
     pub cause: Cause,
     pub message: String,
+    /// The name of the Kubernetes object for which a request has failed.
+    pub object: Option<String>,
+}
+
+impl Notice {
+    #[must_use]
+    pub fn about(self, object: &str) -> Self {
+        Self {
+            object: Some(object.to_owned()),
+            ..self
+        }
+    }
 }
 
 /// The text of `nextAction`.
 impl std::fmt::Display for Notice {
     fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(out, "{}{}", self.cause.properties().prefix, self.message)
+        write!(out, "{}{}", self.cause.properties().advice.prefix(), self.message)
     }
 }

@@ -5,7 +5,7 @@ mod model;
 pub mod objects;
 
 use super::action::{Action, Disruption, Plan};
-use super::cause::{Cause, Effect};
+use super::cause::Cause;
 use super::certificates::forecast::CertificateForecast;
 use super::disks::volumes;
 use super::input::ClusterInput;
@@ -22,8 +22,8 @@ use crate::planner::quorum::Step;
 use crate::planner::reassignment::Move;
 use crate::planner::reassignment::log_dirs::LogDirMove;
 use crate::planner::reassignment::spread::Spread;
-use crate::planner::rolling_update::{self, PodToRestart, Restart, RestartReason};
-use productionkafka_api::{ProductionKafkaStatus, RolloutPhase, RolloutStatus};
+use crate::planner::rolling_update::{self, BlockedReason, PodToRestart, Restart, RestartReason};
+use productionkafka_api::{ProductionKafkaStatus, RolloutPhase, RolloutStatus, SingleReplicaPartitions};
 use productionkafka_kafka_client::configs::ConfigOp;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -173,8 +173,8 @@ fn is_urgent(pod: &PodToRestart) -> bool {
         .any(|why| matches!(why, ManualRestart | OfflineVolumeEnlarged | CertificateEnded))
 }
 
-/// What blocked restarts and moves when the operator last reached Kafka.
-pub fn blocks_in(status: ProductionKafkaStatus) -> Vec<String> {
+/// What blocked restarts and moves when the operator last reached Kafka, without what the new spec allows.
+pub fn blocks_in(status: ProductionKafkaStatus, spec: &Cluster) -> Vec<String> {
     // The forecast knows pauses, maintenance windows and halts without Kafka, and also whether the edit ends them.
     let cause = Cause::of(&status);
     let is_waiting = |rollout: &RolloutStatus| {
@@ -182,28 +182,27 @@ pub fn blocks_in(status: ProductionKafkaStatus) -> Vec<String> {
             && cause != Some(Cause::MaintenanceWindowClosed)
     };
 
-    let restarts = status.rollout.filter(is_waiting).unwrap_or_default().blocked_by;
-    let mut blocks = [restarts, status.rebalance.unwrap_or_default().blocked_by].concat();
-    if blocks.is_empty() && cause.is_some_and(blocks_restarts) {
-        blocks.extend(status.next_action);
+    let rollout = status.rollout.filter(is_waiting).unwrap_or_default();
+    let moves = status.rebalance.unwrap_or_default().blocked_by;
+    if rollout.blocked_by.is_empty() && moves.is_empty() {
+        let is_blocked = cause.is_some_and(|cause| cause.properties().blocks_restarts);
+        return if is_blocked {
+            Vec::from_iter(status.next_action)
+        } else {
+            Vec::new()
+        };
     }
 
+    let allows_outages = spec.maintenance.single_replica == SingleReplicaPartitions::Restart;
+    let mut blocks = Vec::new();
+    for (index, message) in rollout.blocked_by.into_iter().enumerate() {
+        let reason = rollout.blocked_reasons.get(index).map(String::as_str);
+        if !(allows_outages && reason == Some(BlockedReason::SINGLE_REPLICA)) {
+            blocks.push(message);
+        }
+    }
+    blocks.extend(moves);
     blocks
-}
-
-fn blocks_restarts(cause: Cause) -> bool {
-    let is_only_reported = matches!(
-        cause,
-        Cause::RolloutHalted
-            | Cause::ListenerChanging
-            | Cause::WritesThrottled
-            | Cause::TieredStorageFailing
-            | Cause::VolumeCannotGrow
-            | Cause::VolumeCannotChange
-            | Cause::DataLost
-            | Cause::DeletionHeld
-    );
-    cause.is_wait() && cause.properties().effect != Effect::Rests && !is_only_reported
 }
 
 impl Forecast {
@@ -276,6 +275,7 @@ impl Forecast {
             | Action::AllowWrites(_)
             | Action::ProtectRemoteLogMetadata { .. }
             | Action::RaiseFeatureLevel { .. }
+            | Action::UnblockFeatureLevel(_)
             | Action::DeleteVolume { .. } => return false,
         }
 

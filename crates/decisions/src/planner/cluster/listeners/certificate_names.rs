@@ -34,18 +34,14 @@ pub fn problems(
         missing.retain(|host| !covers(&certificate, host));
         (!missing.is_empty()).then(|| {
             format!(
-                "{} the certificate in Secret {secret} isn't valid for {}: replace it by one with these names",
-                subject(&listener.name),
+                "clients of listener {} can't connect, because the certificate in Secret {secret} isn't valid for {}: \
+                 replace it by one with these names",
+                listener.name,
                 listed(&missing)
             )
         })
     };
     cluster.listeners.iter().filter_map(problem).collect()
-}
-
-/// The beginning of the message about a listener.
-pub fn subject(listener: &str) -> String {
-    format!("clients of listener {listener} can't connect, because")
 }
 
 /// The hosts of all brokers and the bootstrap host. Those that Kubernetes has yet to assign are left out.

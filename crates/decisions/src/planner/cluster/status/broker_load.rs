@@ -15,7 +15,7 @@ pub fn status(input: &ClusterInput) -> Option<BrokerLoadStatus> {
         .unwrap_or_default();
 
     let mut status = BrokerLoadStatus::default();
-    for (id, load) in &input.snapshot.broker_load {
+    for (id, load) in input.snapshot.broker_loads() {
         if load.is_unknown() || load.previous.is_none() && old.unknown.contains(id) {
             status.unknown.push(*id);
             continue;

@@ -4,6 +4,7 @@
 
 use super::balance;
 use super::verdict::Verdict;
+use crate::model::disks::throttled_writes::WriteLimit;
 use crate::planner::capacity::{Supply, Usage, Volume, estimate};
 use crate::planner::cluster::cause::{Cause, Notice};
 use crate::planner::cluster::disks::volume_growth;
@@ -25,8 +26,8 @@ const STEP: i32 = 3;
 pub fn status(input: &ClusterInput, old: Option<&CapacityStatus>) -> Option<CapacityStatus> {
     let usage = input.snapshot.volumes.usage.as_deref();
     let old = old.cloned().unwrap_or_default();
-    let throttled = input.state.observed.throttled_writes.as_ref();
-    let fullest = if input.snapshot.offline_full_volumes.is_empty() {
+    let throttled = input.state.observed.writes.throttled();
+    let fullest = if input.snapshot.volumes.brokers_with_offline_full().is_empty() {
         usage.and_then(Usage::fullest).map(Volume::percent)
     } else {
         Some(100)
@@ -48,9 +49,10 @@ pub fn status(input: &ClusterInput, old: Option<&CapacityStatus>) -> Option<Capa
             .unwrap_or_default(),
         imbalance: balance::imbalance(input, old.imbalance),
         producer_byte_rate: throttled.map(|throttled| throttled.bytes_per_second.into()),
-        writes: match input.state.observed.denied_writes {
-            Some(_) => Some(Writes::Denied),
-            None => input.cluster.protects_disks.then_some(Writes::Open),
+        writes: match input.state.observed.writes {
+            WriteLimit::Open => input.cluster.protects_disks.then_some(Writes::Open),
+            WriteLimit::Throttled(_) => Some(Writes::Throttled),
+            WriteLimit::Denied(_) => Some(Writes::Denied),
         },
     };
     (status != CapacityStatus::default()).then_some(status)
@@ -170,7 +172,7 @@ pub fn full_volumes(input: &ClusterInput, notices: &[Notice]) -> Option<Notice> 
     let limit = input.cluster.thresholds.disk_critical_percent;
     let volumes = input.snapshot.volumes.usage.iter().flat_map(|usage| &usage.volumes);
     let full = volumes.filter(|volume| volume.percent() >= limit);
-    let offline = input.snapshot.offline_full_volumes.keys().map(|id| id.node);
+    let offline = input.snapshot.volumes.brokers_with_offline_full();
     let full: BTreeSet<i32> = full.map(|volume| volume.node).chain(offline).collect();
 
     if full.is_empty() {

@@ -65,7 +65,10 @@ pub(super) fn of_health(input: &ClusterInput, status: &ProductionKafkaStatus) ->
     let snapshot = &input.snapshot;
     let nodes = input.nodes();
 
-    let cas = Some(snapshot.certificates.ca_problems.join("; ")).filter(|why| !why.is_empty());
+    let checks = snapshot.certificates.checks.as_ref();
+    let cas = checks
+        .map(|checks| checks.ca_problems.join("; "))
+        .filter(|why| !why.is_empty());
     let address = snapshot.addresses.missing(cluster, &input.state).into_values().next();
     let unreachable = snapshot.unreachable_listeners.first().map(|listener| {
         let service = cluster.names.bootstrap_service(listener);
@@ -81,15 +84,16 @@ pub(super) fn of_health(input: &ClusterInput, status: &ProductionKafkaStatus) ->
         Some(format!("node {}: {why}", node.id))
     });
 
-    let users = &snapshot.users;
+    let users = snapshot.users.as_ref();
     let listeners = &input.state.observed.listeners;
-    let outdated = users.secrets.as_ref().and_then(|secrets| secrets.outdated.as_deref());
+    let outdated = users.and_then(|users| users.secrets.as_ref()?.outdated.as_deref());
     let listener = listeners.waits_for(cluster.maintenance.listener_overlap, outdated);
-    let acls = users.trouble.as_ref().or(users.anonymous_problem.as_ref());
-    let acls = acls
-        .map(|why| format!("ACLs: {why}"))
-        .or_else(|| users.revocation_problem.clone())
-        .or_else(|| users.unreadable_record.clone());
+    let acls = users.and_then(|users| {
+        let acls = users.trouble.as_ref().or(users.anonymous_problem.as_ref());
+        acls.map(|why| format!("ACLs: {why}"))
+            .or_else(|| users.revocation_problem.clone())
+            .or_else(|| users.unreadable_record.clone())
+    });
 
     let others = present([
         (Cause::AuthorityLost, cas),
@@ -100,7 +104,13 @@ pub(super) fn of_health(input: &ClusterInput, status: &ProductionKafkaStatus) ->
         (Cause::VolumeDeleted, deleted),
         (Cause::AclsFailing, acls),
         (Cause::DataLost, status.data_loss.as_ref().map(data_loss::advice)),
-        (Cause::DataLossUnknown, snapshot.elections.problem.clone()),
+        (
+            Cause::DataLossUnknown,
+            snapshot
+                .losses
+                .as_ref()
+                .and_then(|losses| losses.elections.problem.clone()),
+        ),
         (Cause::ListenerChanging, listener),
     ]);
 

@@ -47,17 +47,24 @@ pub fn encrypted_at_rest(known: Option<&[VolumeEncryption]>) -> Verdict {
         return Verdict::not_observed(why);
     };
 
-    let text = |verdict: &VolumeEncryption| match verdict {
-        VolumeEncryption::Shown(text) | VolumeEncryption::NotShown(text) => text.clone(),
-    };
     let (shown, others): (Vec<&VolumeEncryption>, Vec<&VolumeEncryption>) = all
         .iter()
         .partition(|volume| matches!(volume, VolumeEncryption::Shown(_)));
-    let joined = |all: Vec<&VolumeEncryption>| bounded(&all.into_iter().map(text).collect::<Vec<_>>().join("; "));
+    let joined = |all: Vec<&VolumeEncryption>| {
+        bounded(
+            &all.into_iter()
+                .map(VolumeEncryption::message)
+                .collect::<Vec<_>>()
+                .join("; "),
+        )
+    };
 
     if others.is_empty() {
         Verdict::yes("ShownByStorageClass", joined(shown))
-    } else if others.iter().any(|volume| volume.is_denied()) {
+    } else if others
+        .iter()
+        .any(|volume| matches!(volume, VolumeEncryption::Denied(_)))
+    {
         Verdict::no(NOT_SHOWN, joined(others))
     } else {
         Verdict::new(ConditionStatus::Unknown, NOT_SHOWN, joined(others))

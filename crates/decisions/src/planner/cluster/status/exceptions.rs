@@ -34,7 +34,7 @@ pub fn status(input: &ClusterInput) -> Vec<ExceptionStatus> {
             _ => None,
         };
 
-        let brokers = input.snapshot.broker_load.values();
+        let brokers = input.snapshot.broker_loads().map(|(_, load)| load);
         if let Some(time) = brokers
             .filter_map(|load| load.last_used.get(exception.listener.as_ref()?))
             .max()
@@ -50,7 +50,7 @@ pub fn status(input: &ClusterInput) -> Vec<ExceptionStatus> {
 
 /// The sum of all ready brokers. It's unknown if one of them hasn't reported the listener.
 fn connections(input: &ClusterInput, listener: &str) -> Option<i32> {
-    let brokers = &input.snapshot.broker_load;
+    let brokers = input.snapshot.broker_load.as_ref()?;
     if brokers.is_empty() {
         return None;
     }

@@ -58,6 +58,7 @@ pub fn status(
         brokers: now.brokers,
         nodes: now.nodes.into_iter().map(|node| resting(node, &old.nodes)).collect(),
         listeners: now.listeners,
+        certificate_problems: now.certificate_problems,
         conditions: now.conditions,
         quorum: None,
         replication: None,

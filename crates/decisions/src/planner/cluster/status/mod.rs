@@ -11,7 +11,7 @@ mod exceptions;
 pub mod first_start;
 mod hibernation;
 mod lag;
-pub mod loss_message;
+mod loss_message;
 mod nodes;
 mod quorum;
 mod replication;
@@ -30,10 +30,12 @@ use super::snapshot::pod::KafkaPod;
 use crate::model::ClientListener;
 use crate::model::version::METADATA;
 use crate::render::{self, DesiredObject, DisruptionsAllowed};
-use productionkafka_api::{ConditionType, ListenerStatus, NodePhase, NodeStatus, ProductionKafkaStatus};
+use productionkafka_api::{BrokerCount, ConditionType, ListenerStatus, NodePhase, NodeStatus, ProductionKafkaStatus};
 use verdict::Verdict;
 
 pub use capacity::has_shared_disk;
+pub use certificates::EXPIRED;
+pub use quorum::{VOTERS_BEHIND, VOTERS_MISSING};
 pub use security_controls::of_objects;
 
 /// `notices`: what the planner can't know, such as a failed request.
@@ -68,11 +70,11 @@ pub fn status(input: &ClusterInput, mut notices: Vec<Notice>) -> ProductionKafka
 
     notices.extend(tiered_storage::set(input, &mut status));
     notices.extend(causes::of_changes(input));
-    let mut expired = None;
     if input.snapshot.hibernation.is_resting() {
         status = hibernation::status(input, status, &mut notices);
     } else {
-        expired = expiry::outage(&input.snapshot.certificate_checks.watched, input.now);
+        let expired = expiry::outage(input.snapshot.certificates.watched(), input.now);
+        notices.extend(expired.map(|why| Cause::CertificateExpired.with(why)));
         notices.extend(disk_protection::notice(input, &notices));
         notices.extend(capacity::full_volumes(input, &notices));
         notices.extend(super::disks::volume_growth::failed_resize(input, &notices));
@@ -83,7 +85,7 @@ pub fn status(input: &ClusterInput, mut notices: Vec<Notice>) -> ProductionKafka
     }
 
     status.nodes = nodes::listed(status.nodes);
-    summary::summarize_with_expiry(status, &input.resource, notices, expired.as_deref(), input.now)
+    summary::summarize(status, &input.resource, notices, input.now)
 }
 
 fn status_without_conditions(input: &ClusterInput) -> ProductionKafkaStatus {
@@ -100,6 +102,7 @@ fn status_without_conditions(input: &ClusterInput) -> ProductionKafkaStatus {
         input.snapshot.addresses.lost_aliases.contains(*alias)
             || old.is_some_and(|old| old.lost_aliases.contains(alias))
     };
+    let lags = input.snapshot.consumer_lag.as_ref();
     let loggers = report.log_levels.as_ref().map(|levels| &levels.set);
 
     ProductionKafkaStatus {
@@ -108,18 +111,19 @@ fn status_without_conditions(input: &ClusterInput) -> ProductionKafkaStatus {
         kafka_version: Some(upgradeable::running(input)),
         metadata_version: input.level(METADATA).map(i32::from),
         finalized_features: features.map(|(name, level)| format!("{name}={level}")).collect(),
-        brokers: Some(format!(
-            "{}/{}",
-            nodes.iter().filter(is_ready).count(),
-            cluster.brokers()
-        )),
+        brokers: Some(BrokerCount {
+            ready: u32::try_from(nodes.iter().filter(is_ready).count()).unwrap_or(u32::MAX),
+            desired: u32::try_from(cluster.brokers()).unwrap_or(u32::MAX),
+        }),
         quorum: quorum.or_else(|| quorum::without_leader(input)),
         replication: input
-            .partitions()
-            .map(|view| replication::replication(view, cluster.min_in_sync_replicas, &input.snapshot.topic_minimums)),
+            .kafka()
+            .zip(input.partitions())
+            .map(|(kafka, view)| replication::replication(view, cluster.min_in_sync_replicas, &kafka.topic_minimums)),
         nodes,
         unused_claims: super::disks::volume_reclaim::unused(input),
         listeners: listeners(input),
+        certificate_problems: certificates::problems(input),
         pending_aliases: cluster.bootstrap_aliases.iter().filter(is_pending).cloned().collect(),
         lost_aliases: cluster
             .bootstrap_aliases
@@ -133,8 +137,11 @@ fn status_without_conditions(input: &ClusterInput) -> ProductionKafkaStatus {
         upgrade: report.upgrade.clone(),
         capacity: capacity::status(input, old.and_then(|old| old.capacity.as_ref())),
         rebalance: report.rebalance.clone().or_else(|| old?.rebalance.clone()),
-        lagging_groups: lag::lagging(&input.snapshot.consumer_lag, &input.resource.spec.monitoring.thresholds),
-        lag_unknown: input.snapshot.consumer_lag_problem.clone(),
+        lagging_groups: lag::lagging(
+            lags.map_or(&[], |lags| &lags.groups),
+            &input.resource.spec.monitoring.thresholds,
+        ),
+        lag_unknown: lags.and_then(|lags| lags.problem.clone()),
         not_ready: input.snapshot.not_ready.clone(),
         data_loss: data_loss::status(input),
         broker_load: broker_load::status(input),
@@ -175,7 +182,7 @@ fn listeners(input: &ClusterInput) -> Vec<ListenerStatus> {
 }
 
 /// Name of the Secret whose `ca.crt` clients of the listener must trust.
-/// It's empty instead of absent, because earlier versions require the field.
+/// It's empty if they trust the CAs of their system. It can't be absent, because the last release requires the field.
 fn ca_secret(input: &ClusterInput, listener: &ClientListener) -> String {
     let snapshot = &input.snapshot;
     match &listener.certificate {

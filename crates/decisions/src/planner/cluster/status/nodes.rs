@@ -1,18 +1,18 @@
 //! One status entry per Kafka node: the phase of its pod, and what the pod doesn't run yet.
 
 use super::balance;
+use crate::model::start_check::StartBlock;
 use crate::model::time::age::is_recent;
 use crate::model::{MountedVolume, Node, names};
 use crate::planner::capacity::Volume;
 use crate::planner::cluster::disks::volume_growth;
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::rolling_update::restart_input;
-use crate::planner::cluster::snapshot::container_status::is_single_kill;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::planner::rolling_update::{POD_START_TIMEOUT, Recovery, RestartReason};
 use crate::render;
 use jiff::{SignedDuration, Timestamp};
-use productionkafka_api::{NodePhase, NodeStatus, ProductionKafkaStatus, VolumeStatus};
+use productionkafka_api::{NodePhase, NodeReason, NodeStatus, ProductionKafkaStatus, VolumeStatus};
 
 /// A pod that still exists this long after it should have ended is on a Kubernetes node that doesn't answer: a kubelet
 /// reports within seconds.
@@ -70,6 +70,7 @@ fn node_status(input: &ClusterInput, node: &Node<'_>) -> NodeStatus {
         leaving: node.leaving,
         phase,
         message,
+        reason: pod.and_then(|pod| node_reason(input, pod)),
         revision: pod.and_then(|pod| pod.revision.clone()),
         pending_reasons: pod
             .map(|pod| pending_restart_reasons(input, node, pod))
@@ -108,7 +109,7 @@ fn node_phase(input: &ClusterInput, node: &Node<'_>, pod: Option<&KafkaPod>) -> 
 
     if !pod.running {
         if let Some(trouble) = &pod.trouble {
-            let phase = if is_single_kill(trouble) {
+            let phase = if pod.was_killed_once {
                 NodePhase::Starting
             } else {
                 NodePhase::Failing
@@ -148,6 +149,22 @@ fn node_phase(input: &ClusterInput, node: &Node<'_>, pod: Option<&KafkaPod>) -> 
         .and_then(|settings| settings.rejected_by(node.id));
     let message = deleted_disk.map(|disk| restart_input::deleted_claim_message(&disk.claim));
     (NodePhase::Running, message.or(settings.map(str::to_owned)))
+}
+
+fn node_reason(input: &ClusterInput, pod: &KafkaPod) -> Option<NodeReason> {
+    if pod.terminating {
+        return None;
+    }
+    if start_blocked(input, pod).is_none() {
+        return pod.is_unschedulable.then_some(NodeReason::Unschedulable);
+    }
+
+    Some(match pod.start_block.as_ref()? {
+        StartBlock::VolumeFull(_) => NodeReason::VolumeFull,
+        StartBlock::RecordsAtRisk => NodeReason::RecordsAtRisk,
+        StartBlock::BrokerAbsent => NodeReason::BrokerAbsent,
+        StartBlock::QuorumRecovering => NodeReason::QuorumRecovering,
+    })
 }
 
 /// The pod keeps the message until Kafka has started, but a log recovery shows that the block has ended.
@@ -234,7 +251,7 @@ fn unready_pod_phase(input: &ClusterInput, node: &Node<'_>, pod: &KafkaPod) -> (
     let why = pod.trouble.clone().unwrap_or_else(starting);
     // Between two crashes, the process runs for a moment.
     let has_served = input.state.observed.served_claims.contains_key(&node.id);
-    let has_crashed = pod.trouble.as_deref().is_some_and(|trouble| !is_single_kill(trouble));
+    let has_crashed = pod.trouble.is_some() && !pod.was_killed_once;
     let is_outage = has_served && has_crashed && input.partitions().is_none();
     let phase = if is_outage {
         NodePhase::Failing

@@ -23,6 +23,10 @@ use productionkafka_api::{NodeStatus, ObserverStatus, QuorumStatus, SurvivorStat
 use productionkafka_kafka_client::views::{QuorumView, ReplicaState};
 use std::collections::BTreeMap;
 
+/// Reasons of `QuorumHealthy`.
+pub const VOTERS_BEHIND: &str = "VotersBehind";
+pub const VOTERS_MISSING: &str = "VotersMissing";
+
 /// A voter counts as caught up if it was so within this many milliseconds of the newest one. That's five times the
 /// fetch timeout (`controller.quorum.fetch.timeout.ms`, 2 s), so that one slow fetch doesn't change the status.
 const CAUGHT_UP_MS: i64 = 10_000;
@@ -134,7 +138,7 @@ pub fn healthy(quorum: Option<&QuorumStatus>, nodes: &[NodeStatus], input: &Clus
     };
     if !behind.is_empty() {
         let message = format!("{}; {margin}", behind.join(", "));
-        return Verdict::no("VotersBehind", message);
+        return Verdict::no(VOTERS_BEHIND, message);
     }
 
     let wanted = input.state.wanted_controllers(&input.cluster.pools);
@@ -146,7 +150,7 @@ pub fn healthy(quorum: Option<&QuorumStatus>, nodes: &[NodeStatus], input: &Clus
         .collect();
     if !missing.is_empty() {
         let message = format!("{}; {margin}", missing.join(", "));
-        return Verdict::no("VotersMissing", message);
+        return Verdict::no(VOTERS_MISSING, message);
     }
 
     let fixed = if input.state.static_voters.is_empty() {

@@ -43,7 +43,7 @@ const RESERVED_USERS: &str = "ReservedUsers";
 /// Determines `Secure`, also from the other conditions of the same status.
 pub fn secure(input: &ClusterInput, status: &ProductionKafkaStatus) -> Verdict {
     let cluster = &input.cluster;
-    let impostors = input.snapshot.users.impostors.as_ref();
+    let impostors = input.snapshot.users.as_ref().and_then(|users| users.impostors.as_ref());
     let mut last = input.status().into_iter().flat_map(|status| &status.conditions);
     if impostors.is_none()
         && let Some(last) = last.find(|condition| condition.reason == RESERVED_USERS)
@@ -60,7 +60,8 @@ pub fn secure(input: &ClusterInput, status: &ProductionKafkaStatus) -> Verdict {
         return Verdict::no(RESERVED_USERS, bounded(&message));
     }
 
-    if input.snapshot.certificates.are_stacked {
+    let checks = input.snapshot.certificates.checks.as_ref();
+    if checks.is_some_and(|checks| checks.are_stacked) {
         let message = "the cluster CA and the clients CA share a key, or one has signed the other, so a user's \
                        certificate can pass for a node's, which may do everything; replace the clients CA by one that \
                        the cluster CA hasn't signed (docs/certificates.md)";

@@ -19,6 +19,7 @@ pub fn shortened(
     now: Timestamp,
 ) -> ProductionKafkaStatus {
     status.lagging_groups.clear();
+    status.certificate_problems = None;
     status.lag_unknown = Some(LEFT_OUT.to_owned());
 
     for condition in &mut status.conditions {

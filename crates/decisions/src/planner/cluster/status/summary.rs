@@ -1,8 +1,7 @@
 //! Derives `nextAction` and the conditions of kstatus from the causes.
 
 use super::verdict::Verdict;
-use crate::planner::cluster::cause::{Cause, Effect, Notice};
-use crate::planner::cluster::certificates::expiry::CERTIFICATE_EXPIRED;
+use crate::planner::cluster::cause::{Advice, Cause, Effect, Notice};
 use crate::planner::cluster::hibernation;
 use jiff::Timestamp;
 use productionkafka_api::conditions::merge;
@@ -18,24 +17,22 @@ pub(super) fn settled() -> Verdict {
 /// and stay as they are if there is none. Conditions about the cluster itself keep the generation that they were
 /// determined for.
 pub fn summarize(
-    status: ProductionKafkaStatus,
-    resource: &ProductionKafka,
-    notices: Vec<Notice>,
-    now: Timestamp,
-) -> ProductionKafkaStatus {
-    summarize_with_expiry(status, resource, notices, None, now)
-}
-
-/// `expired`: the message about an expired certificate that locks clients out.
-pub(super) fn summarize_with_expiry(
     mut status: ProductionKafkaStatus,
     resource: &ProductionKafka,
     mut notices: Vec<Notice>,
-    expired: Option<&str>,
     now: Timestamp,
 ) -> ProductionKafkaStatus {
     notices.sort_by_key(|notice| notice.cause);
-    let first = notices.first().cloned().unwrap_or(Cause::Settled.with("nothing to do"));
+
+    // An expired certificate comes before other causes, because most of them follow from it, such as nodes that aren't
+    // ready. But it must hide neither its renewal nor an invalid spec.
+    let other = notices.iter().find(|notice| notice.cause != Cause::CertificateExpired);
+    let first_other = other.map(|notice| notice.cause);
+    let first = other
+        .filter(|notice| is_about_renewal(notice.cause))
+        .or(notices.first());
+    let first = first.cloned().unwrap_or(Cause::Settled.with("nothing to do"));
+
     let reason = first.cause.reason();
     let next = first.to_string();
     let observed = std::mem::replace(&mut status.observed_generation, resource.metadata.generation);
@@ -50,15 +47,18 @@ pub(super) fn summarize_with_expiry(
     let reconciling = match first.cause.properties().effect {
         Effect::Progresses => Verdict::yes(reason, &next),
         Effect::Rests | Effect::Stalls => Verdict::no(reason, &next),
-        Effect::None if unready.is_some() => Verdict::yes("Progressing", &next),
-        Effect::None => settled(),
+        Effect::NoChange if unready.is_some() => Verdict::yes("Progressing", &next),
+        Effect::NoChange => settled(),
     };
     reconciling.set(&mut status, ConditionType::Reconciling);
 
     let stalls = |notice: &&Notice| notice.cause.properties().effect == Effect::Stalls;
-    if first.cause == Cause::Waiting {
-        Verdict::no(reason, "another controller may still create what is missing")
-            .set(&mut status, ConditionType::Stalled);
+    if first_other == Some(Cause::Waiting) {
+        Verdict::no(
+            Cause::Waiting.reason(),
+            "another controller may still create what is missing",
+        )
+        .set(&mut status, ConditionType::Stalled);
     } else if let Some(notice) = notices.iter().find(stalls) {
         Verdict::yes(notice.cause.reason(), &notice.message).set(&mut status, ConditionType::Stalled);
     }
@@ -70,14 +70,12 @@ pub(super) fn summarize_with_expiry(
         Verdict::yes("DeletionProtection", &notice.message).set(&mut status, ConditionType::DeletionHeld);
     }
 
-    if !matches!(first.cause, Cause::InvalidSpec | Cause::Waiting) {
+    if !matches!(first_other, Some(Cause::InvalidSpec | Cause::Waiting)) {
         status.observed_generation = observed;
     }
     status.cause = Some(<&str>::from(first.cause).to_owned());
     status.next_action = Some(next);
-    if let Some(message) = expired {
-        name_expired_certificate(&mut status, first.cause, message);
-    } else if first.cause == Cause::Settled {
+    if first.cause == Cause::Settled {
         name_invalid_certificate(&mut status);
     }
 
@@ -86,23 +84,12 @@ pub(super) fn summarize_with_expiry(
     status
 }
 
-/// An expired certificate comes before other causes, because most of them follow from it, such as nodes that aren't
-/// ready. The exceptions say how the operator repairs it, or why it can't.
-fn name_expired_certificate(status: &mut ProductionKafkaStatus, first: Cause, message: &str) {
-    Verdict::no(CERTIFICATE_EXPIRED, message).set(status, ConditionType::Ready);
-
-    let is_about_repair = matches!(
-        first,
+/// Whether the cause says how the operator renews an expired certificate, or why it can't.
+const fn is_about_renewal(cause: Cause) -> bool {
+    matches!(
+        cause,
         Cause::IdentityLost | Cause::Failing | Cause::AuthorityLost | Cause::Restarting | Cause::EvictionBlocked
-    );
-    if is_about_repair {
-        return;
-    }
-
-    let next = format!("fix: {message}");
-    Verdict::no(CERTIFICATE_EXPIRED, &next).set(status, ConditionType::Reconciling);
-    status.cause = Some(CERTIFICATE_EXPIRED.to_owned());
-    status.next_action = Some(next);
+    )
 }
 
 /// `kubectl get` must not say "nothing to do" while a certificate is about to expire, or is missing a name. The cluster
@@ -112,7 +99,7 @@ fn name_invalid_certificate(status: &mut ProductionKafkaStatus) {
         condition.is(ConditionType::CertificatesValid) && condition.status == ConditionStatus::False
     };
     if let Some(invalid) = status.conditions.iter().find(is_invalid) {
-        status.next_action = Some(format!("fix: {}", invalid.message));
+        status.next_action = Some(format!("{}{}", Advice::Fix.prefix(), invalid.message));
     }
 }
 
@@ -139,6 +126,7 @@ pub fn mark_outdated(status: &mut ProductionKafkaStatus, why: &str) {
     status.brokers = None;
     status.replication = None;
     status.broker_load = None;
+    status.certificate_problems = None;
     status.lagging_groups = Vec::new();
     for exception in &mut status.exceptions {
         exception.connections = None;
@@ -146,6 +134,7 @@ pub fn mark_outdated(status: &mut ProductionKafkaStatus, why: &str) {
     for node in &mut status.nodes {
         node.phase = NodePhase::Unknown;
         node.message = None;
+        node.reason = None;
     }
 
     for kind in [
@@ -157,7 +146,7 @@ pub fn mark_outdated(status: &mut ProductionKafkaStatus, why: &str) {
         ConditionType::TieredStorageHealthy,
     ] {
         // An expired certificate stays expired.
-        let is_certain = |condition: &Condition| condition.reason == CERTIFICATE_EXPIRED;
+        let is_certain = |condition: &Condition| condition.reason == Cause::CertificateExpired.reason();
         if status
             .conditions
             .iter()
@@ -198,11 +187,16 @@ mod tests {
 
             let next = status.next_action.unwrap();
             let reconciling = &status.conditions[1];
-            assert_eq!(next, notice(first.min(second)).to_string());
+            let expected = match (first.min(second), first.max(second)) {
+                (Cause::CertificateExpired, other) if is_about_renewal(other) => other,
+                (most_urgent, _) => most_urgent,
+            };
+            assert_eq!(next, notice(expected).to_string());
+            assert_eq!(status.cause.unwrap().parse(), Ok(expected));
             if reconciling.reason == "Settled" {
                 assert_eq!(
                     [first, second].map(|cause| cause.properties().effect),
-                    [Effect::None; 2],
+                    [Effect::NoChange; 2],
                     "{first:?} {second:?}"
                 );
             } else {

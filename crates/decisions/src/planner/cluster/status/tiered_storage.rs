@@ -19,7 +19,7 @@ const MAX_HOURS: u64 = 30 * 24;
 pub fn set(input: &ClusterInput, status: &mut ProductionKafkaStatus) -> Option<Notice> {
     input.cluster.tiered_storage.as_ref()?;
 
-    let snapshot = &input.snapshot.tiered_storage;
+    let snapshot = input.snapshot.tiered_storage.as_ref()?;
     let topics = snapshot.topics.as_ref().map(|topics| topics.len());
     let mut tiered = TieredStorageStatus {
         topics: topics.and_then(|count| count.try_into().ok()),
@@ -51,12 +51,6 @@ pub fn set(input: &ClusterInput, status: &mut ProductionKafkaStatus) -> Option<N
 }
 
 fn without_problems(snapshot: &TieredStorageSnapshot) -> Verdict {
-    if let Some((id, _)) = snapshot.brokers.iter().find(|(_, checks)| checks.has_old_exporter) {
-        return Verdict::not_observed(format!(
-            "broker {id} was started by an earlier operator, and doesn't show whether each partition is uploaded: restart it"
-        ));
-    }
-
     let has_reached_bucket = snapshot.brokers.values().any(BrokerTiering::has_reached_bucket);
     let untested =
         "reads and edits of tieredStorage are untested, because all uploaded segments are still on the volumes";
@@ -122,10 +116,16 @@ fn failing(problems: &[String], hours: Option<i32>) -> Verdict {
 fn hours_until_full(input: &ClusterInput) -> Option<i32> {
     let volumes = &input.snapshot.volumes.usage.as_ref()?.volumes;
     let seconds = volumes.iter().filter_map(|volume| {
-        let room = volume.free().0.saturating_add(volume_growth::reserve(input, volume));
+        let room = volume
+            .free()
+            .0
+            .saturating_add(volume_growth::reserve(input.disks(), volume));
         room.checked_div(volume.fill_rate.0)
     });
 
     let hours = seconds.min()? / 3_600;
-    hours.try_into().ok().filter(|_| hours <= MAX_HOURS)
+    if hours > MAX_HOURS {
+        return None;
+    }
+    hours.try_into().ok()
 }

@@ -44,9 +44,9 @@ fn resize_failure(volume: &PoolVolume<'_>, notices: &[Notice]) -> Option<String>
         let is_rejected = claim.size.requested < volume.bytes();
         let rejection = notices
             .iter()
-            .find(|notice| is_rejected && notice.message.contains(&claim.name));
+            .find(|notice| is_rejected && notice.object.as_ref() == Some(&claim.name));
         let cause = claim
-            .failure(volume.input)
+            .failure(volume.input.now)
             .or_else(|| Some(rejection?.message.clone()))?;
         Some(format!(
             "PVC {} can't grow to {}; fix the cause, or lower {}.{field} to take the request back: {cause}",

@@ -1,16 +1,17 @@
 //! Chooses the next size of each volume.
 
 use crate::model::quantities::{MIB, parse_bytes};
+use crate::model::start_check::StartBlock;
 use crate::model::state::observed_state::{GrownVolume, GrownVolumes};
 use crate::model::time::age::is_recent;
 use crate::model::{Node, Pool};
 use crate::planner::capacity::Volume;
 use crate::planner::cluster::action::{Event, Plan};
-use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::input::{ClusterInput, DiskInput};
 use crate::planner::cluster::snapshot::ClaimSize;
 use crate::planner::cluster::state::state_change::StateChange;
 use crate::render;
-use jiff::SignedDuration;
+use jiff::{SignedDuration, Timestamp};
 
 const GIB: u64 = 1 << 30;
 /// From this size on, a step ends at a whole GiB, as most providers do.
@@ -68,7 +69,7 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
 }
 
 /// How many bytes a volume can still gain by itself.
-pub fn reserve(input: &ClusterInput, volume: &Volume) -> u64 {
+pub fn reserve(input: DiskInput<'_>, volume: &Volume) -> u64 {
     let reserve = || {
         let has_max_size = |pool: &Pool| pool.volumes.iter().any(|volume| volume.max_size.is_some());
         input.cluster.pools.iter().find(|pool| has_max_size(pool))?;
@@ -77,7 +78,7 @@ pub fn reserve(input: &ClusterInput, volume: &Volume) -> u64 {
         let index = (0..node.pool.volumes.len()).find(|index| render::log_dir(*index) == volume.path)?;
         let max_size = parse_bytes(node.pool.volumes.get(index)?.max_size.as_ref()?)?;
 
-        let is_stuck = |claim: NodeClaim<'_>| claim.failure(input).is_some() || claim.shares_file_system(volume);
+        let is_stuck = |claim: NodeClaim<'_>| claim.failure(input.now).is_some() || claim.shares_file_system(volume);
         (!claim(input, &node, index).is_some_and(is_stuck)).then(|| max_size.saturating_sub(volume.total.0))
     };
     reserve().unwrap_or(0)
@@ -85,7 +86,7 @@ pub fn reserve(input: &ClusterInput, volume: &Volume) -> u64 {
 
 /// A file system is a little smaller than its PVC, so a small reserve remains at `maxSize`.
 pub(crate) fn can_grow(input: &ClusterInput, volume: &Volume) -> bool {
-    reserve(input, volume) > volume.total.0 / 10
+    reserve(input.disks(), volume) > volume.total.0 / 10
 }
 
 /// Whether an offline volume has grown since it was full. Kafka uses it again only after a restart.
@@ -93,7 +94,7 @@ pub(crate) fn awaits_restart(input: &ClusterInput, node: &Node<'_>) -> bool {
     let has_grown = |index| {
         let full_at = input.offline_full_at(node.id, index)?;
         let grown = input.state.observed.grown_volume(node.pool, index)?;
-        Some(grown.at >= full_at && claim(input, node, index)?.capacity >= parse_bytes(&grown.size)?)
+        Some(grown.at >= full_at && claim(input.disks(), node, index)?.capacity >= parse_bytes(&grown.size)?)
     };
     (0..node.disks.len()).any(|index| has_grown(index) == Some(true))
 }
@@ -104,7 +105,7 @@ pub fn pool_volumes(input: &ClusterInput) -> Vec<PoolVolume<'_>> {
     for pool in &input.cluster.pools {
         for index in 0..pool.volumes.len() {
             let nodes = nodes.iter().filter(|node| node.pool.name == pool.name);
-            let claims = nodes.filter_map(|node| claim(input, node, index)).collect();
+            let claims = nodes.filter_map(|node| claim(input.disks(), node, index)).collect();
             all.push(PoolVolume {
                 input,
                 pool,
@@ -139,9 +140,9 @@ pub(crate) fn are_filled_by_others(input: &ClusterInput) -> bool {
 }
 
 /// `None` if the PVC has no volume yet, or is going to be replaced.
-fn claim<'a>(input: &'a ClusterInput, node: &Node<'_>, index: usize) -> Option<NodeClaim<'a>> {
+fn claim<'a>(input: DiskInput<'a>, node: &Node<'_>, index: usize) -> Option<NodeClaim<'a>> {
     let disk = node.disks.get(index).filter(|disk| disk.size.is_some())?;
-    let size = input.snapshot.volumes.sizes.get(&disk.claim)?;
+    let size = input.sizes.get(&disk.claim)?;
     Some(NodeClaim {
         node: node.id,
         name: disk.claim.clone(),
@@ -152,10 +153,10 @@ fn claim<'a>(input: &'a ClusterInput, node: &Node<'_>, index: usize) -> Option<N
 
 impl NodeClaim<'_> {
     /// Why the storage provider hasn't enlarged the volume.
-    pub fn failure(&self, input: &ClusterInput) -> Option<String> {
+    pub fn failure(&self, now: Timestamp) -> Option<String> {
         let hanging = || {
             let since = self.size.unfulfilled_since?;
-            (!is_recent(since, RESIZE_TIMEOUT, input.now)).then(|| {
+            (!is_recent(since, RESIZE_TIMEOUT, now)).then(|| {
                 let minutes = RESIZE_TIMEOUT.as_mins();
                 format!(
                     "it still has {} after {minutes} minutes, and its events say why",
@@ -274,11 +275,9 @@ impl PoolVolume<'_> {
         let mut pods = self.input.snapshot.pods.iter();
         let blocked_at = pods
             .find(|pod| pod.node_id == Some(node))
-            .filter(|pod| {
-                pod.start_blocked
-                    .as_ref()
-                    .is_some_and(|message| message.contains(&directory))
-            })
+            .filter(
+                |pod| matches!(&pod.start_block, Some(StartBlock::VolumeFull(full)) if full.starts_with(&directory)),
+            )
             .and_then(|pod| pod.volume_full_at);
 
         let full_at = blocked_at.max(self.input.offline_full_at(node, self.index));
