@@ -160,7 +160,7 @@ async fn set_limit(old: &OldCluster, record: &mut Record, limit: usize) -> Resul
                     topic_changes.push(limit_change(resource, Some(value.to_string())));
                 }
             }
-            ConfigResource::ClusterDefault | ConfigResource::Loggers(_) => {}
+            ConfigResource::ClusterDefault | ConfigResource::Group(_) | ConfigResource::Loggers(_) => {}
         }
     }
     record.save(old).await?;

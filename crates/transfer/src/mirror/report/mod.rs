@@ -18,6 +18,7 @@ pub const LISTED: usize = 10;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts of a stored format")]
 pub struct Report {
     /// Name of the `KafkaMirror`.
     pub mirror: String,
