@@ -4,7 +4,7 @@
 use super::application::Application;
 use super::{is_ready, password_of, put, rights_of, topic, until_ready};
 use crate::tests::simulation::{Fault, Simulation, on_one_thread, sample, secrets};
-use productionkafka_decisions::planner::users::credentials::scram_password::derived_iterations;
+use productionkafka_decisions::stored::passwords::derived_iterations;
 use productionkafka_kafka_client::users::scram;
 use productionkafka_kafka_client::{ScramMechanism, Secret};
 use serde_json::{Value, json};

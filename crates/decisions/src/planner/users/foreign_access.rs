@@ -3,7 +3,8 @@
 use super::principals::{bindings_of, name_of, principal_of};
 use crate::planner::users::acl::line;
 use crate::planner::users::quotas;
-use productionkafka_api::{ConditionType, KafkaUser, conditions};
+use crate::stored::users_and_topics::is_user_applied;
+use productionkafka_api::KafkaUser;
 use productionkafka_kafka_client::AclBinding;
 use std::collections::BTreeSet;
 
@@ -16,8 +17,7 @@ pub struct Others {
 }
 
 impl Others {
-    /// Reads them from the status; `None` if the resource was never applied. Version 0.1.0 recorded none, because its
-    /// users had only what their resources list.
+    /// Reads them from the status; `None` if the resource was never applied.
     pub fn recorded(user: &KafkaUser) -> Option<Self> {
         if !was_applied(user) {
             return None;
@@ -46,13 +46,9 @@ impl Others {
     }
 }
 
-/// Whether the operator manages the user in Kafka, according to its status. Version 0.1.0 recorded only whether a user
-/// was Ready.
+/// Whether the operator manages the user in Kafka, according to its status.
 pub fn was_applied(user: &KafkaUser) -> bool {
-    let status = user.status.as_ref();
-    status.is_some_and(|status| {
-        status.applied || status.secret.is_some() || conditions::is_true(&status.conditions, ConditionType::Ready)
-    })
+    user.status.as_ref().is_some_and(is_user_applied)
 }
 
 #[cfg(test)]

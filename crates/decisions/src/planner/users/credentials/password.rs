@@ -8,6 +8,7 @@ use crate::planner::reasons::UserReason;
 use crate::planner::users::credentials::credential_rotation::{Facts, Phase, Rotation};
 use crate::planner::users::credentials::scram_password;
 use crate::planner::users::principals::name_of;
+use crate::stored::passwords::ends_without_iterations;
 use productionkafka_api::KafkaUser;
 use productionkafka_kafka_client::ScramMechanism;
 
@@ -136,21 +137,15 @@ fn rotated_password(
         next.iterations = next.next_iterations.take();
     }
 
-    match next.phase {
-        Phase::Preparing => {
-            // The second mechanism gets the present password, for applications to use while the first one changes.
-            let is_moved = (keeps_mechanism(user) || !is_generated) && !next.uses_second_mechanism();
-            let present = if is_moved { own.text(PASSWORD) } else { None };
-            let password = given_or_random(present.or(given), supplies)?;
-            own.texts.insert(NEXT, password);
-            next.next_iterations = Some(drawn_iterations(supplies, is_generated, &taken)?);
-        }
-        // Version 0.1.0 began this rotation, and derived iteration counts from passwords. The old password may have the
-        // same count as the new one. It would then stay in Kafka.
-        Phase::Ending if next.iterations.is_none() => {
-            next.iterations = Some(drawn_iterations(supplies, is_generated, &taken)?);
-        }
-        Phase::Steady | Phase::Overlapping | Phase::Ending => {}
+    if next.phase == Phase::Preparing {
+        // The second mechanism gets the present password, for applications to use while the first one changes.
+        let is_moved = (keeps_mechanism(user) || !is_generated) && !next.uses_second_mechanism();
+        let present = if is_moved { own.text(PASSWORD) } else { None };
+        let password = given_or_random(present.or(given), supplies)?;
+        own.texts.insert(NEXT, password);
+        next.next_iterations = Some(drawn_iterations(supplies, is_generated, &taken)?);
+    } else if ends_without_iterations(&next) {
+        next.iterations = Some(drawn_iterations(supplies, is_generated, &taken)?);
     }
 
     let entered_phase = Some(next.phase);

@@ -2,15 +2,13 @@
 //! of a user's passwords the credential has. It is random, because everyone who knows the user's name can ask Kafka for
 //! it.
 
-use aws_lc_rs::digest::{SHA256, digest};
-
 /// Allowed length of a new password that a user provides. It must be printable ASCII, which RFC 4013 doesn't change.
 pub const OWN_LENGTH: std::ops::RangeInclusive<usize> = 16..=256;
 
 /// The smallest number of iterations, and how many numbers there are. A generated password has 256 random bits, so
 /// Kafka's minimum is sufficient. A password that a person may have chosen gets twice as many (Kafka allows up to
 /// 16384).
-const fn iteration_range(is_generated: bool) -> (u32, u32) {
+pub const fn iteration_range(is_generated: bool) -> (u32, u32) {
     if is_generated { (4096, 4096) } else { (8192, 8192) }
 }
 
@@ -20,20 +18,6 @@ pub fn iterations(random: u16, is_generated: bool, taken: &[u32]) -> u32 {
     let (minimum, count) = iteration_range(is_generated);
     let mut numbers = (0..count).map(|step| minimum + (u32::from(random) + step) % count);
     numbers.find(|number| !taken.contains(number)).unwrap_or(minimum)
-}
-
-/// The number of iterations of a password for which none was stored: version 0.1.0 derived it from the password's hash.
-pub fn derived_iterations(password: &str, is_generated: bool) -> u32 {
-    let (minimum, count) = iteration_range(is_generated);
-
-    let hash = digest(&SHA256, password.as_bytes());
-    let bits = hash
-        .as_ref()
-        .iter()
-        .take(2)
-        .fold(0_u32, |bits, byte| (bits << 8) | u32::from(*byte));
-
-    minimum + bits % count
 }
 
 /// What is wrong with a password from a Secret. One that `is_old` is already in use, so everything that Kafka accepts
@@ -71,17 +55,7 @@ mod tests {
                 }
                 assert!(first != second && second != third && third != first);
             }
-
-            let derived = derived_iterations("a", is_generated);
-            assert!(range.contains(&derived));
         }
-    }
-
-    /// Existing clusters have these numbers.
-    #[test]
-    fn derived_iterations_are_those_of_version_0_1_0() {
-        assert_eq!(derived_iterations("b", true), 4096 + 0x0e23);
-        assert_eq!(derived_iterations("b", false), 8192 + 0x1e23);
     }
 
     #[test]

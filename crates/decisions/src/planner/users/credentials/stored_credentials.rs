@@ -3,8 +3,8 @@
 use crate::model::settings::client_tuning::Partitioner;
 use crate::pki;
 use crate::planner::users::credentials::credential_rotation::Rotation;
-use crate::planner::users::credentials::scram_password::derived_iterations;
 use crate::render::LIBRDKAFKA_FILE;
+use crate::stored::passwords::derived_iterations;
 use jiff::Timestamp;
 use productionkafka_kafka_client::secret::{Redacted, SecretData};
 use std::collections::BTreeMap;
