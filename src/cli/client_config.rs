@@ -18,7 +18,7 @@ use std::process::ExitCode;
 
 /// Arguments of `client-config`.
 #[derive(Debug, clap::Args)]
-#[command(after_help = "The output holds the user's password or key.")]
+#[command(after_help = "The output holds the user's password or key.\n\nExit codes: 0 success; 1 an error.")]
 pub struct Args {
     /// The KafkaUser resource.
     user: String,
@@ -152,7 +152,8 @@ fn awaits_external_address(cluster: &ProductionKafka, status: &ListenerStatus) -
     let mut listeners = cluster.spec.listeners.iter();
     let is_exposed =
         listeners.any(|listener| listener.name == status.name && listener.exposure.kind != ExposureType::Internal);
-    is_exposed && status.bootstrap_servers.contains(".svc:")
+    let host = status.bootstrap_servers.rsplit_once(':').map(|(host, _port)| host);
+    is_exposed && host.is_some_and(|host| host.rsplit('.').next() == Some("svc"))
 }
 
 fn texts(secret: Secret) -> BTreeMap<String, String> {

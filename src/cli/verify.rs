@@ -269,7 +269,7 @@ async fn admission(client: &Client) -> Option<Vec<String>> {
 fn enforced_policy(binding: ValidatingAdmissionPolicyBinding) -> Option<String> {
     let spec = binding.spec?;
     let denies = spec.validation_actions?.iter().any(|action| action == "Deny");
-    spec.policy_name.filter(|_| denies)
+    if denies { spec.policy_name } else { None }
 }
 
 /// Custom resource definitions of this operator.

@@ -2,6 +2,10 @@
 
 use super::live_objects::LiveObjects;
 use super::verdict::{ControlResult, Verdict, items, name, text, unless};
+use crate::planner::users::acl::{bindings, line};
+use productionkafka_api::{AclRule, json};
+use productionkafka_kafka_client::AclOperation::{All, Alter, AlterConfigs, ClusterAction};
+use productionkafka_kafka_client::{AclBinding, AclPermission, AclResourceType};
 use serde_json::Value;
 
 /// Collects the paths of fields that could name another namespace. `namespaces` and `namespaceSelector` don't count:
@@ -79,29 +83,30 @@ pub fn dangerous_settings_are_rejected(seen: &LiveObjects) -> ControlResult {
     })
 }
 
-/// Operations with which a user can change ACLs or settings of the cluster, or act as a broker.
-const ADMINISTRATION: [&str; 4] = ["All", "Alter", "AlterConfigs", "ClusterAction"];
+/// Whether the ACL lets its principal change ACLs or settings of the cluster, or act as a broker.
+fn is_administration(acl: &AclBinding) -> bool {
+    acl.resource_type == AclResourceType::Cluster
+        && acl.permission == AclPermission::Allow
+        && matches!(acl.operation, All | Alter | AlterConfigs | ClusterAction)
+}
 
-/// The operations of a `KafkaUser` that are in `ADMINISTRATION`: from its spec, and from other ACLs of its principal.
-fn administrative_grants(user: &Value) -> impl Iterator<Item = String> {
-    let rules = items(user, "/spec/acls")
-        .filter(|rule| text(rule, "/resource/type") == "Cluster" && text(rule, "/permission") != "Deny");
-    let asked = rules
-        .flat_map(|rule| items(rule, "/operations"))
-        .filter_map(Value::as_str);
-
-    // `Allow Alter on Literal Cluster kafka-cluster from *`
+/// What a `KafkaUser` may administer: by its spec, and by other ACLs of its principal.
+fn administrative_grants(user: &Value) -> Vec<String> {
+    // Each rule is read on its own, so that a field of another version of the operator hides none of the others.
+    let mut acls = Vec::new();
+    for rule in items(user, "/spec/acls").filter_map(|rule| json::typed::<AclRule>(rule).ok()) {
+        acls.extend(bindings::rule_from_spec(&rule).bindings(""));
+    }
     let others = items(user, "/status/otherAcls").filter_map(Value::as_str);
-    let others = others.filter_map(|line| {
-        let (operation, resource) = line.strip_prefix("Allow ")?.split_once(" on ")?;
-        let is_on_cluster = resource.split(' ').nth(1) == Some("Cluster");
-        is_on_cluster.then_some(operation)
-    });
+    acls.extend(others.filter_map(|text| line::read(text, "")));
 
-    let all = asked
-        .chain(others)
-        .filter(|operation| ADMINISTRATION.contains(operation));
-    all.map(|operation| format!("KafkaUser {} has {operation} on the cluster", name(user)))
+    let mut grants: Vec<String> = acls
+        .into_iter()
+        .filter(is_administration)
+        .map(|acl| format!("KafkaUser {} has {:?} on the cluster", name(user), acl.operation))
+        .collect();
+    grants.dedup();
+    grants
 }
 
 pub fn administration_of_kafka(seen: &LiveObjects) -> ControlResult {

@@ -550,14 +550,14 @@ const SABOTAGES: &[Sabotage] = &[
 fn workers(old: &str, new: &str) -> Answer<Box<LiveObjects>> {
     let rendered = crate::render::tests::workers::rendered("", |_| {});
     let changed = |body: &Value| serde_json::from_str::<Value>(&body.to_string().replace(old, new)).unwrap();
-    let files = serde_json::from_value(changed(&rendered.prerequisites[0].body["data"])).unwrap();
+    let files = serde_json::from_value(changed(&rendered.settings.body["data"])).unwrap();
     Answer(Ok(Box::new(LiveObjects {
         pods: vec![pods::of_workload(
             "connect-pipes-0",
             &changed(&rendered.stateful_set.body),
         )],
         files: [("connect-pipes".into(), files)].into(),
-        policies: vec![rendered.prerequisites[3].body.clone()],
+        policies: vec![rendered.others[2].body.clone()],
         ..LiveObjects::default()
     })))
 }

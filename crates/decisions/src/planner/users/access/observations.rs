@@ -22,7 +22,6 @@ pub struct Observations {
     /// Something was left out because of [`MAX_BYTES`].
     pub is_full: bool,
     /// The topics that existed during the whole observation.
-    #[doc(hidden)]
     pub topics: BTreeSet<String>,
     /// The pods as they were listed last, and the decisions since then.
     pods: Pods,
@@ -47,7 +46,6 @@ impl Observations {
     }
 
     /// The same for a line of this time, which decides if several workloads have had its address.
-    #[doc(hidden)]
     pub fn add_at(&mut self, decision: Decision, time: Timestamp) {
         let Some(client) = self.history.client_at(decision.address, time) else {
             return self.add(decision);
@@ -60,7 +58,6 @@ impl Observations {
     }
 
     /// Notes a pod that the watch has reported, so that one which ends before the next listing counts, too.
-    #[doc(hidden)]
     pub fn add_holder(&mut self, address: IpAddr, holder: Holder) {
         if self.history.add(address, holder) {
             let unclear: Vec<Decision> = self
@@ -98,8 +95,8 @@ impl Observations {
         self.pods = pods;
     }
 
-    /// Drops allowed accesses that no ACL explains, and returns their number. A client can forge lines in the log
-    /// of a node that version 0.3.0 has started. They must not give it anything that it doesn't have.
+    /// Drops allowed accesses that no ACL explains, and returns their number. The names in the log come from
+    /// clients, and a suggestion must not give one anything that it doesn't have.
     pub fn keep_granted(&mut self, acls: &BTreeSet<AclBinding>) -> usize {
         let mut by_principal: BTreeMap<&str, Vec<&AclBinding>> = BTreeMap::new();
         for acl in acls {
@@ -122,7 +119,6 @@ impl Observations {
 
     /// The log doesn't say whether a Metadata request named its topics. A client that wasn't shown every topic that it may
     /// see has named them, and fails without Describe.
-    #[doc(hidden)]
     pub fn find_lookups(&mut self, acls: &BTreeSet<AclBinding>) {
         for accesses in self.clients.values_mut() {
             let Some(listing) = accesses.iter().find(|access| access.is_topic_listing()) else {

@@ -80,7 +80,7 @@ fn empty_user(
     let mut name = workload.name.clone();
     if let Some(team) = team {
         let has_prefix = team.user_prefixes.iter().any(|prefix| name.starts_with(prefix));
-        if let Some(prefix) = team.user_prefixes.first().filter(|_| !has_prefix) {
+        if !has_prefix && let Some(prefix) = team.user_prefixes.first() {
             name.insert_str(0, prefix);
         }
     } else if workload.namespace != own_namespace {

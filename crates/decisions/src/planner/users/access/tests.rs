@@ -275,6 +275,7 @@ fn a_topic_that_was_looked_up_by_its_name_may_be_described() {
 fn a_job_that_ends_between_two_listings_keeps_its_own_requests() {
     let at = |second| jiff::Timestamp::from_second(second).unwrap();
     let mut observations = observed(&[]);
+    // Both pods have the same address, one after the other. The watch reports each two seconds after its start.
     for (name, second) in [("shop", 0), ("job", 10)] {
         let (address, workload) = pods(name).pop_first().unwrap();
         observations.add_holder(
@@ -287,6 +288,7 @@ fn a_job_that_ends_between_two_listings_keeps_its_own_requests() {
         );
     }
 
+    // Until second 10, only `shop` can have the address, and from second 12 on, `job` has it. In between, either may.
     for (topic, second) in [("carts", 5), ("unclear", 11), ("salaries", 13)] {
         let decision = Decision::parse(&line(&format!("Allowed READ Fetch Topic:{topic}")));
         observations.add_at(decision.unwrap(), at(second));
