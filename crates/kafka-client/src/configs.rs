@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-/// The broker or topic that a configuration belongs to.
+/// The broker, topic or group that a configuration belongs to.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ConfigResource {
     /// One broker's own dynamic configuration.
@@ -10,6 +10,8 @@ pub enum ConfigResource {
     /// The defaults of all brokers (resource BROKER with an empty name).
     ClusterDefault,
     Topic(String),
+    /// A group of any type. It needn't exist.
+    Group(String),
     /// Levels of the loggers in one node's process (KIP-412).
     Loggers(i32),
 }
@@ -20,6 +22,7 @@ impl fmt::Display for ConfigResource {
             Self::Broker(id) => write!(out, "broker {id}"),
             Self::ClusterDefault => out.write_str("all brokers"),
             Self::Topic(name) => write!(out, "topic {name}"),
+            Self::Group(name) => write!(out, "group {name}"),
             Self::Loggers(id) => write!(out, "the loggers of node {id}"),
         }
     }
@@ -102,6 +105,7 @@ pub struct ConfigChange {
 const TOPIC: i8 = 2;
 const BROKER: i8 = 4;
 const BROKER_LOGGER: i8 = 8;
+const GROUP: i8 = 32;
 
 impl ConfigResource {
     pub(crate) fn wire(&self) -> (i8, String) {
@@ -109,6 +113,7 @@ impl ConfigResource {
             Self::Broker(id) => (BROKER, id.to_string()),
             Self::ClusterDefault => (BROKER, String::new()),
             Self::Topic(name) => (TOPIC, name.clone()),
+            Self::Group(name) => (GROUP, name.clone()),
             Self::Loggers(id) => (BROKER_LOGGER, id.to_string()),
         }
     }
@@ -116,6 +121,7 @@ impl ConfigResource {
     pub(crate) fn from_wire(resource_type: i8, name: &str) -> Option<Self> {
         match (resource_type, name) {
             (TOPIC, name) => Some(Self::Topic(name.to_owned())),
+            (GROUP, name) => Some(Self::Group(name.to_owned())),
             (BROKER, "") => Some(Self::ClusterDefault),
             (BROKER, id) => id.parse().ok().map(Self::Broker),
             (BROKER_LOGGER, id) => id.parse().ok().map(Self::Loggers),

@@ -228,7 +228,6 @@ impl KafkaClient {
     }
 
     /// Asks all brokers at the same time, so that unreachable brokers delay the result by only one deadline.
-    #[doc(hidden)]
     pub async fn log_dirs_of(&self, brokers: Vec<i32>) -> BTreeMap<i32, Result<Vec<LogDir>, KafkaError>> {
         let distinct: BTreeSet<i32> = brokers.into_iter().collect();
         let listed = Arc::default();
@@ -290,7 +289,7 @@ fn by_target<T>(items: Vec<T>, resource: impl Fn(&T) -> &ConfigResource) -> Vec<
     for item in items {
         let broker = match resource(&item) {
             ConfigResource::Broker(id) | ConfigResource::Loggers(id) => Some(*id),
-            ConfigResource::ClusterDefault | ConfigResource::Topic(_) => None,
+            ConfigResource::ClusterDefault | ConfigResource::Topic(_) | ConfigResource::Group(_) => None,
         };
         groups.entry(broker).or_default().push(item);
     }

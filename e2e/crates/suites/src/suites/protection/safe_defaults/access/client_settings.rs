@@ -1,9 +1,10 @@
 //! Java and librdkafka with the generated files, and no setting of their own.
 
-use super::fixture::{Librdkafka, OWNER, create, input, java_pod, tool, topic, write};
+use super::fixture::{Librdkafka, OWNER, create, input, java_pod, tool, topic, user, write};
 use anyhow::{Result, ensure};
 use e2e_harness::Context;
 use e2e_harness::client_pod::counted;
+use serde_json::json;
 
 /// Both groups have an offset in the first partition, and none in the added ones.
 pub fn added_partitions(context: &Context) -> Result<()> {
@@ -61,5 +62,23 @@ last = {(m.partition(), m.key()): m.value() for m in records}
 print(len(records), 'records,', sum(value is not None for value in last.values()), 'values left')",
     )?;
     ensure!(printed.trim() == "200 records, 0 values left", "{printed}");
+    Ok(())
+}
+
+pub fn share_group(context: &Context) -> Result<()> {
+    const TOPIC: &str = "trial-jobs";
+    const WORKER: &str = "trial-worker";
+    const RECORDS: usize = 10;
+    let role = json!({"type": "Consumer", "topic": {"name": TOPIC}, "group": {"name": WORKER}});
+    create(context, &topic(TOPIC, 1))?;
+    create(context, &user(WORKER, &json!([role])))?;
+    let java = java_pod(context, &[WORKER])?;
+    write(&java, TOPIC, "job", RECORDS)?;
+
+    let consumer = tool("console-share-consumer", WORKER).replace("client.properties", "connection.properties");
+    let options = format!("--topic {TOPIC} --group {WORKER} --max-messages {RECORDS} --timeout-ms 40000");
+    let printed = java.run(60, &format!("{consumer} {options}"))?;
+    let count = printed.lines().filter(|line| line.starts_with("job ")).count();
+    ensure!(count == RECORDS, "the share group has read {printed}");
     Ok(())
 }
