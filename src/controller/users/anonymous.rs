@@ -7,7 +7,8 @@ use crate::controller::internal_acls;
 use crate::error::ReconcileError;
 use kube::ResourceExt;
 use productionkafka_decisions::model::principals::ANONYMOUS;
-use productionkafka_decisions::planner::users::acl::{anonymous, declared_topics};
+use productionkafka_decisions::planner::users::acl::anonymous;
+use productionkafka_decisions::planner::users::acl::neighbours::Reach;
 use productionkafka_kafka_client::{AclBinding, KafkaAdmin};
 use std::collections::BTreeSet;
 
@@ -18,11 +19,7 @@ pub async fn reconcile(context: &Context, handle: &ClusterHandle, cache: &mut Us
     let wanted = access.map(|access| anonymous::bindings(access, &cache.acls.closed_topics));
     let mut wanted = wanted.unwrap_or_default();
     if let Some(access) = access {
-        wanted.extend(declared_topics::of_roles(
-            ANONYMOUS,
-            &access.roles,
-            &cache.acls.declared_topics,
-        ));
+        wanted.extend(Reach::of_roles(&access.roles, ANONYMOUS).denials(&cache.acls.neighbours));
         let connects = context
             .stores
             .connects

@@ -5,11 +5,11 @@
 pub mod anonymous;
 pub mod batches;
 pub mod bindings;
-pub mod declared_topics;
 mod diff;
 mod document;
 pub mod fence;
 pub mod line;
+pub mod neighbours;
 pub mod partial;
 mod report;
 mod roles;

@@ -4,7 +4,8 @@ use crate::model::principals::{self, ACL_JOB, ANONYMOUS, EVERYONE, MIRROR, Princ
 use crate::planner::ready_state::ReadyState;
 use crate::planner::teams;
 use crate::planner::users::acl::batches::PrincipalAcls;
-use crate::planner::users::acl::{bindings, declared_topics, fence};
+use crate::planner::users::acl::neighbours::{Neighbours, Reach, internal_prefix};
+use crate::planner::users::acl::{bindings, fence};
 use crate::planner::users::foreign_access::Others;
 use crate::planner::users::input::{ClusterFacts, Users};
 use crate::planner::users::known::{KnownAcls, KnownUser};
@@ -29,7 +30,7 @@ pub struct OutdatedPrincipals {
     pub kept: AclsByPrincipal,
     /// Topics to which users can't write.
     closed: Vec<Pattern>,
-    declared: BTreeSet<String>,
+    neighbours: Neighbours,
 }
 
 /// The user that a principal belongs to.
@@ -48,7 +49,7 @@ impl OutdatedPrincipals {
                     others: owner.others.as_ref(),
                     partial_acls: owner.partial_acls.as_ref(),
                 };
-                sources.all(&grant.principal, &self.closed, &self.declared)
+                sources.all(&grant.principal, &self.closed, &self.neighbours)
             }
             _ => self.kept.get(&grant.principal).cloned().unwrap_or_default(),
         }
@@ -93,21 +94,17 @@ impl<'a> AclSources<'a> {
         all
     }
 
-    fn declared_denials(self, principal: &str, declared: &BTreeSet<String>) -> BTreeSet<AclBinding> {
+    fn neighbour_denials(self, principal: &str, neighbours: &Neighbours) -> BTreeSet<AclBinding> {
         let spec = &self.user.spec;
-        if spec
-            .roles
-            .iter()
-            .all(|role| declared_topics::internal_prefix(role).is_none())
-        {
+        if spec.roles.iter().all(|role| internal_prefix(role).is_none()) {
             return BTreeSet::new();
         }
-        declared_topics::of_user(spec, principal, self.listed(principal), declared)
+        Reach::of_user(spec, principal, self.listed(principal)).denials(neighbours)
     }
 
-    fn all(self, principal: &str, closed: &[Pattern], declared: &BTreeSet<String>) -> BTreeSet<AclBinding> {
+    fn all(self, principal: &str, closed: &[Pattern], neighbours: &Neighbours) -> BTreeSet<AclBinding> {
         let mut all = self.listed(principal);
-        all.extend(self.declared_denials(principal, declared));
+        all.extend(self.neighbour_denials(principal, neighbours));
         all.extend(fence::denials(principal, &all, closed));
         all
     }
@@ -116,12 +113,12 @@ impl<'a> AclSources<'a> {
 /// All ACLs that Kafka should have under this name: those that the resource lists, those that were there before it, and
 /// the denials for topics that are closed or belong to others.
 pub fn wanted_acls(user: &KafkaUser, known: &KnownUser, acls: &KnownAcls, name: &str) -> BTreeSet<AclBinding> {
-    AclSources::of(user, known).all(&format!("User:{name}"), &acls.closed_topics, &acls.declared_topics)
+    AclSources::of(user, known).all(&format!("User:{name}"), &acls.closed_topics, &acls.neighbours)
 }
 
-/// The ACLs that keep the prefixes of the user's roles away from `declared` topics.
-pub fn declared_denials(user: &KafkaUser, known: &KnownUser, declared: &BTreeSet<String>) -> BTreeSet<AclBinding> {
-    AclSources::of(user, known).declared_denials(&principal_of(user), declared)
+/// The ACLs that keep the prefixes of the user's roles away from the names of others.
+pub fn neighbour_denials(user: &KafkaUser, known: &KnownUser, neighbours: &Neighbours) -> BTreeSet<AclBinding> {
+    AclSources::of(user, known).neighbour_denials(&principal_of(user), neighbours)
 }
 
 /// The user's ACLs under each of its names. A user with certificates has two names during a rotation.
@@ -166,7 +163,7 @@ pub fn missing_acls(users: Users<'_>, refused: &HashMap<String, ReadyState>, is_
         owners: HashMap::new(),
         kept: kept_acls(users),
         closed: users.acls.closed_topics.clone(),
-        declared: users.acls.declared_topics.clone(),
+        neighbours: users.acls.neighbours.clone(),
     };
 
     for user in users.staying {

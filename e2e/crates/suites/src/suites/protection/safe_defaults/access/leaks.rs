@@ -118,6 +118,27 @@ pub fn streams_role(context: &Context) -> Result<()> {
     .map(drop)
 }
 
+pub fn streams_neighbours(context: &Context) -> Result<()> {
+    const SHOP: &str = "trial-shop";
+    const EUROPE: &str = "trial-shop-eu";
+    const CHANGELOG: &str = "trial-shop-eu-totals-changelog";
+    const UNDECLARED: &str = "trial-shop-cards";
+    for id in [EUROPE, SHOP] {
+        create(context, &user(id, &json!([{"type": "Streams", "applicationId": id}])))?;
+    }
+    let java = java_pod(context, &[SHOP, EUROPE])?;
+
+    let creation = |user: &str, topic: &str| format!("{} --create --topic {topic}", tool("topics", user));
+    java.run(60, &creation(EUROPE, CHANGELOG))?;
+    cannot_read(&java, CHANGELOG, SHOP)?;
+
+    // Kafka's ACLs can't keep the application from creating such a topic. It's denied once the operator has seen it.
+    java.run(60, &creation(SHOP, UNDECLARED))?;
+    context.wait_until("the topic without a resource is denied", TIME_LIMIT, || {
+        cannot_read(&java, UNDECLARED, SHOP).map(Some)
+    })
+}
+
 pub fn invalid_rule(context: &Context) -> Result<()> {
     const LEDGER: &str = "trial-ledger";
     const AUDITOR: &str = "trial-auditor";

@@ -14,12 +14,18 @@ pub fn tests(context: &Context, report: &mut Report) -> Result<()> {
     report.test("clients: Java and librdkafka send a key to the same partition", || {
         client_settings::same_partitions(context)
     });
+    report.test("clients: a share group starts at the oldest record", || {
+        client_settings::share_group(context)
+    });
     report.test(
         "access: an open connection gets nothing from the next user of its name",
         || leaks::name_used_again(context),
     );
     report.test("access: the role Streams doesn't reach a declared topic", || {
         leaks::streams_role(context)
+    });
+    report.test("access: the role Streams reaches no other application", || {
+        leaks::streams_neighbours(context)
     });
     report.test("access: a removed role takes effect beside an invalid rule", || {
         leaks::invalid_rule(context)
