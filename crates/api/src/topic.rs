@@ -17,6 +17,7 @@ use std::collections::BTreeMap;
     shortname = "pkt",
     category = "pkafka",
     namespaced,
+    selectable = ".spec.cluster",
     status = "KafkaTopicStatus",
     derive = "PartialEq",
     doc = "A topic of a ProductionKafka cluster.",
@@ -90,7 +91,7 @@ pub struct KafkaTopicStatus {
     /// Generation of the spec that this status describes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub observed_generation: Option<i64>,
-    /// Name of the topic in Kafka.
+    /// Name of the topic in Kafka. Absent until Kafka has it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub topic_name: Option<String>,
     /// Kafka's id of the topic that this resource manages. Absent until the resource was applied; deleting it then changes
@@ -114,5 +115,6 @@ pub struct KafkaTopicStatus {
     pub under_replicated: Option<i32>,
     /// Conditions: `Ready` and others.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"]))]
     pub conditions: Vec<Condition>,
 }

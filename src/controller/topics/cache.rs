@@ -1,10 +1,10 @@
 //! What is remembered of a cluster's topics between reconciliations. All of it can be lost.
 
-use super::applied::AppliedConfig;
 use super::snapshot::TopicsSnapshot;
 use crate::controller::resource::ClusterMissing;
 use jiff::Timestamp;
 use productionkafka_api::{KafkaTopic, TeamResource};
+use productionkafka_decisions::planner::topics::applied::AppliedConfig;
 use productionkafka_decisions::planner::topics::name_of;
 use productionkafka_kafka_client::{TopicId, TopicPartition};
 use std::collections::{BTreeMap, HashMap, HashSet};
@@ -52,10 +52,12 @@ impl TopicsCache {
     }
 }
 
-/// What is remembered of one resource. It starts empty if the resource is deleted and created again.
+/// What is remembered of one resource. It starts empty if the resource is deleted and created again, or names another
+/// topic.
 #[derive(Default)]
 pub(crate) struct CachedTopic {
     pub(crate) uid: String,
+    pub(crate) topic_name: String,
     /// The finalizer was added (`true`) or removed at this time, and the watch hasn't delivered that yet.
     pub(crate) finalizer: Option<(bool, jiff::Timestamp)>,
     /// When the finalizer last couldn't be written.
@@ -70,6 +72,8 @@ pub(crate) struct CachedTopic {
     pub(crate) said: Option<u64>,
     /// Generation of the resource when its topic last needed nothing.
     pub(crate) settled: Option<i64>,
+    /// Generation of the resource when its topic last had all of it that can be applied.
+    pub(crate) in_place: Option<i64>,
     /// The last change that Kafka rejected.
     pub(crate) refused: Option<RejectedChange>,
 }

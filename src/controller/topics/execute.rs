@@ -1,14 +1,13 @@
 //! Collects what topics need in Kafka, and sends it in few requests. If Kafka rejects a change of one topic, the others
 //! aren't affected.
 
-use super::applied::AppliedConfig;
-use super::cache::RejectedChange;
+use super::cache::{RejectedChange, TopicsCache};
 use super::reconciliation::{MAX_TOPICS_PER_RECONCILIATION, Reconciliation};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::queue::requeue::PENDING_REQUEST_INTERVAL;
 use crate::error::{ReconcileError, in_kafka};
 use crate::k8s::resource_cache::Completeness;
-use productionkafka_api::{KafkaTopic, RestorePhase, TeamResource};
+use productionkafka_api::{KafkaResource, KafkaTopic, RestorePhase, TeamResource};
 use productionkafka_decisions::model::KafkaVersion;
 use productionkafka_decisions::model::settings::broker_keys;
 use productionkafka_decisions::model::settings::config_values::is_same;
@@ -16,6 +15,7 @@ use productionkafka_decisions::model::settings::retention::RetentionSetting;
 use productionkafka_decisions::model::time::backoff::{backoff, is_waiting};
 use productionkafka_decisions::planner::ready_state::{self, ReadyState};
 use productionkafka_decisions::planner::reasons::TopicReason;
+use productionkafka_decisions::planner::topics::applied::AppliedConfig;
 use productionkafka_decisions::planner::topics::{self, ExistingTopic, Owners, Step, TopicChange, topic_tiering};
 use productionkafka_kafka_client::admin::KafkaAdmin;
 use productionkafka_kafka_client::configs::{ConfigChange, ConfigOp, ConfigResource};
@@ -39,11 +39,14 @@ pub struct Steps {
     harmless: HashMap<String, Vec<ConfigOp>>,
     /// The resource of each topic, by the topic's name in Kafka.
     of: HashMap<String, Arc<KafkaTopic>>,
+    /// The topics whose resources don't fit them.
+    unfit: BTreeSet<String>,
 }
 
 /// The results of these changes.
 pub struct ChangeResults {
     of: HashMap<String, Arc<KafkaTopic>>,
+    unfit: BTreeSet<String>,
     outcomes: Vec<Outcome>,
     /// Why some changes weren't sent, or why their result is unknown.
     problem: Option<ReconcileError>,
@@ -91,12 +94,18 @@ impl Steps {
     /// Sends the changes to Kafka.
     pub async fn carry_out(mut self, admin: &dyn KafkaAdmin) -> ChangeResults {
         let of = std::mem::take(&mut self.of);
+        let unfit = std::mem::take(&mut self.unfit);
         let mut outcomes = Vec::new();
         let problem = self.send_to_kafka(admin, &mut outcomes).await.err();
 
         // A topic can have several outcomes, and its status reports the last one.
         outcomes.sort_by_key(|outcome| outcome.result.is_err());
-        ChangeResults { of, outcomes, problem }
+        ChangeResults {
+            of,
+            unfit,
+            outcomes,
+            problem,
+        }
     }
 
     async fn send_to_kafka(
@@ -264,6 +273,10 @@ pub(crate) fn steps(
             Some(Step::Create(_)) if !reconciliation.is_held(&topic) => continue,
             Some(Step::Create(new)) => steps.create.push(new),
             Some(Step::Change(change)) => steps.add_change(topics::name_of(&topic), change),
+            Some(Step::KeepMore(change)) => {
+                steps.unfit.insert(topics::name_of(&topic));
+                steps.add_change(topics::name_of(&topic), change);
+            }
         }
         steps.of.insert(topics::name_of(&topic), topic);
     }
@@ -331,13 +344,11 @@ fn next_step(
     let current = found.and_then(|found| found.config.as_ref());
     let missing_storage = topic_tiering::missing_storage(&topic.spec.config, current, &handle.cluster, &handle.state);
     let applied = reconciliation.cache.applied(topic).config;
-    Some(topics::next_step(
-        topic,
-        &handle.cluster,
-        found,
-        &applied,
-        missing_storage,
-    ))
+    let step = topics::next_step(topic, &handle.cluster, found, &applied, missing_storage);
+    if current.is_some() && matches!(step, Step::InPlace(_) | Step::Report(_)) {
+        reconciliation.cache.of(topic).in_place = generation;
+    }
+    Some(step)
 }
 
 /// The name of the restore that has given the topic its temporary settings, unless that has ended or was deleted.
@@ -356,6 +367,25 @@ fn restore_in_progress(reconciliation: &Reconciliation<'_>, found: &ExistingTopi
             restore.spec.cluster == key.name && !restore.spec.dry_run && phase != Some(RestorePhase::Succeeded)
         });
     running.objects.first()?.metadata.name.clone()
+}
+
+/// The settings that were put back after somebody had changed them in Kafka, each with its resource and a description.
+/// The difference is somebody's change only if the topic has had the present spec before.
+pub(crate) fn reverts(cache: &TopicsCache, results: &ChangeResults) -> Vec<(Arc<KafkaTopic>, String)> {
+    let of_outcome = |outcome: &Outcome| {
+        let topic = results.of.get(&outcome.name)?;
+        let current = cache.snapshot.topics.get(&outcome.name)?.config.as_ref()?;
+        let in_place = cache.resources.get(&topic.full_name())?.in_place;
+        if !topic.is_ready() && in_place != topic.metadata.generation {
+            return None;
+        }
+
+        let notes = cache.applied(topic).reverts(&outcome.edits, current);
+        let with_resource = notes.into_iter().map(|note| (Arc::clone(topic), note));
+        Some(with_resource.collect::<Vec<_>>())
+    };
+    let accepted = results.outcomes.iter().filter(|outcome| outcome.result.is_ok());
+    accepted.filter_map(of_outcome).flatten().collect()
 }
 
 /// Remembers the result of each change. Returns the states to report.
@@ -379,7 +409,8 @@ pub(crate) fn note_changes(
         };
 
         // An accepted change is reported when Kafka shows it, and earlier only if it had to be sent again.
-        let ready_state = note_outcome(reconciliation, topic, outcome, version);
+        let fits = !taken.unfit.contains(&outcome.name);
+        let ready_state = note_outcome(reconciliation, topic, outcome, fits, version);
         if ready_state.is_refused() || repeated.contains(&topic.full_name()) {
             ready_states.insert(topic.full_name(), ready_state);
         }
@@ -388,11 +419,12 @@ pub(crate) fn note_changes(
     taken.problem.map_or(Ok(ready_states), Err)
 }
 
-/// Remembers the result of one change.
+/// Remembers the result of one change. It only counts as applied by a resource that `fits` the topic.
 fn note_outcome(
     reconciliation: &mut Reconciliation<'_>,
     topic: &KafkaTopic,
     outcome: Outcome,
+    fits: bool,
     version: KafkaVersion,
 ) -> ReadyState {
     let Outcome { name, what, doing, .. } = outcome;
@@ -407,7 +439,9 @@ fn note_outcome(
 
         let now = reconciliation.context.now();
         let cached = reconciliation.cache.of(topic);
-        cached.applied = Some(applied);
+        if fits {
+            cached.applied = Some(applied);
+        }
         if outcome.is_new {
             cached.created = Some(now);
         }

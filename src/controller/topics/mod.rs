@@ -1,6 +1,5 @@
 //! `KafkaTopic`s. The steps are in `reconcile`, in their order.
 
-pub(crate) mod applied;
 pub(crate) mod cache;
 pub(crate) mod deletion;
 pub(crate) mod execute;

@@ -4,19 +4,20 @@
 //! This module must not delete a topic that another resource asks for, nor one to which the deleted resource was never
 //! applied.
 
-use super::cache::TopicsCache;
+use super::cache::{CachedTopic, TopicsCache};
 use super::reconciliation::{CHUNK, FINALIZER_WATCH_DELAY, Reconciliation};
 use super::snapshot::Interest;
 use super::{deletion, execute, status};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
+use crate::controller::queue::finalizers::{self, DueFinalizer};
 use crate::controller::queue::requeue::Requeue;
 use crate::controller::resource;
 use crate::error::ReconcileError;
-use crate::k8s::finalizers::{self, Finalizer};
+use crate::k8s::finalizers::Finalizer;
 use crate::k8s::resource_cache::Selection;
 use kube::ResourceExt;
-use productionkafka_api::{KafkaTopic, TeamResource};
+use productionkafka_api::{KafkaResource, KafkaTopic, TeamResource};
 use productionkafka_decisions::model::names::ClusterKey;
 use productionkafka_decisions::planner::ready_state::ReadyState;
 use productionkafka_decisions::planner::topics::{
@@ -71,11 +72,21 @@ async fn run(reconciliation: &mut Reconciliation<'_>) -> Result<(), ReconcileErr
 
     // Resources whose finalizer changes here are reported by the next reconciliation.
     let context = reconciliation.context;
-    let work = missing_finalizers(reconciliation);
-    let (finalizer_results, result) =
-        futures::join!(finalizers::of_each(context, FINALIZER, work), run_steps(reconciliation));
+    let due = missing_finalizers(reconciliation);
+    let (attempts, result) = futures::join!(
+        finalizers::write_next(context, FINALIZER, due, CHUNK),
+        run_steps(reconciliation)
+    );
 
-    let failed = note_finalizers(reconciliation, &finalizer_results?);
+    let attempts = attempts?;
+    for (topic, failed_at) in attempts.failure_times() {
+        let cached = reconciliation.cache.of(topic);
+        cached.finalizer_failed_at = failed_at;
+        if failed_at.is_none() {
+            cached.finalizer = Some((is_deleted_with_resource(topic), context.now()));
+        }
+    }
+    let failed = attempts.follow_up(&mut reconciliation.requeue);
     status::write_statuses(reconciliation, failed).await.and(result)
 }
 
@@ -119,6 +130,8 @@ async fn run_steps(reconciliation: &mut Reconciliation<'_>) -> Result<(), Reconc
     );
 
     let written = status::note_statuses(reconciliation.cache, status_results);
+    let reverts = execute::reverts(reconciliation.cache, &change_results);
+    status::report_reverts(reconciliation.context, reverts).await;
     let ready_states = execute::note_changes(reconciliation, change_results, handle.cluster.version)?;
     status::write_statuses(reconciliation, ready_states).await.and(written)
 }
@@ -126,16 +139,23 @@ async fn run_steps(reconciliation: &mut Reconciliation<'_>) -> Result<(), Reconc
 /// Forgets resources that don't exist any more, or that were deleted and created again. Also forgets finalizer
 /// changes that the watch has delivered.
 fn prune_resource_cache(reconciliation: &mut Reconciliation<'_>) {
-    let uids: HashMap<String, String> = reconciliation
-        .staying
-        .iter()
-        .chain(&reconciliation.leaving)
-        .map(|topic| (topic.full_name(), topic.uid().unwrap_or_default()))
+    let all = reconciliation.staying.iter().chain(&reconciliation.leaving);
+    let identities: HashMap<String, (String, String)> = all
+        .map(|topic| (topic.full_name(), (topic.uid().unwrap_or_default(), name_of(topic))))
         .collect();
+
+    // What a resource has done to one topic must not let it change or delete another.
     let resources = &mut reconciliation.cache.resources;
-    resources.retain(|name, cached| uids.get(name) == Some(&cached.uid));
-    for (name, uid) in uids {
-        resources.entry(name).or_default().uid = uid;
+    resources.retain(|name, cached| {
+        let identity = identities.get(name);
+        identity.is_some_and(|(uid, topic_name)| *uid == cached.uid && *topic_name == cached.topic_name)
+    });
+    for (name, (uid, topic_name)) in identities {
+        resources.entry(name).or_insert_with(|| CachedTopic {
+            uid,
+            topic_name,
+            ..CachedTopic::default()
+        });
     }
 
     let now = reconciliation.context.now();
@@ -149,51 +169,25 @@ fn prune_resource_cache(reconciliation: &mut Reconciliation<'_>) {
     }
 }
 
-/// Resources whose finalizer has to be added or removed, a limited number of them. A resource has a finalizer only
-/// if its topic is deleted with it: the resource must not disappear first.
-fn missing_finalizers(reconciliation: &Reconciliation<'_>) -> Vec<(Arc<KafkaTopic>, Finalizer)> {
+/// A resource has a finalizer only if its topic is deleted with it: the resource must not disappear first.
+fn missing_finalizers(reconciliation: &Reconciliation<'_>) -> Vec<DueFinalizer<KafkaTopic>> {
+    let due = |topic: &Arc<KafkaTopic>| {
+        let cached = reconciliation.cache.resources.get(&topic.full_name());
+        DueFinalizer {
+            resource: Arc::clone(topic),
+            change: if is_deleted_with_resource(topic) {
+                Finalizer::Add
+            } else {
+                Finalizer::Remove
+            },
+            failed_at: cached.and_then(|cached| cached.finalizer_failed_at),
+        }
+    };
     let wrong = reconciliation
         .staying
         .iter()
         .filter(|topic| !reconciliation.is_held(topic));
-    let failed_at = |topic: &KafkaTopic| {
-        reconciliation
-            .cache
-            .resources
-            .get(&topic.full_name())?
-            .finalizer_failed_at
-    };
-    let batch = finalizers::next(wrong.map(|topic| (failed_at(topic), Arc::clone(topic))), CHUNK);
-
-    let with_change = |topic: Arc<KafkaTopic>| {
-        let change = if is_deleted_with_resource(&topic) {
-            Finalizer::Add
-        } else {
-            Finalizer::Remove
-        };
-        (topic, change)
-    };
-    batch.into_iter().map(with_change).collect()
-}
-
-/// Notes which finalizers were written. Returns the states of resources for which that failed.
-fn note_finalizers(
-    reconciliation: &mut Reconciliation<'_>,
-    results: &[(Arc<KafkaTopic>, Result<(), ReconcileError>)],
-) -> BTreeMap<String, ReadyState> {
-    let now = reconciliation.context.now();
-    let mut ready_states = BTreeMap::new();
-    for (topic, result) in results {
-        reconciliation.cache.of(topic).finalizer_failed_at = result.is_err().then_some(now);
-        if result.is_ok() {
-            reconciliation.cache.of(topic).finalizer = Some((is_deleted_with_resource(topic), now));
-        }
-        if let Some(state) = resource::after_finalizer(result, &mut reconciliation.requeue) {
-            ready_states.insert(topic.full_name(), state);
-        }
-    }
-
-    ready_states
+    wrong.map(due).collect()
 }
 
 /// Reports topics whose cluster doesn't exist or can't be reached. Topics that are ready aren't reported while the
@@ -212,12 +206,7 @@ async fn report_missing_cluster(reconciliation: &mut Reconciliation<'_>) -> Resu
         .iter()
         .filter(|topic| reconciliation.is_held(topic));
     let ready_states = topics
-        .filter_map(|topic| {
-            Some((
-                topic.full_name(),
-                absence.stored(reconciliation.key, status::is_ready(topic))?,
-            ))
-        })
+        .filter_map(|topic| Some((topic.full_name(), absence.stored(reconciliation.key, topic.is_ready())?)))
         .collect();
     let written = status::write_statuses(reconciliation, ready_states).await;
 

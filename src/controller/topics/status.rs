@@ -1,28 +1,22 @@
 //! The status of a `KafkaTopic`: its state, and what the topic has in Kafka. It's written only if it has changed.
 
-use super::applied::AppliedConfig;
 use super::cache::TopicsCache;
 use super::reconciliation::{CHUNK, Reconciliation};
 use crate::controller::context::Context;
 use crate::controller::events::publish_event_of;
 use crate::controller::queue::requeue::RECHECK_INTERVAL;
-use crate::controller::resource;
+use crate::controller::status::finish_status;
 use crate::error::ReconcileError;
 use crate::k8s::{bulk, resource_status};
 use kube::Resource as _;
 use kube::runtime::events::EventType;
 use productionkafka_api::{KafkaTopic, KafkaTopicStatus, TeamResource};
 use productionkafka_decisions::planner::ready_state::{self, ReadyState};
-use productionkafka_decisions::planner::topics::{ExistingTopic, name_of, topic_config};
+use productionkafka_decisions::planner::topics::applied::AppliedConfig;
+use productionkafka_decisions::planner::topics::{ExistingTopic, name_of, topic_config, was_applied};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
-
-pub fn is_ready(topic: &KafkaTopic) -> bool {
-    let generation = topic.metadata.generation;
-    let status = topic.status.as_ref();
-    status.is_some_and(|status| resource::is_ready(status.observed_generation, generation, &status.conditions))
-}
 
 /// A status to write, and its hash.
 pub struct StatusUpdate {
@@ -37,7 +31,9 @@ pub async fn write_all(
     statuses: Vec<StatusUpdate>,
 ) -> Vec<(StatusUpdate, Result<(), ReconcileError>)> {
     let tasks = statuses.into_iter().map(|status| async move {
-        let written = resource_status::write_status(context, status.topic.as_ref(), &status.status).await;
+        let written = finish_status(context, status.topic.as_ref(), status.status.clone())
+            .await
+            .map(drop);
         if written.is_ok() {
             report_lost_topic(context, &status).await;
         }
@@ -65,6 +61,20 @@ async fn report_lost_topic(context: &Context, update: &StatusUpdate) {
         )
         .await;
     }
+}
+
+/// Publishes an event for each setting that was put back, so that whoever has changed it can see why it's gone.
+pub(crate) async fn report_reverts(context: &Context, mut reverts: Vec<(Arc<KafkaTopic>, String)>) {
+    for (topic, note) in &reverts {
+        tracing::warn!(topic = name_of(topic), note, "reverted a change of a topic in Kafka");
+    }
+
+    reverts.truncate(CHUNK);
+    let events = reverts.into_iter().map(|(topic, note)| async move {
+        let resource = topic.object_ref(&());
+        publish_event_of(context, &resource, EventType::Warning, "SettingReverted", &note).await;
+    });
+    bulk::send(events.collect()).await;
 }
 
 /// Writes the statuses that have changed, a limited number of them.
@@ -163,10 +173,7 @@ pub async fn write(
     applied: &AppliedConfig,
 ) -> Result<(), ReconcileError> {
     let wanted = topic_status(context, topic, ready_state, None, applied);
-    if topic.status.as_ref() == Some(&wanted) {
-        return Ok(());
-    }
-    resource_status::write_status(context, topic, &wanted).await
+    finish_status(context, topic, wanted).await.map(drop)
 }
 
 fn topic_status(
@@ -178,9 +185,13 @@ fn topic_status(
 ) -> KafkaTopicStatus {
     let old = topic.status.clone().unwrap_or_default();
     let conditions = ready_state.conditions(&old.conditions, topic.metadata.generation, context.now());
+
+    // Until the resource has a topic, its name can be edited, so what the status has said may be about another one.
+    let has_topic = was_applied(topic) || applied.topic.is_some();
+    let old = if has_topic { old } else { KafkaTopicStatus::default() };
     let mut wanted = KafkaTopicStatus {
         observed_generation: topic.metadata.generation,
-        topic_name: Some(name_of(topic)),
+        topic_name: (has_topic || found.is_some()).then(|| name_of(topic)),
         topic_id: applied.topic.map(|id| id.to_string()),
         applied_config: applied.config.iter().cloned().collect(),
         conditions,

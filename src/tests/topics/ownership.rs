@@ -85,6 +85,40 @@ fn deleting_a_rejected_resource_changes_nothing_in_kafka() {
     });
 }
 
+/// The API server lets the name be edited while the status has neither `topicId` nor `appliedConfig`.
+#[test]
+fn a_resource_that_names_the_wrong_topic_can_be_corrected_and_reports_only_what_exists() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        let replicas = vec![vec![100, 101, 102]; 2];
+        simulation.kafka.state().put_topic("ledger", replicas, BTreeMap::new());
+        let status = |simulation: &Simulation| simulation.get("kafkatopics", "typo").unwrap()["status"].take();
+
+        let spec = json!({"topicName": "ledger", "partitions": 1, "config": {"retention.ms": "-1"}});
+        put(&simulation, "typo", &spec);
+        assert!(simulation.until(|simulation| says(simulation, "typo", "Stalled")).await);
+        assert_eq!(simulation.kafka.state().topics["ledger"].config["retention.ms"], "-1");
+        for field in ["topicId", "appliedConfig"] {
+            assert_eq!(status(&simulation)[field], Value::Null, "{field}");
+        }
+
+        simulation.edit("kafkatopics", "typo", |topic| {
+            topic["spec"]["topicName"] = json!("ledgers");
+            topic["spec"]["replicationFactor"] = json!(7);
+        });
+        assert!(simulation.until(|simulation| says(simulation, "typo", "Stalled")).await);
+        for field in ["topicName", "partitions", "replicationFactor"] {
+            assert_eq!(status(&simulation)[field], Value::Null, "{field}");
+        }
+
+        simulation.edit("kafkatopics", "typo", |topic| {
+            topic["spec"]["replicationFactor"] = json!(3);
+        });
+        until_ready(&mut simulation, "typo").await;
+        assert_eq!(status(&simulation)["topicName"], "ledgers");
+    });
+}
+
 #[test]
 fn settings_that_a_resource_never_set_are_kept() {
     on_one_thread(async {

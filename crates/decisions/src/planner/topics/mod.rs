@@ -1,6 +1,7 @@
 //! Decides what a topic needs next: to be created, more partitions, other settings, or nothing. Also decides which
 //! state is reported. Pure.
 
+pub mod applied;
 pub mod config_edit;
 pub mod internal_topics;
 pub mod topic_config;
@@ -8,13 +9,12 @@ pub mod topic_tiering;
 
 use super::ready_state::{self, ReadyState};
 use super::reasons::TopicReason;
-use crate::model::Cluster;
+use crate::model::{Cluster, Finding};
+use crate::stored::users_and_topics::has_topic_without_id;
 use config_edit::{ConfigEdit, TopicSettings};
 use kube::ResourceExt;
 use productionkafka_api::settings::LONGEST_VALUE;
-use productionkafka_api::{
-    ConditionType, DeletionPolicy, KafkaTopic, SingleReplicaPartitions, TeamResource, conditions,
-};
+use productionkafka_api::{DeletionPolicy, KafkaTopic, SingleReplicaPartitions, TeamResource};
 use productionkafka_kafka_client::TopicId;
 use productionkafka_kafka_client::configs::ConfigOp;
 use productionkafka_kafka_client::topics::internal_topics::is_internal;
@@ -35,6 +35,9 @@ const LONGEST_KEY: usize = 255;
 pub enum Step {
     Create(NewTopic),
     Change(TopicChange),
+    /// Makes a topic keep more, although the resource doesn't fit it. The resource doesn't record that, so that its name
+    /// can still be corrected.
+    KeepMore(TopicChange),
     /// Nothing to do: everything that the resource asks for is in place, except replicas that are still being moved.
     InPlace(ReadyState),
     /// Nothing to do at the moment; the state to report.
@@ -64,9 +67,7 @@ pub fn has_finalizer(topic: &KafkaTopic) -> bool {
 /// Whether the status records that the resource has a topic.
 pub fn was_applied(topic: &KafkaTopic) -> bool {
     let status = topic.status.as_ref();
-    status.is_some_and(|status| {
-        status.topic_id.is_some() || conditions::is_true(&status.conditions, ConditionType::Ready)
-    })
+    status.is_some_and(|status| status.topic_id.is_some() || has_topic_without_id(status))
 }
 
 pub fn is_deleted(topic: &KafkaTopic) -> bool {
@@ -131,10 +132,11 @@ pub fn too_few_brokers(topic: &KafkaTopic, cluster: &Cluster) -> Option<ReadySta
     let wanted = factor(topic, cluster);
     if wanted > cluster.brokers() {
         let message = format!(
-            "spec.replicationFactor: {wanted} replicas need as many brokers, there are {}: lower it, or add brokers",
+            "{wanted} replicas need as many brokers, there are {}: lower it, or add brokers",
             cluster.brokers()
         );
-        return Some(ReadyState::refused(TopicReason::TooFewBrokers, &message));
+        let finding = Finding::error("spec.replicationFactor", message);
+        return Some(ReadyState::invalid(TopicReason::TooFewBrokers, &finding));
     }
 
     None
@@ -147,8 +149,9 @@ pub fn own_rejection(topic: &KafkaTopic) -> Option<ReadyState> {
 
 fn internal_name(name: &str) -> Option<ReadyState> {
     if is_internal(name) {
-        let message = format!("spec.topicName: {name} is a topic of Kafka itself: choose another name");
-        return Some(ReadyState::refused(TopicReason::InternalTopic, &message));
+        let message = format!("{name} is a topic of Kafka itself: choose another name");
+        let finding = Finding::error("spec.topicName", message);
+        return Some(ReadyState::invalid(TopicReason::InternalTopic, &finding));
     }
     None
 }
@@ -159,11 +162,10 @@ fn is_long(key: &str, value: &str) -> bool {
 
 fn long_setting(topic: &KafkaTopic) -> Option<ReadyState> {
     if let Some((key, _)) = topic.spec.config.iter().find(|(key, value)| is_long(key, value)) {
-        let message = format!(
-            "spec.config[{key:.60}]: the name of a setting can have at most {LONGEST_KEY} characters, and its value \
-             {LONGEST_VALUE}"
-        );
-        return Some(ReadyState::refused(TopicReason::Invalid, &message));
+        let message =
+            format!("the name of a setting can have at most {LONGEST_KEY} characters, and its value {LONGEST_VALUE}");
+        let finding = Finding::error(format!("spec.config[{key:.60}]"), message);
+        return Some(ReadyState::invalid(TopicReason::Invalid, &finding));
     }
     None
 }
@@ -182,8 +184,8 @@ fn high_minimum(found: &ExistingTopic, config: &BTreeMap<String, String>) -> Opt
     })
 }
 
-/// Warns of a topic for which the guards allow no restart of its brokers. It begins with the field.
-pub fn blocks_restarts(topic: &KafkaTopic, cluster: &Cluster) -> Option<String> {
+/// Warns of a topic for which the guards allow no restart of its brokers.
+pub fn blocks_restarts(topic: &KafkaTopic, cluster: &Cluster) -> Option<Finding> {
     let own_minimum = topic.spec.config.get("min.insync.replicas");
     let minimum = own_minimum.map_or(Some(cluster.min_in_sync_replicas), |text| text.trim().parse().ok())?;
     let replicas = factor(topic, cluster);
@@ -197,10 +199,11 @@ pub fn blocks_restarts(topic: &KafkaTopic, cluster: &Cluster) -> Option<String> 
         None if replicas < cluster.replication_factor => "spec.replicationFactor",
         None => return None,
     };
-    Some(format!(
-        "{field}: with a replication factor of {replicas} and a minimum of {minimum} in sync, the topic has no spare \
+    let message = format!(
+        "with a replication factor of {replicas} and a minimum of {minimum} in sync, the topic has no spare \
          replica, so it blocks every restart and upgrade of its brokers: give it more replicas than the minimum"
-    ))
+    );
+    Some(Finding::warning("BlocksRestarts", field, message))
 }
 
 /// Kafka deletes only whole segments, and never the one that it writes to.
@@ -264,13 +267,18 @@ pub fn next_step(
     let problem = rejection.or(held);
 
     // A resource that has never fitted may name the wrong topic, so it can only make that one keep more.
-    let change = if problem.is_some() && !was_applied(topic) {
+    let has_never_fitted = problem.is_some() && !was_applied(topic);
+    let change = if has_never_fitted {
         change_of(None, ops.into_iter().filter(|op| settings.keeps_more(op)), settings)
     } else {
         change_of(more_partitions(topic, found), ops, settings)
     };
     if change != TopicChange::default() {
-        return Step::Change(change);
+        return if has_never_fitted {
+            Step::KeepMore(change)
+        } else {
+            Step::Change(change)
+        };
     }
 
     problem.map_or_else(

@@ -1,6 +1,6 @@
 //! Rules for the settings of tiered topics. A removed line must not delete remote records.
 
-use crate::model::{Cluster, ClusterState};
+use crate::model::{Cluster, ClusterState, Finding};
 use crate::planner::ready_state::ReadyState;
 use crate::planner::reasons::TopicReason;
 use productionkafka_kafka_client::tiered_storage::tiered_topics::{
@@ -12,6 +12,10 @@ type Config = BTreeMap<String, String>;
 
 fn has(config: &Config, key: &str) -> bool {
     is_true(config.get(key).map(String::as_str))
+}
+
+fn invalid_setting(reason: TopicReason, key: &str, message: String) -> ReadyState {
+    ReadyState::invalid(reason, &Finding::error(format!("spec.config[{key}]"), message))
 }
 
 pub fn is_tiered(config: &Config) -> bool {
@@ -45,8 +49,8 @@ pub fn missing_storage(
 pub fn unconfigured_storage(wanted: &Config, cluster: &Cluster) -> Option<ReadyState> {
     (has(wanted, ENABLE) && cluster.tiered_storage.is_none()).then(|| {
         let name = &cluster.names.cluster;
-        let message = format!("spec.config[{ENABLE}]: ProductionKafka {name} has no spec.tieredStorage: add it there");
-        ReadyState::refused(TopicReason::TieredStorageMissing, &message)
+        let message = format!("ProductionKafka {name} has no spec.tieredStorage: add it there");
+        invalid_setting(TopicReason::TieredStorageMissing, ENABLE, message)
     })
 }
 
@@ -65,10 +69,10 @@ pub fn silent_deletion(wanted: &Config, current: &Config, applied: &BTreeSet<Str
     }
 
     let message = format!(
-        "spec.config[{ENABLE}]: switching it off deletes all records in the bucket. To keep them, set it to true, \
+        "switching it off deletes all records in the bucket. To keep them, set it to true, \
          and {COPY_DISABLE} to true; to delete them, set it to false, and {DELETE_ON_DISABLE} to true"
     );
-    Some(ReadyState::refused(TopicReason::WouldDeleteRemoteRecords, &message))
+    Some(invalid_setting(TopicReason::WouldDeleteRemoteRecords, ENABLE, message))
 }
 
 /// Kafka rejects this too, but advises equal retentions. Lowering the whole retention would delete the history.
@@ -83,8 +87,8 @@ pub fn local_retention_without_uploads(wanted: &Config) -> Option<ReadyState> {
         values.is_some_and(|(local, whole)| local >= 0 && local != whole)
     })?;
 
-    let message = format!("spec.config[{key}]: Kafka allows no local retention with {COPY_DISABLE}: remove {key}");
-    Some(ReadyState::refused(TopicReason::KafkaRefused, &message))
+    let message = format!("Kafka allows no local retention with {COPY_DISABLE}: remove {key}");
+    Some(invalid_setting(TopicReason::KafkaRefused, key, message))
 }
 
 /// The operator sets no default, because Kafka rejects a local retention above the topic's whole one.

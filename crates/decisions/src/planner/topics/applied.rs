@@ -1,10 +1,11 @@
 //! What a resource has applied to its topic, as recorded in its status. Everything else that the topic has belongs to
 //! others, and stays. Pure.
 
-use productionkafka_api::{ConditionType, KafkaTopic, conditions};
-use productionkafka_decisions::planner::topics::ExistingTopic;
+use super::ExistingTopic;
+use crate::stored::users_and_topics::{applied_config, has_topic_without_id};
+use productionkafka_api::KafkaTopic;
 use productionkafka_kafka_client::{ConfigOp, TopicId};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AppliedConfig {
@@ -38,7 +39,10 @@ impl AppliedConfig {
         let Some(found) = found else { return recorded };
         match recorded.topic {
             Some(id) if id != found.id => Self::default(),
-            None if conditions::is_true(&status.conditions, ConditionType::Ready) => Self::before_records(topic, found),
+            None if has_topic_without_id(status) => Self {
+                topic: Some(found.id),
+                config: applied_config(topic, found.config.as_ref()),
+            },
             _ => recorded,
         }
     }
@@ -57,20 +61,18 @@ impl AppliedConfig {
         }
     }
 
-    /// The record for resources of version 0.1.0, which didn't write one. Such a resource was Ready only if the topic
-    /// had no settings except those in the spec. If the spec has changed since, all settings of the topic count as set
-    /// by the resource.
-    fn before_records(topic: &KafkaTopic, found: &ExistingTopic) -> Self {
-        let all = Self::all(topic, found);
-        let observed = topic.status.as_ref().and_then(|status| status.observed_generation);
-        let is_spec_unchanged = observed == topic.metadata.generation;
-
-        match &found.config {
-            Some(config) if !is_spec_unchanged => Self {
-                config: config.keys().cloned().collect(),
-                ..all
-            },
-            _ => all,
-        }
+    /// Describes each of the edits that undoes somebody's change of a setting which the resource had applied. `current`:
+    /// the topic's own settings before them.
+    pub fn reverts(&self, edits: &[ConfigOp], current: &BTreeMap<String, String>) -> Vec<String> {
+        let revert = |edit: &ConfigOp| match edit {
+            ConfigOp::Set { name, value } if self.config.contains(name) => {
+                let found = current.get(name).map_or("unset", String::as_str);
+                Some(format!(
+                    "{name} was {found:.300} in Kafka, and is {value:.300} again: to change it, edit spec.config"
+                ))
+            }
+            _ => None,
+        };
+        edits.iter().filter_map(revert).collect()
     }
 }
