@@ -17,6 +17,7 @@ use serde::{Deserialize, Serialize};
     shortname = "pku",
     category = "pkafka",
     namespaced,
+    selectable = ".spec.cluster",
     status = "KafkaUserStatus",
     derive = "PartialEq",
     doc = "A user of a ProductionKafka cluster, with credentials, ACLs and quotas.",
@@ -336,14 +337,14 @@ pub struct KafkaUserStatus {
     /// Generation of the spec that this status describes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub observed_generation: Option<i64>,
-    /// Kafka principal, `User:name`.
+    /// Kafka principal, `User:name`. Absent until the operator manages the user.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub principal: Option<String>,
     /// Secret with the credentials.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub secret: Option<String>,
-    /// ACLs of `acls` and `roles`, such as `Allow Read Topic payments from *`. At most 50 are listed. While a rule is
-    /// invalid, these are the ones that the user gets instead.
+    /// ACLs of `acls` and `roles` that Kafka has, such as `Allow Read Topic payments from *`. At most 50 are listed. While a
+    /// rule is invalid, these are the ones that the user gets instead.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub acls: Vec<String>,
     /// `spec.secretAlias`, while a Secret of somebody else still has this name.
@@ -374,6 +375,7 @@ pub struct KafkaUserStatus {
     pub known_request: Option<String>,
     /// Conditions: `Ready` and others.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"]))]
     pub conditions: Vec<Condition>,
 }
 

@@ -11,24 +11,24 @@ use super::{acl_job_permissions, acl_job_state};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::controller::mirror::read_only_topics;
-use crate::error::ReconcileError;
+use crate::error::{ReconcileError, in_kafka};
 use crate::k8s::apply;
 use crate::k8s::apply::applied_cache::ObjectKey;
 use crate::k8s::resource_cache::Completeness;
 use kube::ResourceExt;
 use productionkafka_api::{TeamResource, UserRole};
-use productionkafka_decisions::model::listeners::ports;
 use productionkafka_decisions::model::names::ClusterKey;
 use productionkafka_decisions::planner::ready_state::ReadyState;
 use productionkafka_decisions::planner::topics;
 use productionkafka_decisions::planner::users::acl::batches::PrincipalAcls;
+use productionkafka_decisions::planner::users::acl::neighbours::{self, Neighbours};
 use productionkafka_decisions::planner::users::acl::user_acls::{
     OutdatedPrincipals, can_wait_for_more_users, grants_of, is_prunable, missing_acls, orphaned_acls,
 };
-use productionkafka_decisions::planner::users::acl::{AclDocument, declared_topics, partial};
+use productionkafka_decisions::planner::users::acl::{AclDocument, partial};
 use productionkafka_decisions::planner::users::known::RunningJob;
 use productionkafka_decisions::render::{self, ObjectKind};
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
 
 /// Wait before the next check of a running Job. Normally an event reports its end; this is for a missed event.
@@ -52,54 +52,81 @@ pub(super) fn close_topics(reconciliation: &mut Reconciliation<'_>, key: &Cluste
     }
 }
 
-/// Notes which `KafkaTopic`s have the prefix of a role's internal topics.
-pub(super) fn note_declared_topics(reconciliation: &mut Reconciliation<'_>, handle: &ClusterHandle) {
+/// Notes what has the prefix of a role's internal topics.
+pub(super) async fn observe_neighbours(
+    reconciliation: &mut Reconciliation<'_>,
+    handle: &ClusterHandle,
+) -> Result<(), ReconcileError> {
     let users = reconciliation.staying.iter().chain(&reconciliation.leaving);
-    let anonymous_roles = handle
-        .cluster
-        .security
-        .anonymous
-        .iter()
-        .flat_map(|access| &access.roles);
-    let roles = users.flat_map(|user| &user.spec.roles).chain(anonymous_roles);
-    let prefixes: HashSet<String> = roles.filter_map(declared_topics::internal_prefix).collect();
+    let mut found = Neighbours {
+        prefixes: neighbours::prefixes(users.map(AsRef::as_ref), &handle.cluster),
+        ..Neighbours::default()
+    };
+    if !found.prefixes.is_empty() {
+        found.declared = declared_topics(reconciliation, handle, &found.prefixes);
+        found.existing = existing_topics(reconciliation.context, handle, reconciliation.cache, &found.prefixes).await?;
+    }
 
     let cache = &mut *reconciliation.cache;
-    let mut declared = BTreeSet::new();
-    if !prefixes.is_empty() {
-        let selection = reconciliation.context.stores.select_topics(&handle.cluster);
-        // Each prefix ends with a dash.
-        let has_prefix = |name: &String| {
-            let mut starts = name.match_indices('-').filter_map(|(dash, _)| name.get(..=dash));
-            starts.any(|start| prefixes.contains(start))
-        };
-        declared.extend(
-            selection
-                .objects
-                .iter()
-                .map(|topic| topics::name_of(topic))
-                .filter(has_prefix),
-        );
-
-        // A topic whose resource can't be read still belongs to somebody.
-        if selection.completeness != Completeness::Complete {
-            declared.extend(cache.acls.declared_topics.iter().cloned());
-        }
+    if found == cache.acls.neighbours {
+        return Ok(());
     }
-    if declared == cache.acls.declared_topics {
-        return;
-    }
+    cache.acls.neighbours = found;
 
-    cache.acls.declared_topics = declared;
-    let has_prefix = |role: &UserRole| declared_topics::internal_prefix(role).is_some();
-    for user in reconciliation
-        .staying
-        .iter()
-        .filter(|user| user.spec.roles.iter().any(has_prefix))
-    {
-        if let Some(cached) = cache.users.get_mut(&user.full_name()) {
+    let has_prefix = |role: &UserRole| neighbours::internal_prefix(role).is_some();
+    for user in &reconciliation.staying {
+        if user.spec.roles.iter().any(has_prefix)
+            && let Some(cached) = cache.users.get_mut(&user.full_name())
+        {
             cached.status.is_settled = false;
         }
+    }
+    Ok(())
+}
+
+/// The topics with one of these prefixes that have a `KafkaTopic`.
+fn declared_topics(
+    reconciliation: &Reconciliation<'_>,
+    handle: &ClusterHandle,
+    prefixes: &BTreeSet<String>,
+) -> BTreeSet<String> {
+    let selection = reconciliation.context.stores.select_topics(&handle.cluster);
+    let names = selection.objects.iter().map(|topic| topics::name_of(topic));
+    let mut declared: BTreeSet<String> = names.filter(|name| neighbours::has_prefix(name, prefixes)).collect();
+
+    // A topic whose resource can't be read still belongs to somebody.
+    if selection.completeness != Completeness::Complete {
+        declared.extend(reconciliation.cache.acls.neighbours.declared.iter().cloned());
+    }
+    declared
+}
+
+/// The topics with one of these prefixes that Kafka has. It's only asked if the cluster's observation doesn't list them.
+async fn existing_topics(
+    context: &Context,
+    handle: &ClusterHandle,
+    cache: &UsersCache,
+    prefixes: &BTreeSet<String>,
+) -> Result<BTreeSet<String>, ReconcileError> {
+    if let Some(view) = &handle.kafka.partitions {
+        return Ok(neighbours::topics_with_prefix(view, prefixes));
+    }
+
+    let known = &cache.acls.neighbours;
+    let is_known = known.prefixes == *prefixes;
+    let is_due = cache.snapshot.as_ref().is_none_or(|last| last.is_due(context.now()));
+    if is_known && !is_due {
+        return Ok(known.existing.clone());
+    }
+
+    match handle.admin.partitions().await {
+        Ok(view) => Ok(neighbours::topics_with_prefix(&view, prefixes)),
+        Err(error) if is_known => {
+            tracing::warn!(%error, "can't list the topics; the denials of topics stay as they are");
+            Ok(known.existing.clone())
+        }
+        // Without the topics, the next ACL Job would lift their denials.
+        Err(error) => Err(in_kafka("read the topics")(error)),
     }
 }
 
@@ -228,7 +255,8 @@ async fn run_acl_jobs(
     }
 
     acl_job_permissions::ensure(handle.admin.as_ref(), handle.state.principals).await?;
-    for child in job_objects(context, handle, &hash, &texts) {
+    let image = &context.settings.operator_image;
+    for child in render::acl_job(&handle.cluster, &handle.state, image, &hash, &texts) {
         if let Err(error) = apply::child(context, &handle.key.namespace, &child).await {
             // The API server may have created the object all the same, and the Job may end before the next
             // reconciliation.
@@ -249,17 +277,6 @@ async fn run_acl_jobs(
         since: context.now(),
     });
     Ok(Some(JOB_POLL_INTERVAL))
-}
-
-fn job_objects(context: &Context, handle: &ClusterHandle, hash: &str, texts: &[String]) -> Vec<render::DesiredObject> {
-    let nodes = handle.cluster.nodes(&handle.state);
-    let brokers = nodes.iter().filter(|node| node.roles.broker).take(5);
-    let bootstrap: Vec<String> = brokers
-        .map(|node| format!("{}:{}", node.names.host, ports::REPLICATION))
-        .collect();
-
-    let image = &context.settings.operator_image;
-    render::acl_job(&handle.cluster, image, &bootstrap.join(","), hash, texts)
 }
 
 /// Deletes finished Jobs and their documents, but none of the Jobs that are known to run. Returns `false` if another

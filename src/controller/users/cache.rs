@@ -2,12 +2,19 @@
 //! Secrets and Kafka.
 
 use crate::controller::resource::ClusterMissing;
+use jiff::Timestamp;
+use kube::ResourceExt;
+use productionkafka_api::{KafkaUser, TeamResource};
 use productionkafka_decisions::planner::cluster::snapshot::users::UsersReport;
 use productionkafka_decisions::planner::users::credentials::revoked_certificates::Former;
+use productionkafka_decisions::planner::users::foreign_access::Others;
 use productionkafka_decisions::planner::users::known::{KnownAcls, KnownUser};
+use productionkafka_decisions::planner::users::ownership;
+use productionkafka_decisions::planner::users::plan::UsersPlan;
 use productionkafka_decisions::planner::users::snapshot::UsersSnapshot;
 use productionkafka_kafka_client::AclBinding;
 use std::collections::{BTreeSet, HashMap};
+use std::sync::Arc;
 
 /// What is remembered of all users of a cluster.
 #[derive(Default)]
@@ -24,10 +31,46 @@ pub struct UsersCache {
     pub job_delays: u8,
     /// The ACLs of clients without a login that were written last.
     pub anonymous: BTreeSet<AclBinding>,
+    /// Groups that need no settings for share consumers any more.
+    pub configured_groups: BTreeSet<String>,
     /// No documents of finished Jobs are left.
     pub is_clean: bool,
     /// What the cluster's status says about its users.
     pub report: UsersReport,
+}
+
+impl UsersCache {
+    /// Keeps what is known of exactly these resources. Of one that is new here, or was deleted and created again, only
+    /// its status is known: which ACLs and quotas belong to others, or that it was never applied.
+    pub(super) fn follow<'a>(&mut self, users: impl Iterator<Item = &'a Arc<KafkaUser>>, now: Timestamp) {
+        let by_name: HashMap<String, &Arc<KafkaUser>> = users.map(|user| (user.full_name(), user)).collect();
+        self.users.retain(|name, known| {
+            let user = by_name.get(name);
+            user.is_some_and(|user| user.uid().unwrap_or_default() == known.uid)
+        });
+
+        for (name, user) in by_name {
+            let known = self.users.entry(name).or_insert_with(|| KnownUser {
+                uid: user.uid().unwrap_or_default(),
+                ..KnownUser::default()
+            });
+            if known.ownership.others.is_none() {
+                known.ownership.others = Others::recorded(user);
+                known.ownership.first_seen = Some(ownership::first_seen(user, known.ownership.first_seen, now));
+            }
+        }
+    }
+
+    /// Remembers the plan, for the steps that carry it out and for the next plan.
+    pub(super) fn record(&mut self, plan: &UsersPlan, staying: &[Arc<KafkaUser>], leaving: &[Arc<KafkaUser>]) {
+        for (users, is_staying) in [(staying, true), (leaving, false)] {
+            for name in users.iter().map(|user| user.full_name()) {
+                if let Some(known) = self.users.get_mut(&name) {
+                    plan.record(&name, known, is_staying);
+                }
+            }
+        }
+    }
 }
 
 /// The record of certificates of deleted users: as it should be, and as its ConfigMap was last read.

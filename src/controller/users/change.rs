@@ -1,7 +1,7 @@
 //! Changes credentials and quotas of users in Kafka, many in one request.
 
 use super::reconciliation::{Reconciliation, cluster_facts};
-use super::{quotas, scram};
+use super::{quotas, reverts, scram};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::error::ReconcileError;
 use productionkafka_api::TeamResource;
@@ -9,7 +9,8 @@ use productionkafka_decisions::planner::ready_state::ReadyState;
 use productionkafka_decisions::planner::reasons::UserReason;
 use productionkafka_decisions::planner::users::change::{ChangeBatch, next_changes};
 use productionkafka_decisions::planner::users::principals::name_of;
-use std::collections::{BTreeMap, HashMap};
+use productionkafka_decisions::planner::users::reverts::of_change;
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::Duration;
 
 /// Sends the changes, and adds the users that Kafka rejects to `ready_states`.
@@ -30,6 +31,7 @@ pub(super) async fn change_kafka(
         reconciliation.requeue.sooner(Duration::ZERO);
     }
 
+    let mut put_back = of_change(reconciliation.users(), &change, &snapshot);
     let admin = handle.admin.as_ref();
     let scram_result = scram::carry_out(admin, &reconciliation.context.environment, change.scram, &mut snapshot).await;
     let quota_result = quotas::carry_out(admin, change.quotas, &mut snapshot).await;
@@ -42,9 +44,11 @@ pub(super) async fn change_kafka(
         .iter()
         .map(|user| (name_of(user), user.full_name()))
         .collect();
+    let mut rejected = BTreeSet::new();
     for (name, problem) in scram_result?.into_iter().chain(quota_result?) {
         let base = name.split('~').next().unwrap_or(&name);
         if let Some(resource) = resources.get(&name).or_else(|| resources.get(base)) {
+            rejected.insert(resource.clone());
             ready_states.insert(
                 resource.clone(),
                 ReadyState::waiting(UserReason::KafkaRefused, &problem),
@@ -52,5 +56,7 @@ pub(super) async fn change_kafka(
         }
     }
 
+    put_back.retain(|revert| !rejected.contains(&revert.user.full_name()));
+    reverts::report(reconciliation.context, put_back).await;
     Ok(())
 }

@@ -128,8 +128,8 @@ pub async fn keep(
     };
     let stores = key_stores::files(context, user, texts).await?;
     let alias = user.spec.secret_alias.as_ref();
-    let copy = alias.map(|alias| render::credentials_secret_named(alias, &owner, texts, stores.clone()));
-    let secret = render::credentials_secret_with(&owner, texts, stores).into();
+    let copy = alias.map(|alias| render::credentials_secret(alias, &owner, texts, stores.clone()));
+    let secret = render::credentials_secret(&names::credentials(&name), &owner, texts, stores).into();
 
     // Used for one attempt only: after that the Secret may exist, even if the attempt failed.
     if std::mem::take(&mut known.is_absent) {

@@ -56,11 +56,8 @@ pub fn cluster_facts(handle: &ClusterHandle) -> ClusterFacts<'_> {
         metadata_version: handle.metadata_version,
         principals: handle.state.principals,
         partitioner: handle.state.partitioner,
-        throttle: observed
-            .throttled_writes
-            .as_ref()
-            .map(|throttled| throttled.bytes_per_second),
-        denies_writes: observed.denied_writes.is_some(),
+        throttle: observed.writes.throttled().map(|throttled| throttled.bytes_per_second),
+        denies_writes: observed.writes.denied().is_some(),
         inputs_hash: handle.mark,
     }
 }

@@ -21,6 +21,7 @@ use productionkafka_decisions::planner::users::credentials::revoked_certificates
 use productionkafka_decisions::planner::users::credentials::stored_credentials::CERTIFICATE;
 use productionkafka_decisions::planner::users::deletion::{EXPIRY_MARGIN, certificates_to_revoke, reservation_of};
 use productionkafka_decisions::planner::users::foreign_access::was_applied;
+use productionkafka_decisions::planner::users::ownership::adopted_generation;
 use productionkafka_decisions::planner::users::principals::{name_of, reported_generation};
 use productionkafka_decisions::render::{self, ObjectKind};
 use std::time::Duration;
@@ -61,20 +62,26 @@ pub(crate) async fn follow_deleted_users(
     wanted.expire(now);
 
     for user in &reconciliation.staying {
+        let adopted = snapshot.and_then(|snapshot| adopted_generation(reconciliation.users(), user, snapshot));
         let Some(cached) = reconciliation.cache.users.get_mut(&user.full_name()) else {
             continue;
         };
 
         let name = name_of(user);
         let is_new = cached.ownership.others.is_none();
-        cached.succession.unreadable_entry = wanted.unreadable_of(&name).filter(|_| is_new).cloned();
+        cached.succession.unreadable_entry = if is_new {
+            wanted.unreadable_of(&name).cloned()
+        } else {
+            None
+        };
         cached.succession.reservation = wanted
             .reservation(&name)
             .filter(|reservation| reservation.until > now)
             .cloned();
         if user.spec.authentication.kind == UserAuthenticationType::Mtls {
-            cached.succession.deleted_generation =
-                wanted.of(&user.name_any()).map(|certificates| certificates.generation);
+            let of_deleted = wanted.of(&user.name_any()).map(|certificates| certificates.generation);
+            let replaced = adopted.map(|last| last.saturating_sub(1));
+            cached.succession.deleted_generation = of_deleted.max(replaced);
             cached.succession.name_blocked_until = None;
         } else {
             cached.succession.deleted_generation = None;

@@ -27,6 +27,7 @@ use productionkafka_decisions::planner::users::known::{KnownSecret, KnownUser};
 use productionkafka_decisions::planner::users::ownership::{self, Before};
 use productionkafka_decisions::planner::users::principals::name_of;
 use productionkafka_decisions::planner::users::snapshot::UsersSnapshot;
+use productionkafka_decisions::planner::users::succession;
 use productionkafka_decisions::render::{self, ObjectKind};
 use productionkafka_kafka_client::ScramCredential;
 use std::collections::{BTreeMap, HashMap};
@@ -60,6 +61,26 @@ pub async fn prepare(
     for check in checks {
         note_secret(reconciliation, handle, check, &mut ready_states)?;
     }
+
+    for user in &reconciliation.staying {
+        let name = user.full_name();
+        let Some(cached) = reconciliation.cache.users.get_mut(&name) else {
+            continue;
+        };
+        // A user that isn't managed yet reports what keeps it from that instead.
+        if let Some(partial) = &cached.access.partial
+            && cached.ownership.others.is_some()
+        {
+            ready_states.insert(name.clone(), partial.state.clone());
+        }
+
+        cached.succession.rejection = ready_states.get(&name).and_then(succession::lasting_obstacle);
+        if cached.succession.rejection.is_some() || cached.access.partial.is_some() {
+            cached.status.is_settled = false;
+        }
+    }
+
+    reconciliation.cache.report.secrets = secrets_report(reconciliation, handle);
     Ok(ready_states)
 }
 
@@ -213,7 +234,7 @@ fn scram_credentials(snapshot: Option<&UsersSnapshot>, user: &KafkaUser) -> Vec<
 }
 
 /// While a listener changes: whether every Secret has the address that users get now.
-pub(super) fn secrets_report(reconciliation: &Reconciliation<'_>, handle: &ClusterHandle) -> Option<SecretsReport> {
+fn secrets_report(reconciliation: &Reconciliation<'_>, handle: &ClusterHandle) -> Option<SecretsReport> {
     let records = &handle.state.observed.listeners;
     if !records.is_changing() {
         return None;

@@ -3,6 +3,7 @@
 use super::reconciliation::{CHUNK, Reconciliation};
 use crate::controller::context::Context;
 use crate::controller::queue::requeue::RECHECK_INTERVAL;
+use crate::controller::status::finish_status_after;
 use crate::error::ReconcileError;
 use crate::k8s::{bulk, resource_status};
 use kube::ResourceExt;
@@ -72,7 +73,7 @@ fn changed_statuses(
     let mut work = Vec::new();
     for user in &reconciliation.staying {
         let name = user.full_name();
-        let Some(cached) = reconciliation.cache.users.get(&name) else {
+        let Some(cached) = reconciliation.cache.users.get_mut(&name) else {
             continue;
         };
 
@@ -82,6 +83,9 @@ fn changed_statuses(
         if given.is_none() && ((cached.status.is_settled && !is_full) || cached.secret.inputs_hash.is_none()) {
             continue;
         }
+
+        let in_kafka = &reconciliation.cache.acls.in_kafka;
+        cached.access.is_in_kafka = cached.access.grants.iter().all(|grant| in_kafka.has(grant));
 
         let ready_state = given.unwrap_or_else(|| state_of_grants(&reconciliation.cache.acls, user, cached));
         // The status of a new user already reports that its ACLs aren't in Kafka yet.
@@ -151,7 +155,7 @@ async fn write_if_changed(
         return Ok(false);
     }
 
-    resource_status::write_status_at(context, user, &wanted, resource_version).await?;
+    finish_status_after(context, user, None, resource_version, wanted).await?;
     cached.status.written_hash = Some(hash);
     Ok(true)
 }

@@ -308,3 +308,30 @@ fn an_upgrade_of_the_operator_changes_no_user_in_kafka() {
         simulation.assert_no_violations();
     });
 }
+
+/// A restore from Git has neither the status nor the Secret.
+#[test]
+fn a_restored_user_gives_no_acl_back_to_a_replaced_certificate() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        let authentication = json!({"type": "Mtls", "rotation": {"overlap": "10s"}});
+        let spec = json!({"authentication": authentication, "acls": [topic("carts", &["Read"])]});
+        put(&simulation, "tls", &spec);
+        until_ready(&mut simulation, "tls").await;
+
+        simulation.edit("kafkausers", "tls", |user| {
+            user["spec"]["authentication"]["rotation"]["request"] = json!("leaked");
+        });
+        let is_revoked = |simulation: &Simulation| rights_of(simulation, "User:tls").is_empty();
+        assert!(simulation.until(is_revoked).await);
+        simulation.settle().await.unwrap();
+
+        simulation.kill();
+        simulation.delete("secrets", "tls-kafka-credentials");
+        simulation.edit("kafkausers", "tls", |user| user["status"] = json!({}));
+        until_ready(&mut simulation, "tls").await;
+
+        assert!(is_revoked(&simulation));
+        assert_eq!(rights_of(&simulation, "User:tls~2"), ["Allow Read carts *"]);
+    });
+}

@@ -5,6 +5,7 @@
 use super::ready_state::ReadyState;
 use super::reasons::CommonReason;
 use super::users::acl::bindings;
+use crate::model::Finding;
 use crate::model::names::ClusterKey;
 use productionkafka_api::{KafkaTopic, KafkaUser, Pattern, Quotas, Team, TeamResource};
 use productionkafka_kafka_client::{AclBinding, AclOperation, AclPatternType, AclPermission, AclResourceType};
@@ -18,15 +19,18 @@ pub fn is_within(name: &str, prefixes: &[String]) -> bool {
     prefixes.iter().any(|prefix| name.starts_with(prefix))
 }
 
-fn rejection(resource: &impl TeamResource, problem: &str) -> ReadyState {
+/// `field` is `None` if the problem isn't that of one field.
+fn rejection(resource: &impl TeamResource, field: Option<&str>, problem: &str) -> ReadyState {
     let cluster = ClusterKey::named_by(resource);
-    ReadyState::refused(
-        CommonReason::NotAllowed,
-        &format!(
-            "{problem}: correct it, or ask the owner of ProductionKafka {}/{}",
-            cluster.namespace, cluster.name
-        ),
-    )
+    let message = format!(
+        "{problem}: correct it, or ask the owner of ProductionKafka {}/{}",
+        cluster.namespace, cluster.name
+    );
+
+    match field {
+        Some(field) => ReadyState::invalid(CommonReason::NotAllowed, &Finding::error(field, message)),
+        None => ReadyState::refused(CommonReason::NotAllowed, &message),
+    }
 }
 
 fn name_rejection(
@@ -36,18 +40,17 @@ fn name_rejection(
     prefixes: Option<&Vec<String>>,
 ) -> Option<ReadyState> {
     let team = resource.team()?;
-    let problem = match prefixes {
+    let Some(prefixes) = prefixes else {
         // One message for both cases, so that it doesn't reveal whether the cluster exists.
-        None => {
-            format!("spec.clusterNamespace: the cluster doesn't exist, or its spec.teams doesn't list namespace {team}")
-        }
-        Some(prefixes) if !is_within(name, prefixes) => {
-            format!("the name {name} doesn't begin with one of the {field} of team {team}, {prefixes:?}")
-        }
-        Some(_) => return None,
+        let problem = format!("the cluster doesn't exist, or its spec.teams doesn't list namespace {team}");
+        return Some(rejection(resource, Some("spec.clusterNamespace"), &problem));
     };
+    if is_within(name, prefixes) {
+        return None;
+    }
 
-    Some(rejection(resource, &problem))
+    let problem = format!("the name {name} doesn't begin with one of the {field} of team {team}, {prefixes:?}");
+    Some(rejection(resource, None, &problem))
 }
 
 /// Why the resource may not manage its topic.
@@ -74,7 +77,8 @@ pub fn user_rejection(user: &KafkaUser, teams: &[Team]) -> Option<ReadyState> {
     if user.team().is_some() && name.contains('~') {
         return Some(rejection(
             user,
-            "spec.authentication.principalName: the name of a team's user can't contain ~",
+            Some("spec.authentication.principalName"),
+            "the name of a team's user can't contain ~",
         ));
     }
 
@@ -119,7 +123,7 @@ pub fn grant_rejection(user: &KafkaUser, team: &Team, limits: Option<&Quotas>) -
             "spec.acls or spec.roles: `{line}` is outside of the topics {:?} and the groups {:?} of team {}",
             team.topic_prefixes, team.group_prefixes, team.namespace
         );
-        return Some(rejection(user, &problem));
+        return Some(rejection(user, None, &problem));
     }
     quota_rejection(user, limits)
 }
@@ -144,7 +148,8 @@ pub fn quota_rejection(user: &KafkaUser, limits: Option<&Quotas>) -> Option<Read
 
     Some(rejection(
         user,
-        &format!("spec.quotas: {own} is above {limit} in the cluster's defaultUserQuotas"),
+        Some("spec.quotas"),
+        &format!("{own} is above {limit} in the cluster's defaultUserQuotas"),
     ))
 }
 
@@ -152,6 +157,7 @@ pub fn quota_rejection(user: &KafkaUser, limits: Option<&Quotas>) -> Option<Read
 pub fn adoption_rejection(user: &KafkaUser) -> ReadyState {
     rejection(
         user,
+        None,
         "this name belongs to an existing user with ACLs outside of the team's prefixes",
     )
 }

@@ -10,7 +10,7 @@ use super::validation::{self, UserFindings};
 use crate::planner::ready_state::{self, ReadyState};
 use crate::planner::reasons::UserReason;
 use productionkafka_api::{KafkaUser, TeamResource};
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 
 pub struct AdmissionInput<'a> {
     pub users: Users<'a>,
@@ -23,10 +23,10 @@ pub struct AdmissionInput<'a> {
 }
 
 /// The problems of all users. Of several reasons to refuse a user, it gets the first: an unrevoked name, its spec, its
-/// team, a postponed adoption.
-pub fn findings(input: &AdmissionInput<'_>) -> UserFindings {
+/// team, a postponed adoption. `predecessors`: the deleted user that each has to wait for, if any.
+pub fn findings(input: &AdmissionInput<'_>, predecessors: &HashMap<String, String>) -> UserFindings {
     let users = input.users;
-    let mut findings = validation::of(users.staying, &input.facts, users.known);
+    let mut findings = validation::of(users, &input.facts, predecessors);
 
     for user in users.staying {
         let name = user.full_name();
@@ -109,13 +109,14 @@ mod tests {
             world.add_new(user("shop/shop-app", patch));
             world.add_to_kafka(acl("shop-app", "shop.old"));
 
-            let found = findings(&AdmissionInput {
+            let input = AdmissionInput {
                 users: world.users(),
                 facts: world.facts(),
                 snapshot: Some(&world.snapshot),
                 has_unread_resource,
                 unrevoked: &is_unrevoked.then(|| "shop-app".to_owned()).into_iter().collect(),
-            });
+            };
+            let found = findings(&input, &HashMap::new());
             assert_eq!(found.refused.get("shop/shop-app").map(ReadyState::reason), expected);
         }
     }

@@ -134,6 +134,7 @@ fn quota_changes(user: &KafkaUser, known: &KnownUser, snapshot: &UsersSnapshot) 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::planner::reasons::UserReason;
     use crate::planner::users::tests::{Edit, World, user};
     use serde_json::json;
 
@@ -161,7 +162,7 @@ mod tests {
             world.add_applied(app).access.grants = vec![PrincipalAcls::none("User:app")];
             edit(&mut world);
 
-            let refusal = ("app".to_owned(), ReadyState::refused("Invalid", ""));
+            let refusal = ("app".to_owned(), ReadyState::refused(UserReason::Invalid, ""));
             let refused = is_refused.then_some(refusal).into_iter().collect();
             let change = changes_of_users(world.users(), &world.facts(), &world.snapshot, &refused, is_full).change;
             assert_eq!(

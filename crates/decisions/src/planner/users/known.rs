@@ -4,10 +4,12 @@
 use super::credentials::open_connections::Reservation;
 use super::credentials::stored_credentials::StoredCredentials;
 use super::foreign_access::Others;
+use crate::model::Finding;
 use crate::model::time::age::is_recent;
 use crate::model::time::backoff::backoff;
 use crate::planner::ready_state::ReadyState;
 use crate::planner::users::acl::batches::{AclState, PrincipalAcls};
+use crate::planner::users::acl::neighbours::Neighbours;
 use crate::planner::users::credentials::credential_rotation::Phase;
 use jiff::Timestamp;
 use productionkafka_api::Pattern;
@@ -54,7 +56,8 @@ pub struct FirstSeen {
 /// What stands between the user and a name that a deleted user has had.
 #[derive(Clone, Debug, Default)]
 pub struct Succession {
-    /// Number of the last certificate of a deleted user with this name, while that certificate may be valid.
+    /// Number of the last certificate with this name that may be valid, and must get no ACLs: that of a deleted user, or
+    /// one that was replaced before this resource existed.
     pub deleted_generation: Option<u32>,
     /// The name that this user asks for in Kafka is in a certificate of a deleted user. The certificate may be valid
     /// until then.
@@ -105,6 +108,8 @@ pub struct Access {
     pub grants: Vec<PrincipalAcls>,
     /// Since when Kafka has been observed to have everything that the current phase of the rotation needs.
     pub in_place_since: Option<Timestamp>,
+    /// Kafka has these ACLs, so the status may list them.
+    pub is_in_kafka: bool,
     /// Nothing of the spec is applied.
     pub is_withheld: bool,
     pub partial: Option<PartialSpec>,
@@ -159,7 +164,7 @@ pub struct KnownStatus {
     /// Everything is in place, and the status says so.
     pub is_settled: bool,
     /// What the user keeps although a new user wouldn't get it.
-    pub warning: Option<String>,
+    pub warning: Option<Finding>,
     /// Hash of the last status written. The watch may not have delivered that status yet.
     pub written_hash: Option<u64>,
 }
@@ -174,8 +179,8 @@ pub struct KnownAcls {
     pub has_listed_jobs: bool,
     /// Topics that are copied from another cluster. Users can't write to them.
     pub closed_topics: Vec<Pattern>,
-    /// Names of the `KafkaTopic`s that have the prefix of a role's internal topics.
-    pub declared_topics: BTreeSet<String>,
+    /// What has the prefix of a role's internal topics.
+    pub neighbours: Neighbours,
 }
 
 impl KnownAcls {

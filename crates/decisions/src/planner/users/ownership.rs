@@ -2,11 +2,12 @@
 //! resource, and that the resource doesn't list, stay in Kafka, even when the resource is deleted. The status records
 //! them before anything of the user is changed in Kafka.
 
-use super::acl::declared_topics;
+use super::acl::fence;
+use super::acl::neighbours::Reach;
 use super::foreign_access::Others;
 use super::input::Users;
 use super::known::{FirstSeen, Ownership};
-use super::principals::{bindings_of, has_finalizer, name_of, principal_of};
+use super::principals::{has_finalizer, name_in_generation, name_of, names_in_kafka, principal_of};
 use super::snapshot::UsersSnapshot;
 use crate::planner::users::quotas;
 use jiff::Timestamp;
@@ -29,14 +30,17 @@ pub fn is_renamed(user: &KafkaUser) -> bool {
 
 impl Before {
     /// `predecessor`: another resource for the same principal, which was applied and is being deleted, and what doesn't
-    /// belong to it.
-    pub fn of(user: &KafkaUser, snapshot: &UsersSnapshot, predecessor: Option<(&KafkaUser, &Others)>) -> Self {
-        let name = name_of(user);
-        let acls = snapshot.acls.get(&principal_of(user)).cloned().unwrap_or_default();
-        let values = snapshot.quotas.get(&quotas::entity(&name));
+    /// belong to it. `name`: the one under which Kafka has the user.
+    fn of(user: &KafkaUser, name: &str, snapshot: &UsersSnapshot, predecessor: Option<(&KafkaUser, &Others)>) -> Self {
+        let observed = snapshot.acls.get(&format!("User:{name}")).into_iter().flatten();
+        let acls = observed.map(|acl| AclBinding {
+            principal: principal_of(user),
+            ..acl.clone()
+        });
+        let values = snapshot.quotas.get(&quotas::entity(name));
         let quotas = values.into_iter().flat_map(|values| values.keys().cloned());
         let mut others = Others {
-            acls,
+            acls: acls.collect(),
             quotas: quotas.collect(),
         };
 
@@ -150,22 +154,36 @@ pub fn access_before(
     let former = predecessors.get(&name_of(user));
     let former = former.and_then(|former| Some((former.as_ref(), users.others_of(former)?)));
 
-    let mut before = Before::of(user, snapshot?, former);
+    let snapshot = snapshot?;
+    let name = name_in_generation(user, adopted_generation(users, user, snapshot).unwrap_or(1));
+    let mut before = Before::of(user, &name, snapshot, former);
     if prunes {
         before.others = Others::default();
     }
 
-    // The operator has written these denials for an earlier resource. As ACLs of others, no role could lift them.
+    // The operator has written these denials for an earlier resource. As ACLs of others, they would never be lifted.
     for resource in [user].into_iter().chain(former.map(|(former, _)| former)) {
-        let generated = declared_topics::of_user(
-            &resource.spec,
-            &principal_of(user),
-            bindings_of(resource, &name_of(user)),
-            &users.acls.declared_topics,
-        );
+        let generated = Reach::of_spec(&resource.spec, &principal_of(user)).denials(&users.acls.neighbours);
         before.others.acls.retain(|acl| !generated.contains(acl));
     }
+    let closed = &users.acls.closed_topics;
+    before.others.acls.retain(|acl| !fence::is_denial(acl, closed));
     Some(before)
+}
+
+/// For a new resource whose user has had a rotation: the number of the last certificate that has ACLs in Kafka. A
+/// restore from Git loses the status and the Secret, which know it. Starting again from 1 would give the ACLs back to a
+/// certificate that was replaced, perhaps because it had leaked.
+pub fn adopted_generation(users: Users<'_>, user: &KafkaUser, snapshot: &UsersSnapshot) -> Option<u32> {
+    if users.is_applied(user) {
+        return None;
+    }
+
+    let names = names_in_kafka(user, snapshot);
+    let is_free = |name: &&String| users.staying.iter().all(|other| name_of(other) != **name);
+    // The first name has no number.
+    let later = names.iter().skip(1).filter(is_free);
+    later.filter_map(|name| name.rsplit_once('~')?.1.parse().ok()).max()
 }
 
 /// ACLs under this name that stay when the resource is deleted.
@@ -181,6 +199,7 @@ pub fn lasting_acls(user: &KafkaUser, others: &Others, name: &str) -> BTreeSet<A
 mod tests {
     use super::*;
     use crate::planner::users::tests::{World, acl, at, login, reading, topics, user};
+    use productionkafka_kafka_client::{AclOperation, AclPermission};
     use serde_json::json;
 
     #[test]
@@ -207,6 +226,26 @@ mod tests {
             let before = access_before(world.users(), &app, Some(&world.snapshot), &predecessors, prunes).unwrap();
             assert_eq!(topics(&before.others.acls), expected);
         }
+    }
+
+    #[test]
+    fn a_restored_resource_finds_its_last_certificate_and_adopts_no_denial_of_a_mirror() {
+        let mut world = World::empty();
+        world.acls.closed_topics = serde_json::from_value(json!([{"name": "copied"}])).unwrap();
+        world.add_new(user("app", &login(&json!({"type": "Mtls"}))));
+        world.add_new(user("other", &login(&json!({"principalName": "app~9"}))));
+        world.add_to_kafka(acl("app~9", "of-other"));
+        world.add_to_kafka(acl("app~3", "by-hand"));
+        world.add_to_kafka(AclBinding {
+            operation: AclOperation::Write,
+            permission: AclPermission::Deny,
+            ..acl("app~3", "copied")
+        });
+
+        let app = &world.staying[0];
+        assert_eq!(adopted_generation(world.users(), app, &world.snapshot), Some(3));
+        let before = access_before(world.users(), app, Some(&world.snapshot), &HashMap::new(), false).unwrap();
+        assert_eq!(before.others.acls, BTreeSet::from([acl("app", "by-hand")]));
     }
 
     #[test]

@@ -1,7 +1,6 @@
 //! The status of a `KafkaUser`: its state, the ACLs that follow from its spec, and the progress of a rotation.
 
 use super::credentials::credentials_input::{rotation_overlap, rotation_request};
-use super::foreign_access::was_applied;
 use super::known::{KnownAcls, KnownSecret, KnownUser};
 use super::principals::{bindings_of, mtls_names, name_in_generation, name_of};
 use crate::model::names;
@@ -9,14 +8,14 @@ use crate::model::stars;
 use crate::planner::ready_state::ReadyState;
 use crate::planner::reasons::{CommonReason, UserReason};
 use crate::planner::users::acl::batches::PrincipalAcls;
-use crate::planner::users::acl::user_acls::declared_denials;
+use crate::planner::users::acl::user_acls::neighbour_denials;
 use crate::planner::users::acl::{bindings, line};
 use crate::planner::users::credentials::credential_rotation::Phase;
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::ResourceExt;
 use productionkafka_api::{KafkaUser, KafkaUserStatus, RotationPhase, RotationStatus, UserAuthenticationType};
-use productionkafka_kafka_client::AclOperation;
+use productionkafka_kafka_client::{AclOperation, AclResourceType};
 
 /// Most ACLs that the status lists.
 const MAX_LISTED_ACLS: usize = 50;
@@ -53,12 +52,14 @@ pub fn state_of_grants(acls: &KnownAcls, user: &KafkaUser, known: &KnownUser) ->
 fn denied_topics(acls: &KnownAcls, user: &KafkaUser, known: &KnownUser) -> Option<String> {
     const MAX_NAMES: usize = 5;
 
-    let denials = declared_denials(user, known, &acls.declared_topics);
-    let unusable = denials.iter().filter(|acl| acl.operation == AclOperation::All);
-    let names: Vec<&str> = unusable.map(|acl| acl.resource_name.as_str()).take(MAX_NAMES).collect();
+    let denials = neighbour_denials(user, known, &acls.neighbours);
+    let unusable = denials
+        .iter()
+        .filter(|acl| acl.resource_type == AclResourceType::Topic && acl.operation == AclOperation::All);
+    let names: Vec<String> = unusable.map(bindings::names).take(MAX_NAMES).collect();
     (!names.is_empty()).then(|| {
         format!(
-            "; declared topics such as {} are denied, unless the user gets a role for them",
+            "; topics such as {} are denied, unless the user gets a role for them",
             names.join(", ")
         )
     })
@@ -120,8 +121,10 @@ pub fn user_status(
 
     let others = known.ownership.others.as_ref();
     let is_unchanged = !known.gets_access() || known.access.is_withheld || known.access.needs_observation();
-    let (acls, acl_count) = if was_applied(user) && is_unchanged {
-        // The spec wasn't applied, so the user still has its previous ACLs.
+    let (acls, acl_count) = if others.is_none() {
+        (Vec::new(), None)
+    } else if is_unchanged || !known.access.is_in_kafka {
+        // Kafka doesn't have the ACLs of the spec, so the user still has its previous ones.
         (old.acls.clone(), old.acl_count)
     } else {
         let bindings = known
@@ -139,7 +142,7 @@ pub fn user_status(
     let is_partial = known.access.partial.is_some() && known.secret.inputs_hash.is_some() && ready_state.is_refused();
     KafkaUserStatus {
         observed_generation: user.metadata.generation,
-        principal: Some(format!("User:{name}")),
+        principal: others.is_some().then(|| format!("User:{name}")),
         secret: if (ready_state.is_ready() || is_partial) && has_secret {
             Some(names::credentials(&user.name_any()))
         } else {
@@ -241,7 +244,7 @@ mod tests {
     }
 
     #[test]
-    fn the_status_lists_the_acls_that_were_applied_last() {
+    fn the_status_lists_the_acls_that_kafka_has() {
         let mut patch = reading("carts");
         patch["status"] = json!({"applied": true, "aclCount": 7});
         let mut world = World::empty();
@@ -251,13 +254,24 @@ mod tests {
 
         for (state, acl_count, has_secret) in [
             (ReadyState::ready(""), 1, true),
-            (acls_pending(), 1, false),
+            (acls_pending(), 7, false),
             (ReadyState::refused(UserReason::Invalid, ""), 7, false),
         ] {
             known.access.is_withheld = state.is_refused();
+            known.access.is_in_kafka = state.is_ready();
             let status = user_status(app, &known, app.status.as_ref().unwrap(), &state, at(0));
             assert_eq!(status.acl_count, Some(acl_count), "{state:?}");
             assert_eq!(status.secret.is_some(), has_secret, "{state:?}");
         }
+    }
+
+    #[test]
+    fn a_user_that_was_never_created_has_no_principal_and_no_acls() {
+        let app = user("app", &reading("carts"));
+        let state = ReadyState::refused(UserReason::NoListener, "");
+
+        let status = user_status(&app, &KnownUser::default(), &KafkaUserStatus::default(), &state, at(0));
+
+        assert_eq!((status.principal, status.acl_count, status.acls.len()), (None, None, 0));
     }
 }

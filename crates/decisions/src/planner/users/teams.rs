@@ -6,7 +6,8 @@ use super::principals::{FINALIZER, has_finalizer, principal_of};
 use super::snapshot::UsersSnapshot;
 use crate::planner::ready_state::ReadyState;
 use crate::planner::teams;
-use crate::planner::users::acl::{bindings, declared_topics, fence};
+use crate::planner::users::acl::neighbours::Reach;
+use crate::planner::users::acl::{bindings, fence};
 use jiff::Timestamp;
 use kube::ResourceExt;
 use productionkafka_api::{KafkaUser, KafkaUserStatus, Pattern, Team, TeamResource};
@@ -168,13 +169,11 @@ pub fn corrections(
 
             if known.succession.rejection.is_some() || known.retries.stuck_at.is_some() {
                 let own = bindings::bindings(&user.spec, name);
+                let of_neighbours = Reach::of_spec(&user.spec, name).denials(&users.acls.neighbours);
                 let lifted = acls
                     .difference(&own)
                     .filter(|acl| fence::is_denial(acl, mirrored) && !fence::is_denial(acl, &users.acls.closed_topics))
-                    .filter(|acl| {
-                        !(users.acls.declared_topics.contains(&acl.resource_name)
-                            && declared_topics::is_denial(&user.spec, acl))
-                    });
+                    .filter(|acl| !of_neighbours.contains(*acl));
                 corrections.deleted.extend(lifted.cloned());
                 corrections.created.extend(
                     fence::denials(name, acls, &users.acls.closed_topics)

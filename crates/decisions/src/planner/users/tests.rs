@@ -179,8 +179,8 @@ impl World {
         self.snapshot.principals.insert(acl.principal.clone());
         self.snapshot.acls.entry(acl.principal.clone()).or_default().insert(acl);
 
-        let all = self.snapshot.acls.values().flatten().cloned().collect();
-        self.acls.in_kafka.seen(&batches::by_principal(all));
+        let mut all = self.snapshot.acls.values().flatten().cloned().collect();
+        self.acls.in_kafka.seen(&batches::by_principal(&mut all));
     }
 
     pub fn users(&self) -> Users<'_> {

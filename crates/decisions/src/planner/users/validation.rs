@@ -4,19 +4,20 @@
 //! exists in Kafka, all that is valid is applied.
 
 use super::credentials::scram::GUARD;
-use super::input::ClusterFacts;
+use super::input::{ClusterFacts, Users};
 use super::known::{KnownUser, Succession};
-use super::principals::{mtls_names, name_of, reported_generation};
+use super::principals::{mtls_names, name_of, principal_of, reported_generation};
 use super::snapshot::UsersSnapshot;
 use crate::model::names::is_reserved_secret;
+use crate::model::validate::findings::{Severity, shortened};
 use crate::model::validate::metadata;
-use crate::model::{Findings, principals, quantities};
+use crate::model::{Finding, Findings, principals, quantities};
 use crate::planner::ready_state::{self, ReadyState};
 use crate::planner::reasons::UserReason;
 use crate::planner::users::acl::bindings;
 use jiff::Timestamp;
 use kube::ResourceExt;
-use productionkafka_api::{DurationText, KafkaUser, TeamResource, UserAuthenticationType};
+use productionkafka_api::{KafkaUser, TeamResource, UserAuthenticationType};
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
@@ -33,14 +34,10 @@ pub fn impostors(snapshot: &UsersSnapshot) -> Vec<String> {
     known.map(str::to_owned).collect()
 }
 
-/// A problem with a user.
-enum Finding {
-    Refused(ReadyState),
-    /// The rest of the spec is applied.
-    Partial(ReadyState),
-    /// It breaks a rule that version 0.1.0 didn't have: the user keeps what it had before.
-    Tolerated(String),
-}
+const PRINCIPAL_NAME: &str = "spec.authentication.principalName";
+
+/// The severity of what an applied user may keep, although a new one wouldn't get it.
+const TOLERATED: Severity = Severity::Warning { reason: "Tolerated" };
 
 /// Problems with the users of a cluster, by the users' names.
 #[derive(Default)]
@@ -50,7 +47,7 @@ pub struct UserFindings {
     /// Users whose spec is applied in part.
     pub partial: HashMap<String, ReadyState>,
     /// Users that keep something which a new user wouldn't get.
-    pub tolerated: HashMap<String, String>,
+    pub tolerated: HashMap<String, Finding>,
 }
 
 /// Whether a deleted user's certificate has, or may have, the name that this user asks for in Kafka.
@@ -60,133 +57,115 @@ fn is_blocked(user: &KafkaUser, users: &HashMap<String, KnownUser>) -> bool {
         .is_some_and(|known| known.succession.is_blocked())
 }
 
-fn is_applied(user: &KafkaUser, users: &HashMap<String, KnownUser>) -> bool {
-    users
-        .get(&user.full_name())
-        .is_some_and(|known| known.ownership.others.is_some())
-}
-
-/// The deleted user whose access has to be revoked before this one gets its name.
-fn predecessor<'a>(user: &KafkaUser, users: &'a HashMap<String, KnownUser>) -> Option<&'a str> {
-    users.get(&user.full_name())?.succession.predecessor.as_deref()
-}
-
 /// Names in Kafka of all users that may have them.
 pub fn allowed_names(staying: &[Arc<KafkaUser>], users: &HashMap<String, KnownUser>) -> HashSet<String> {
-    let unblocked = staying
-        .iter()
-        .filter(|user| !is_blocked(user, users) && predecessor(user, users).is_none());
-    unblocked.map(|user| name_of(user)).collect()
+    let may_have_name = |user: &&Arc<KafkaUser>| {
+        let succession = users.get(&user.full_name()).map(|known| &known.succession);
+        succession.is_none_or(|succession| !succession.is_blocked() && succession.predecessor.is_none())
+    };
+    staying.iter().filter(may_have_name).map(|user| name_of(user)).collect()
 }
 
-/// Checks all users of a cluster.
-pub fn of(staying: &[Arc<KafkaUser>], facts: &ClusterFacts<'_>, users: &HashMap<String, KnownUser>) -> UserFindings {
-    let mut oldest: HashMap<String, &Arc<KafkaUser>> = HashMap::new();
-    // A team's resource may be old, and allowed only now.
-    let is_newcomer = |user: &KafkaUser| {
-        user.team().is_some()
-            && users
-                .get(&user.full_name())
-                .is_none_or(|known| known.ownership.others.is_none())
-    };
-    let age = |user: &KafkaUser| (is_newcomer(user), user.creation_timestamp(), user.full_name());
-
-    for user in staying.iter().filter(|user| !is_blocked(user, users)) {
-        let first = oldest.entry(name_of(user)).or_insert(user);
-        if age(user) < age(first) {
-            *first = user;
-        }
-    }
+/// Checks all users of a cluster. `predecessors`: the deleted user that each has to wait for, if any.
+pub fn of(users: Users<'_>, facts: &ClusterFacts<'_>, predecessors: &HashMap<String, String>) -> UserFindings {
+    let owners = owners_of_names(users);
 
     let mut findings = UserFindings::default();
-    for user in staying {
+    for user in users.staying {
         let name = user.full_name();
-        let other = oldest.get(&name_of(user)).filter(|first| first.full_name() != name);
-        let blocked = users
-            .get(&name)
-            .and_then(|known| of_deleted_user(user, &known.succession, facts));
-        let finding = match (blocked, other) {
-            (Some(state), _) => Some(Finding::Refused(state)),
-            (None, Some(other)) => Some(Finding::Refused(taken(user, other))),
-            (None, None) => user_finding(user, staying, facts, users),
-        };
+        let other = owners.get(&name_of(user)).filter(|owner| owner.full_name() != name);
+        let rejection = users
+            .get(user)
+            .and_then(|known| of_deleted_user(user, &known.succession, facts))
+            .or_else(|| other.map(|other| taken(user, other)))
+            .or_else(|| ready_state::of_stub(user.as_ref()))
+            .or_else(|| predecessors.get(&name).map(|deleted| after_revocation(user, deleted)));
+        if let Some(state) = rejection {
+            findings.refused.insert(name, state);
+            continue;
+        }
 
-        match finding {
-            Some(Finding::Refused(ready_state)) => {
-                findings.refused.insert(name, ready_state);
-            }
-            Some(Finding::Partial(ready_state)) => {
-                findings.partial.insert(name, ready_state);
-            }
-            Some(Finding::Tolerated(problem)) => {
-                findings.tolerated.insert(name, problem);
-            }
-            None => {}
+        let is_applied = users.is_applied(user);
+        let of_fields = || field_finding(user, users.staying, facts.metadata_version, is_applied);
+        let Some(finding) = anonymous_name(user, facts).or_else(of_fields) else {
+            continue;
+        };
+        match finding.severity {
+            Severity::Error | Severity::Awaited => drop(findings.refused.insert(name, invalid(&finding))),
+            Severity::FieldError => drop(findings.partial.insert(name, invalid(&finding))),
+            Severity::Warning { .. } => drop(findings.tolerated.insert(name, finding)),
         }
     }
 
     findings
 }
 
-/// Checks one user on its own.
-fn user_finding(
+/// The resource that gets each name in Kafka: the oldest one that asks for it.
+fn owners_of_names(users: Users<'_>) -> HashMap<String, &Arc<KafkaUser>> {
+    // A team's resource may be old, and allowed only now.
+    let is_newcomer = |user: &KafkaUser| user.team().is_some() && !users.is_applied(user);
+    let age = |user: &KafkaUser| (is_newcomer(user), user.creation_timestamp(), user.full_name());
+
+    let mut owners: HashMap<String, &Arc<KafkaUser>> = HashMap::new();
+    for user in users.staying.iter().filter(|user| !is_blocked(user, users.known)) {
+        let owner = owners.entry(name_of(user)).or_insert(user);
+        if age(user) < age(owner) {
+            *owner = user;
+        }
+    }
+    owners
+}
+
+fn after_revocation(user: &KafkaUser, deleted: &str) -> ReadyState {
+    let message = format!(
+        "the access of the deleted KafkaUser {deleted} is being revoked; then this resource manages {}",
+        name_of(user)
+    );
+    ReadyState::waiting(UserReason::NameTaken, &message)
+}
+
+fn anonymous_name(user: &KafkaUser, facts: &ClusterFacts<'_>) -> Option<Finding> {
+    let is_taken = facts.cluster.security.anonymous.is_some() && principal_of(user) == principals::ANONYMOUS;
+    let message = "the cluster has a listener without a login, so its security.authorization.anonymous has the roles of \
+                   ANONYMOUS: delete this resource";
+    is_taken.then(|| Finding::error(PRINCIPAL_NAME, message))
+}
+
+/// The most severe problem in the spec of one user.
+fn field_finding(
     user: &KafkaUser,
     staying: &[Arc<KafkaUser>],
-    facts: &ClusterFacts<'_>,
-    users: &HashMap<String, KnownUser>,
+    metadata_version: Option<i32>,
+    is_applied: bool,
 ) -> Option<Finding> {
-    if let Some(ready_state) = ready_state::of_stub(user) {
-        return Some(Finding::Refused(ready_state));
+    let of_limits = limit_finding(user, staying, is_applied);
+    if of_limits
+        .as_ref()
+        .is_some_and(|found| found.severity == Severity::Error)
+    {
+        return of_limits;
     }
 
-    if let Some(deleted) = predecessor(user, users) {
-        let message = format!(
-            "the access of the deleted KafkaUser {deleted} is being revoked; then this resource manages {}",
-            name_of(user)
-        );
-        return Some(Finding::Refused(ReadyState::waiting(UserReason::NameTaken, &message)));
-    }
-
-    let newer = check_newer_rules(user, staying, users);
-    let is_anonymous = format!("User:{}", name_of(user)) == principals::ANONYMOUS;
-    if is_anonymous && facts.cluster.security.anonymous.is_some() {
-        return Some(invalid(
-            "spec.authentication.principalName: the cluster has a listener without a login, so its \
-             security.authorization.anonymous has the roles of ANONYMOUS: delete this resource",
-        ));
-    }
-    if matches!(newer, Some(Finding::Refused(_))) {
-        return newer;
-    }
-
-    let finding = bindings::finding(&user.spec, facts.metadata_version);
-    let finding = finding.or_else(|| invalid_overlap(user));
-    finding
-        .map(|problem| invalid_field(&problem, is_applied(user, users)))
-        .or(newer)
+    let mistake = bindings::finding(&user.spec, metadata_version).or_else(|| invalid_overlap(user));
+    mistake
+        .map(|found| lowered_if(is_applied, Severity::FieldError, found))
+        .or(of_limits)
 }
 
 /// Why a new user would be rejected by any version of Kafka. `all`: the users of its cluster.
 pub fn own_rejection(user: &KafkaUser, all: &[Arc<KafkaUser>]) -> Option<ReadyState> {
-    if let Some(Finding::Refused(state)) = check_newer_rules(user, all, &HashMap::new()) {
-        return Some(state);
-    }
-
-    let problem = bindings::finding(&user.spec, Some(i32::MAX));
-    let problem = problem.or_else(|| invalid_overlap(user))?;
-    Some(ReadyState::refused(UserReason::Invalid, &problem))
+    field_finding(user, all, Some(i32::MAX), false).as_ref().map(invalid)
 }
 
-fn invalid(problem: &str) -> Finding {
-    Finding::Refused(ReadyState::refused(UserReason::Invalid, problem))
+fn invalid(finding: &Finding) -> ReadyState {
+    ReadyState::invalid(UserReason::Invalid, finding)
 }
 
-/// A mistake that concerns only one field.
-fn invalid_field(problem: &str, is_applied: bool) -> Finding {
-    if is_applied {
-        Finding::Partial(ReadyState::refused(UserReason::Invalid, problem))
+fn lowered_if(is_lowered: bool, severity: Severity, error: Finding) -> Finding {
+    if is_lowered {
+        Finding { severity, ..error }
     } else {
-        invalid(problem)
+        error
     }
 }
 
@@ -229,59 +208,37 @@ fn of_certificate(user: &KafkaUser, until: Timestamp, facts: &ClusterFacts<'_>) 
     ReadyState::refused(UserReason::NameTaken, &message)
 }
 
-/// Checks the rules that version 0.1.0 didn't have. An edit can't change a user's name, so a user that was applied had
-/// its name before.
-fn check_newer_rules(
-    user: &KafkaUser,
-    staying: &[Arc<KafkaUser>],
-    users: &HashMap<String, KnownUser>,
-) -> Option<Finding> {
-    let is_applied = is_applied(user, users);
+/// Checks the user's names, its number of ACLs and the metadata of its Secret. An applied user may keep what it has,
+/// unless that is another's name.
+fn limit_finding(user: &KafkaUser, staying: &[Arc<KafkaUser>], is_applied: bool) -> Option<Finding> {
     let name = name_of(user);
-
-    if let Some(problem) = reserved(&name, staying) {
-        let is_tolerated = is_applied && !principals::all().any(|own| own == name) && !is_certificate(&name, staying);
-        return Some(if is_tolerated {
-            Finding::Tolerated(problem)
-        } else {
-            invalid(&problem)
-        });
+    if let Some(found) = reserved(&name, staying) {
+        let is_harmless = !principals::all().any(|own| own == name) && !is_certificate(&name, staying);
+        return Some(lowered_if(is_applied && is_harmless, TOLERATED, found));
     }
 
-    let Some((count, problem)) = bindings::excess(&user.spec) else {
-        let of_alias = reserved_alias(user).map(|problem| {
-            if is_applied {
-                Finding::Tolerated(problem)
-            } else {
-                invalid(&problem)
-            }
-        });
-        return of_secret(user, is_applied).or(of_alias);
-    };
+    if let Some((count, found)) = bindings::excess(&user.spec) {
+        // The status counts the ACLs that the user has.
+        let present = user.status.as_ref().and_then(|status| status.acl_count);
+        let has_as_many = present.is_some_and(|present| usize::try_from(present).is_ok_and(|present| present >= count));
+        let severity = if has_as_many { TOLERATED } else { Severity::FieldError };
+        return Some(lowered_if(is_applied, severity, found));
+    }
 
-    // The status counts the ACLs of the spec that was applied last.
-    let known = user.status.as_ref().and_then(|status| status.acl_count);
-    let has_as_many = known
-        .and_then(|known| usize::try_from(known).ok())
-        .is_some_and(|known| known >= count);
-    Some(if is_applied && has_as_many {
-        Finding::Tolerated(problem)
-    } else {
-        invalid_field(&problem, is_applied)
-    })
+    let found = of_secret(user).or_else(|| reserved_alias(user))?;
+    Some(lowered_if(is_applied, TOLERATED, found))
 }
 
 /// Checks the labels and annotations that the user wants its Secret to have. Those of the operator always win.
-fn of_secret(user: &KafkaUser, is_applied: bool) -> Option<Finding> {
+fn of_secret(user: &KafkaUser) -> Option<Finding> {
     let mut findings = Findings::default();
     metadata::of_object(&user.spec.secret, "spec.secret", &mut findings);
 
-    let problem = findings.summary(MAX_MESSAGE_LENGTH);
-    match (problem.is_empty(), is_applied) {
-        (true, _) => None,
-        (false, true) => Some(Finding::Tolerated(problem)),
-        (false, false) => Some(invalid(&problem)),
-    }
+    let first = findings.0.into_iter().next()?;
+    Some(Finding::error(
+        shortened(first.path, MAX_MESSAGE_LENGTH),
+        shortened(first.message, MAX_MESSAGE_LENGTH),
+    ))
 }
 
 /// The other user that has, or will have, a certificate with this name.
@@ -306,32 +263,33 @@ pub(super) fn is_built_in(name: &str) -> bool {
 
 /// Why no user may have this name in Kafka: it belongs to the operator or to Kafka, or it's the name of another user's
 /// present or future certificate.
-fn reserved(name: &str, staying: &[Arc<KafkaUser>]) -> Option<String> {
-    if is_built_in(name) {
-        return Some(format!(
-            "spec.authentication.principalName: {name} is a name of the operator or of Kafka: choose another one"
-        ));
-    }
-    let holder = holder(name, staying)?.full_name();
-    Some(format!(
-        "spec.authentication.principalName: {name} is a name of KafkaUser {holder}: choose another one"
-    ))
+fn reserved(name: &str, staying: &[Arc<KafkaUser>]) -> Option<Finding> {
+    let owner = if is_built_in(name) {
+        "the operator or of Kafka".to_owned()
+    } else {
+        format!("KafkaUser {}", holder(name, staying)?.full_name())
+    };
+    let message = format!("{name} is a name of {owner}: choose another one");
+    Some(Finding::error(PRINCIPAL_NAME, message))
 }
 
-/// Reports an invalid `spec.authentication.rotation.overlap`.
-fn invalid_overlap(user: &KafkaUser) -> Option<String> {
-    let DurationText(text) = &user.spec.authentication.rotation.as_ref()?.overlap;
-    let is_valid = quantities::duration(&DurationText(text.clone())).is_some();
-    (!is_valid).then(|| format!("spec.authentication.rotation.overlap: {text:?} isn't a duration, such as 24h"))
+fn invalid_overlap(user: &KafkaUser) -> Option<Finding> {
+    let overlap = &user.spec.authentication.rotation.as_ref()?.overlap;
+    quantities::duration(overlap).is_none().then(|| {
+        let message = format!("{:?} isn't a duration, such as 24h", overlap.0);
+        Finding::error("spec.authentication.rotation.overlap", message)
+    })
 }
 
 /// Why the user can't have its alias. A cluster stops if the name of a new node's Secret is taken.
-fn reserved_alias(user: &KafkaUser) -> Option<String> {
+fn reserved_alias(user: &KafkaUser) -> Option<Finding> {
     let alias = user.spec.secret_alias.as_ref()?;
     let is_reserved = user.team().is_none() && is_reserved_secret(alias, user.cluster_name());
 
-    is_reserved
-        .then(|| format!("spec.secretAlias: the operator needs names like {alias} for its own Secrets: choose another"))
+    is_reserved.then(|| {
+        let message = format!("the operator needs names like {alias} for its own Secrets: choose another");
+        Finding::error("spec.secretAlias", message)
+    })
 }
 
 #[cfg(test)]
@@ -357,7 +315,7 @@ mod tests {
     }
 
     #[test]
-    fn only_an_applied_user_may_keep_what_newer_rules_forbid() {
+    fn only_an_applied_user_may_keep_what_a_new_one_would_not_get() {
         let alias = json!({"spec": {"secretAlias": "orders-cluster-ca"}});
         let overlap = login(&json!({"rotation": {"overlap": "soon"}}));
         let node = login(&json!({"principalName": principals::NODE.subject}));
@@ -373,7 +331,7 @@ mod tests {
             let mut world = World::empty();
             world.add_new(user("app", patch)).ownership.others = is_applied.then(Others::default);
 
-            let findings = of(&world.staying, &world.facts(), &world.known);
+            let findings = of(world.users(), &world.facts(), &HashMap::new());
             let actual = match (findings.refused.len(), findings.tolerated.len()) {
                 (0, 0) if !findings.partial.is_empty() => "partial",
                 (0, 0) => "accepted",
@@ -396,7 +354,7 @@ mod tests {
             world.add_new(user("young", &created(2026)));
             world.add_new(user(older, &created(2025)));
 
-            let findings = of(&world.staying, &world.facts(), &world.known);
+            let findings = of(world.users(), &world.facts(), &HashMap::new());
             assert_eq!(findings.refused.into_keys().collect::<Vec<_>>(), [refused]);
         }
     }

@@ -55,7 +55,7 @@ pub fn size(binding: &AclBinding) -> usize {
 
 /// The principals in Kafka, sorted, with the hash of their ACLs. Works in place, because there may be tens of
 /// thousands of ACLs, and they are checked every minute.
-pub fn by_principal(mut bindings: Vec<AclBinding>) -> Vec<(String, u64)> {
+pub fn by_principal(bindings: &mut Vec<AclBinding>) -> Vec<(String, u64)> {
     bindings.sort_unstable();
     bindings.dedup();
 
@@ -212,7 +212,7 @@ mod tests {
 
     fn actual(all: &[(&str, usize)]) -> Vec<(String, u64)> {
         let listed = all.iter().flat_map(|(principal, count)| bindings(principal, *count));
-        by_principal(listed.collect())
+        by_principal(&mut listed.collect())
     }
 
     fn names<'a>(known: &AclState, wanted: &'a [PrincipalAcls], second: i64) -> (Vec<&'a str>, Option<Duration>) {

@@ -1,9 +1,9 @@
-//! Converts the ACLs of a `KafkaUser` to Kafka's ACLs, and finds errors in them. If any rule of a user can't be
-//! applied as written, none is: the user keeps its previous ACLs. A misplaced star is the exception, because the previous
-//! ACLs may be wider: its Allow grants nothing, and its Deny covers all that the star may mean.
+//! Converts the roles and ACLs of a `KafkaUser` to Kafka's ACLs, and finds errors in them. `partial` decides what a user
+//! with such an error gets. A misplaced star is applied so that it widens nothing: its Allow matches no other name, and its
+//! Deny covers all that the star may mean.
 
 use super::{AclRule, roles, supported_operations};
-use crate::model::stars;
+use crate::model::{Finding, stars};
 use productionkafka_api::{KafkaUserSpec, Pattern};
 use productionkafka_kafka_client::{AclBinding, AclOperation, AclPatternType, AclPermission, AclResourceType};
 use std::collections::BTreeSet;
@@ -30,7 +30,7 @@ fn rules(spec: &KafkaUserSpec) -> impl Iterator<Item = AclRule> {
 }
 
 /// If the rules result in more ACLs than a user may have: their number, and what to do.
-pub fn excess(spec: &KafkaUserSpec) -> Option<(usize, String)> {
+pub fn excess(spec: &KafkaUserSpec) -> Option<(usize, Finding)> {
     let upper_bound: usize = rules(spec)
         .map(|rule| rule.operations.len() * rule.hosts.len().max(1))
         .sum();
@@ -41,34 +41,36 @@ pub fn excess(spec: &KafkaUserSpec) -> Option<(usize, String)> {
         upper_bound
     };
 
-    let text = format!("spec.acls: come to {count} ACLs in Kafka, more than {MOST}: use prefixes, or fewer hosts");
-    (count > MOST).then_some((count, text))
+    (count > MOST).then(|| {
+        let message = format!("come to {count} ACLs in Kafka, more than {MOST}: use prefixes, or fewer hosts");
+        (count, Finding::error("spec.acls", message))
+    })
 }
 
-/// The first error in the rules, with the path of its field. `metadata_version` is the finalized level. While it is
+/// The first error in the rules. `metadata_version` is the finalized level. While it is
 /// unknown (`None`), nothing that depends on it is reported.
-pub fn finding(spec: &KafkaUserSpec, metadata_version: Option<i32>) -> Option<String> {
+pub fn finding(spec: &KafkaUserSpec, metadata_version: Option<i32>) -> Option<Finding> {
     spec.acls.iter().enumerate().find_map(|(index, acl)| {
         // Somebody relies on a Deny, so one without an effect is an error. Such an Allow is only a warning.
-        let ineffective_deny = if acl.permission == productionkafka_api::AclPermission::Deny {
-            unsupported_operation(acl)
-        } else {
-            None
-        };
+        if acl.permission == productionkafka_api::AclPermission::Deny
+            && let Some(problem) = unsupported_operation(acl)
+        {
+            return Some(Finding::error(format!("spec.acls[{index}].operations"), problem));
+        }
 
-        let problem =
-            ineffective_deny.or_else(|| acl.hosts.iter().find_map(|host| wrong_host(host, metadata_version)))?;
-        Some(format!("spec.acls[{index}].{problem}"))
+        let problem = acl.hosts.iter().find_map(|host| wrong_host(host, metadata_version))?;
+        Some(Finding::error(format!("spec.acls[{index}].hosts"), problem))
     })
 }
 
 /// The first rule without an effect. An Allow for a wrong operation is left out and harms nothing, unlike a Deny that somebody
 /// relies on.
-pub fn warning(spec: &KafkaUserSpec) -> Option<String> {
-    let mut acls = spec.acls.iter().enumerate();
-    let of_operations =
-        acls.find_map(|(index, acl)| Some(format!("spec.acls[{index}].{}", unsupported_operation(acl)?)));
-    of_operations.or_else(|| stars::of_user(spec).warnings.0.first().map(ToString::to_string))
+pub fn warning(spec: &KafkaUserSpec) -> Option<Finding> {
+    let of_operations = spec.acls.iter().enumerate().find_map(|(index, acl)| {
+        let path = format!("spec.acls[{index}].operations");
+        Some(Finding::warning("IneffectiveAcl", path, unsupported_operation(acl)?))
+    });
+    of_operations.or_else(|| stars::of_user(spec).warnings.0.into_iter().next())
 }
 
 fn unsupported_operation(acl: &productionkafka_api::AclRule) -> Option<String> {
@@ -82,7 +84,7 @@ fn unsupported_operation(acl: &productionkafka_api::AclRule) -> Option<String> {
 
     let names: Vec<String> = known.iter().map(|supported| format!("{supported:?}")).collect();
     Some(format!(
-        "operations: Kafka never asks for {odd:?} on a {kind:?}: use {}",
+        "Kafka never asks for {odd:?} on a {kind:?}: use {}",
         names.join(", ")
     ))
 }
@@ -94,20 +96,19 @@ fn wrong_host(host: &str, metadata_version: Option<i32>) -> Option<String> {
 
     if !host.contains('/') {
         let is_address = host.parse::<IpAddr>().is_ok();
-        return (!is_address)
-            .then(|| format!("hosts: {host:?} isn't an address: Kafka compares addresses, never names"));
+        return (!is_address).then(|| format!("{host:?} isn't an address: Kafka compares addresses, never names"));
     }
 
     if host.parse::<ipnet::IpNet>().is_err() {
         return Some(format!(
-            "hosts: {host:?} isn't a network in CIDR notation, such as 10.1.0.0/16"
+            "{host:?} isn't a network in CIDR notation, such as 10.1.0.0/16"
         ));
     }
 
     let is_too_old = metadata_version.is_some_and(|level| level < NETWORKS);
     is_too_old.then(|| {
         format!(
-            "hosts: {host:?} is a network, which Kafka takes from 4.4 on (metadata.version {NETWORKS}): list \
+            "{host:?} is a network, which Kafka takes from 4.4 on (metadata.version {NETWORKS}): list \
              addresses, or upgrade"
         )
     })
@@ -116,18 +117,25 @@ fn wrong_host(host: &str, metadata_version: Option<i32>) -> Option<String> {
 /// The ACLs as lines for the user, at most `limit` of them.
 pub fn lines(bindings: &BTreeSet<AclBinding>, limit: usize) -> Vec<String> {
     let line = |acl: &AclBinding| {
-        let prefixed = if acl.pattern_type == AclPatternType::Prefixed {
-            "…"
-        } else {
-            ""
-        };
         format!(
-            "{:?} {:?} {:?} {}{prefixed} from {}",
-            acl.permission, acl.operation, acl.resource_type, acl.resource_name, acl.host
+            "{:?} {:?} {:?} {} from {}",
+            acl.permission,
+            acl.operation,
+            acl.resource_type,
+            names(acl),
+            acl.host
         )
     };
 
     bindings.iter().take(limit).map(line).collect()
+}
+
+/// The name in an ACL, with an ellipsis if it's a prefix.
+pub fn names(acl: &AclBinding) -> String {
+    match acl.pattern_type {
+        AclPatternType::Prefixed => format!("{}…", acl.resource_name),
+        AclPatternType::Literal => acl.resource_name.clone(),
+    }
 }
 
 /// Kafka compares the host of an ACL, as text, with the client's address as Java formats it: an IPv6 address has all
@@ -143,7 +151,7 @@ fn as_kafka_compares(host: &str) -> String {
     }
 }
 
-fn rule_from_spec(rule: &productionkafka_api::AclRule) -> AclRule {
+pub fn rule_from_spec(rule: &productionkafka_api::AclRule) -> AclRule {
     let resource = &rule.resource;
     let known = supported_operations::operations(resource_type(resource.kind));
 
@@ -310,7 +318,7 @@ mod tests {
         ];
 
         for (acls, expected) in table {
-            let found = finding(&spec(acls), Some(30)).unwrap();
+            let found = finding(&spec(acls), Some(30)).unwrap().to_string();
             assert!(
                 found.starts_with("spec.acls[0].") && found.contains(expected),
                 "{found}"
@@ -330,6 +338,7 @@ mod tests {
         assert!(
             warning(&spec)
                 .unwrap()
+                .to_string()
                 .starts_with("spec.acls[0].operations: Kafka never asks for Read on a Cluster")
         );
         assert_eq!(

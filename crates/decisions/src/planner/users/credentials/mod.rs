@@ -16,7 +16,7 @@ pub mod stored_credentials;
 
 use super::input::ClusterFacts;
 use super::principals::name_of;
-use crate::model::{ClientAuth, Cluster};
+use crate::model::{ClientAuth, Cluster, Finding};
 use crate::planner::ready_state::ReadyState;
 use crate::planner::reasons::UserReason;
 use crate::render::{self, ClientCredentials};
@@ -130,16 +130,17 @@ pub fn missing_listener(user: &KafkaUser, cluster: &Cluster) -> Option<ReadyStat
 fn without_listener(user: &KafkaUser) -> ReadyState {
     let cluster = &user.spec.cluster;
     let kind = user.spec.authentication.kind;
-    let message = match &user.spec.listener {
-        Some(name) => format!(
-            "spec.listener: cluster {cluster} has no listener {name} with authentication {kind:?}: name another one, \
-             or remove the field"
-        ),
-        None => format!(
+    let Some(name) = &user.spec.listener else {
+        let message = format!(
             "cluster {cluster} has no listener with authentication {kind:?}: add one or choose another authentication"
-        ),
+        );
+        return ReadyState::refused(UserReason::NoListener, &message);
     };
-    ReadyState::refused(UserReason::NoListener, &message)
+
+    let message = format!(
+        "cluster {cluster} has no listener {name} with authentication {kind:?}: name another one, or remove the field"
+    );
+    ReadyState::invalid(UserReason::NoListener, &Finding::error("spec.listener", message))
 }
 
 /// Everything that the Secret contains, except `ca.crt`.

@@ -1,0 +1,35 @@
+//! Publishes an event for what the operator puts back in Kafka, so that whoever has changed it can see why it's gone.
+
+use super::reconciliation::{CHUNK, Reconciliation, cluster_facts};
+use crate::controller::cluster::handle::ClusterHandle;
+use crate::controller::context::Context;
+use crate::controller::events::publish_event_of;
+use crate::k8s::bulk;
+use kube::Resource as _;
+use kube::runtime::events::EventType;
+use productionkafka_decisions::planner::users::acl::user_acls::AclsByPrincipal;
+use productionkafka_decisions::planner::users::reverts::{self, Revert};
+
+/// `changed`: see [`reverts::of_acls`].
+pub(super) async fn report_acls(
+    reconciliation: &Reconciliation<'_>,
+    handle: &ClusterHandle,
+    changed: &AclsByPrincipal,
+) {
+    let found = reverts::of_acls(reconciliation.users(), &cluster_facts(handle), changed);
+    report(reconciliation.context, found).await;
+}
+
+/// Logs all of them, and publishes a limited number.
+pub(super) async fn report(context: &Context, mut reverts: Vec<Revert>) {
+    for revert in &reverts {
+        tracing::warn!(note = revert.note, "reverting a change of a user in Kafka");
+    }
+
+    reverts.truncate(CHUNK);
+    let events = reverts.into_iter().map(|revert| async move {
+        let user = revert.user.object_ref(&());
+        publish_event_of(context, &user, EventType::Warning, revert.reason, &revert.note).await;
+    });
+    bulk::send(events.collect()).await;
+}
