@@ -466,7 +466,7 @@ fn the_cluster_controller_and_the_dry_run_decide_nothing() {
 }
 
 /// The results of the planner of users, and what only its decisions create.
-const DECISIONS_ABOUT_USERS: [&str; 20] = [
+const DECISIONS_ABOUT_USERS: [&str; 21] = [
     "AccessChange",
     "Before",
     "ChangeBatch",
@@ -487,6 +487,7 @@ const DECISIONS_ABOUT_USERS: [&str; 20] = [
     "StoredCredentials",
     "Undecided",
     "UserFindings",
+    "UsersPlan",
 ];
 
 /// The controller of users may take these apart, but not create them. Nor does it refuse a user, or call it ready.

@@ -12,6 +12,16 @@ pub struct PrepareArgs {
 }
 
 #[derive(Clone, Debug, Parser)]
+pub struct TrustArgs {
+    /// Directory for the trust store, and for the file with the options of the JVM.
+    #[arg(long)]
+    pub to: PathBuf,
+    /// Files with certificates as PEM.
+    #[arg(required = true)]
+    pub cas: Vec<PathBuf>,
+}
+
+#[derive(Clone, Debug, Parser)]
 pub struct FormatArgs {
     /// Node id that this pod was made for.
     #[arg(long, env = "PK_NODE_ID")]

@@ -9,7 +9,7 @@ mod disks;
 mod start_check;
 mod tiered_storage;
 
-use args::{ConfigureArgs, FormatArgs, PrepareArgs, TrimArgs};
+use args::{ConfigureArgs, FormatArgs, PrepareArgs, TrimArgs, TrustArgs};
 use clap::Subcommand;
 pub use error::NodeInitError;
 
@@ -45,6 +45,8 @@ enum Command {
     Configure(ConfigureArgs),
     /// Delete the oldest segments of one topic from the full volumes of this broker.
     Trim(TrimArgs),
+    /// Write a trust store for a Connect worker, with the CAs of the image and more.
+    Trust(TrustArgs),
 }
 
 /// Runs one step. If `format` fails, the error is also written to the termination log.
@@ -52,6 +54,7 @@ pub async fn run(args: Args) -> Result<(), NodeInitError> {
     match args.command {
         Command::Prepare(args) => prepare::run(&args),
         Command::Trim(args) => disks::trim::run(&args),
+        Command::Trust(args) => tiered_storage::trust_store::write_all(&args.cas, &args.to).await,
         Command::Format(args) => disks::format::run(&args).await,
         Command::Configure(args) => {
             configure::run(&args).await?;

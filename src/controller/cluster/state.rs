@@ -12,6 +12,7 @@ use productionkafka_decisions::model::names::cluster_key;
 use productionkafka_decisions::model::state::next_state::StateInput;
 use productionkafka_decisions::model::validate::facts::Claim;
 use productionkafka_decisions::model::{Cluster, ClusterNames, ClusterState, Zones};
+use productionkafka_decisions::planner::cluster::first_start;
 use productionkafka_decisions::planner::cluster::snapshot::objects::{KubernetesView, WatchedObjects};
 use productionkafka_decisions::planner::cluster::state::{StatePlan, plan_former_listeners, plan_volumes, with_nodes};
 use productionkafka_decisions::render::{self, ObjectKind};
@@ -152,7 +153,8 @@ pub fn wanted(
         pools: &cluster.pools,
         zones: &[],
     };
-    let state = &plan.complete(old, &mut random_bytes);
+    let state = plan.complete(old, &mut random_bytes);
+    let state = &first_start::follow_spec(cluster, state, watched, &mut random_bytes);
     if has_no_randomness {
         return Err(ReconcileError::Randomness);
     }

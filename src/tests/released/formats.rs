@@ -48,11 +48,15 @@ fn the_cluster_state_of_the_last_release_loses_no_field() {
     let nothing = Vec::<String>::new();
 
     assert_eq!(lost_by::<ClusterState>(&read("samples/identity-0.5.0.json")), nothing);
-    // No rule asks any more which topics inherit a setting.
-    assert_eq!(
-        lost_by::<ObservedState>(&read("samples/observed-0.5.0.json")),
-        [".tieredStorage.inheriting.log.retention.ms"]
-    );
+    let mut lost = lost_by::<ObservedState>(&read("samples/observed-0.5.0.json"));
+    lost.sort();
+    let expected = [
+        // Only the sample has another value here than in `throttledWrites`. The release copies it from there.
+        ".deniedWrites.untilPercent",
+        // No rule asks any more which topics inherit a setting.
+        ".tieredStorage.inheriting.log.retention.ms",
+    ];
+    assert_eq!(lost, expected);
     assert_eq!(
         lost_by::<Vec<PreviousCertificate>>(&read("samples/former-0.5.0.json")),
         nothing

@@ -124,7 +124,7 @@ fn broker_policy(cluster: &Cluster, operator: &NetworkPolicyPeer) -> DesiredObje
     let peers = vec![
         own_nodes(names),
         pods(labels::component_selector(names, Component::AclSync)),
-        pods(labels::mirrors_selector(names)),
+        pods(labels::mirrors_selector(&names.cluster)),
         pods(labels::backups_selector(names)),
         operator.clone(),
     ];
@@ -219,7 +219,7 @@ pub(super) fn workers(
                 .collect(),
         ),
         Manager::Mirror(name) => (
-            pods(labels::mirror_labels(&cluster.names, name)),
+            pods(labels::mirror_labels(&cluster.names.cluster, name)),
             vec![ports::REPLICATION],
         ),
     };

@@ -3,7 +3,7 @@
 
 use super::labels::{self, Component};
 use super::{DesiredObject, ObjectKind};
-use crate::model::{Cluster, ClusterNames, Node, names};
+use crate::model::{Cluster, ClusterNames, Node};
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
@@ -69,17 +69,8 @@ pub fn delegation_secret(cluster: &Cluster, texts: &Texts) -> DesiredObject {
 }
 
 /// Everything that an application needs to connect. The Secret is deleted together with the `KafkaUser`.
-pub fn credentials_secret(user: &UserOwner<'_>, texts: &Texts) -> DesiredObject {
-    credentials_secret_with(user, texts, BTreeMap::new())
-}
-
-/// The same with more keys, whose values need not be text.
-pub fn credentials_secret_with(user: &UserOwner<'_>, texts: &Texts, files: BTreeMap<String, Vec<u8>>) -> DesiredObject {
-    credentials_secret_named(&names::credentials(user.name), user, texts, files)
-}
-
-/// The same under another name.
-pub fn credentials_secret_named(
+/// `files` are the keys whose values need not be text.
+pub fn credentials_secret(
     name: &str,
     user: &UserOwner<'_>,
     texts: &Texts,

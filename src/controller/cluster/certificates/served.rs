@@ -3,7 +3,7 @@
 use crate::controller::context::Context;
 use productionkafka_decisions::pki::chain;
 use productionkafka_decisions::planner::cluster::certificates::bundle::ClusterCertificates;
-use productionkafka_decisions::planner::cluster::input::ClusterInput;
+use productionkafka_decisions::planner::cluster::input::BaseInput;
 use productionkafka_decisions::planner::cluster::snapshot::{ServedCertificate, ServedCertificates};
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(3);
 /// Connects to each listener that isn't known to serve the right certificate.
 pub async fn observe(
     context: &Context,
-    input: &ClusterInput,
+    input: &BaseInput<'_>,
     certs: &ClusterCertificates,
     last: &ServedCertificates,
 ) -> ServedCertificates {
@@ -25,7 +25,7 @@ pub async fn observe(
 
         let listeners = input.cluster.listeners.iter();
         for listener in listeners.filter(|listener| listener.authentication.has_tls()) {
-            let own = input.snapshot.addresses.own_serials.get(&listener.name);
+            let own = input.addresses.own_serials.get(&listener.name);
             let wanted = match listener.certificate {
                 Some(_) => own.map(|serial| (serial.as_str(), None)),
                 None => certs.shown_by(node),

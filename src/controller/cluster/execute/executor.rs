@@ -26,7 +26,7 @@ pub struct Executor<'a> {
 
 impl Executor<'_> {
     pub fn admin(&self) -> Result<Arc<dyn KafkaAdmin>, ReconcileError> {
-        self.cache.observed.admin().ok_or(ReconcileError::NoKafkaClient)
+        self.cache.kafka.admin().ok_or(ReconcileError::NoKafkaClient)
     }
 
     pub async fn save(&mut self, change: StateChange) -> Result<(), ReconcileError> {

@@ -273,7 +273,8 @@ fn the_hosts_that_a_new_listener_is_missing_are_reported() {
             &mut file,
             json!({"type": "LoadBalancer", "loadBalancer": {"domain": "example.com"}}),
         );
-        let warnings = simulation.plan(file).await.warnings.concat();
+        let findings = simulation.plan(file).await.warnings;
+        let warnings: String = findings.iter().map(ToString::to_string).collect();
         let hosts = "valid for broker-100.example.com, broker-101.example.com, broker-102.example.com:";
         assert!(warnings.contains(hosts), "{warnings}");
 

@@ -170,7 +170,6 @@ impl ListenerRecords {
     }
 
     /// The listener that all brokers serve with TLS under this name and exposure.
-    #[doc(hidden)]
     pub fn in_use(&self, name: &str, exposure: &Exposure) -> Option<&ListenerRecord> {
         self.0.iter().find(|record| {
             let listener = &record.listener;
@@ -371,7 +370,6 @@ impl ListenerRecords {
     }
 
     /// The listeners of the spec with this authentication. Brokers may not have them yet.
-    #[doc(hidden)]
     pub fn wanted_with(&self, authentication: &ClientAuth) -> impl Iterator<Item = &ClientListener> {
         let listeners = self.wanted().map(|record| &record.listener);
         listeners.filter(move |listener| listener.authentication == *authentication)
@@ -409,7 +407,7 @@ impl ListenerRecords {
 
     /// Secrets get the first listener with their authentication, once every broker has it. Until then they keep what
     /// they have, or get another one that is served. Internal listeners come first, unless applications outside of
-    /// Kubernetes may use the Secrets already: version 0.2.0 chose by the order alone, and kept no records.
+    /// Kubernetes may use the Secrets already, which is also assumed of a running cluster without records.
     fn choose_for_secrets(&mut self, listeners: &[ClientListener], has_unrecorded_clients: bool) {
         for method in &IN_SECRETS {
             let mut of_method: Vec<_> = listeners

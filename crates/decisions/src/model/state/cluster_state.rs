@@ -176,6 +176,20 @@ impl ClusterState {
         }
     }
 
+    /// Whether the quorum can't have had a leader, because no majority of its voters was permitted to format a volume. No
+    /// node has records then.
+    pub fn has_never_started(&self) -> bool {
+        let permitted = self.directory_ids.keys().filter(|id| self.volumes.contains_key(id));
+        !self.bootstrapped && permitted.count() * 2 <= self.directory_ids.len()
+    }
+
+    /// Whether the node may have written to a volume.
+    pub fn may_have_run(&self, id: i32) -> bool {
+        let in_use = &self.observed.volumes_in_use;
+        // A cluster that has formed has nodes that run, so an empty list was lost.
+        self.volumes.contains_key(&id) || in_use.contains_key(&id) || (self.bootstrapped && in_use.is_empty())
+    }
+
     /// Controllers in the spec, without ids whose previous node is still being removed.
     pub fn wanted_controllers(&self, pools: &[Pool]) -> BTreeSet<i32> {
         let pools = pools.iter().filter(|pool| pool.roles.controller);

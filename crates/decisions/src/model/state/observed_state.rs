@@ -3,7 +3,7 @@
 //!
 //! It has a key of its own in the ConfigMap, so that an earlier version of the operator can still read the rest.
 
-use crate::model::disks::throttled_writes::ThrottledWrites;
+use crate::model::disks::throttled_writes::WriteLimit;
 pub use crate::model::disks::volume_id::VolumeId;
 use crate::model::listeners::listener_changes::ListenerRecords;
 use crate::model::quantities::parse_bytes;
@@ -56,10 +56,8 @@ pub struct ObservedState {
     pub grown_volumes: GrownVolumes,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub daily_samples: DailySamples,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub throttled_writes: Option<ThrottledWrites>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub denied_writes: Option<DeniedWrites>,
+    #[serde(flatten)]
+    pub writes: WriteLimit,
     /// Only with `capacity.rebalance`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub automatic_rebalance: Option<AutomaticRebalance>,
@@ -78,12 +76,6 @@ pub struct ObservedState {
 }
 
 impl ObservedState {
-    /// Whether writes are denied, or are about to be.
-    pub fn stops_connectors(&self) -> bool {
-        let is_due = |throttled: &ThrottledWrites| throttled.denial_due_since.is_some();
-        self.denied_writes.is_some() || self.throttled_writes.as_ref().is_some_and(is_due)
-    }
-
     pub fn grown_volume(&self, pool: &Pool, index: usize) -> Option<&GrownVolume> {
         self.grown_volumes.get(&pool.name)?.get(&index)
     }
@@ -132,19 +124,6 @@ pub enum UploadedSegments {
     AlsoLocal,
     /// At least one of them is only in the bucket.
     OnlyRemote,
-}
-
-/// Writes that are rejected because volumes are nearly full.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub struct DeniedWrites {
-    /// The topics, or `*`, whose Deny the operator has created and will delete.
-    pub topics: BTreeSet<String>,
-    pub volumes: BTreeSet<VolumeId>,
-    /// The volumes count as nearly full until they are below this.
-    pub until_percent: i32,
-    /// What took most room on them when it began.
-    pub largest_topics: Vec<String>,
 }
 
 /// The size in bytes at which all topics would level off, by day since 1970.

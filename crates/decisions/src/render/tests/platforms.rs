@@ -52,7 +52,7 @@ fn brokers_and_workers_get_a_cloud_identity_only_with_a_service_account() {
             connect.spec.egress.clear();
         });
 
-        for rules in [egress(&world.children()), egress(&workers.prerequisites)] {
+        for rules in [egress(&world.children()), egress(&workers.others)] {
             assert_eq!(reaches_agent(&rules), account.is_some());
             assert_eq!(reaches_token_service(&rules), account.is_some());
         }
@@ -108,7 +108,7 @@ fn an_own_rule_for_port_443_is_not_widened() {
 #[test]
 fn every_rule_but_that_for_dns_opens_the_port_of_an_ambient_mesh() {
     let world = with_tiered_storage(&json!({"serviceAccountName": "kafka", "egress": [{"ports": [9000]}]}));
-    let rules = [egress(&world.children()), egress(&rendered("a", |_| {}).prerequisites)].concat();
+    let rules = [egress(&world.children()), egress(&rendered("a", |_| {}).others)].concat();
 
     for rule in rules.iter().filter(|rule| !has_port(rule, 53)) {
         assert!(has_port(rule, ports::MESH), "{rule}");

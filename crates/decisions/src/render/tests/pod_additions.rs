@@ -84,13 +84,8 @@ fn a_pool_with_additions_passes_validation_and_changes_no_other_pool() {
 
 #[test]
 fn acl_jobs_have_the_pull_secrets_and_scheduler_of_the_brokers() {
-    let job = acl_job(
-        &with_template(TEMPLATE).cluster,
-        "operator:1",
-        "b:9091",
-        "0",
-        &["{}".into()],
-    );
+    let world = with_template(TEMPLATE);
+    let job = acl_job(&world.cluster, &world.state, "operator:1", "0", &["{}".into()]);
     let pod = pod_specs(&job)[0];
     assert_eq!(pod["imagePullSecrets"], json!([{"name": "registry"}]));
     assert_eq!(pod["schedulerName"], "volcano");

@@ -184,7 +184,12 @@ fn every_object_has_its_kind_name_and_cluster_label() {
         },
     };
 
-    let secret = credentials_secret(&user, &BTreeMap::from([("password".into(), "hunter2".into())]));
+    let secret = credentials_secret(
+        &crate::model::names::credentials(user.name),
+        &user,
+        &BTreeMap::from([("password".into(), "hunter2".into())]),
+        BTreeMap::new(),
+    );
 
     assert_eq!(secret.name, "billing-kafka-credentials");
     assert_eq!(secret.body["metadata"]["annotations"]["example.com/copy"], "true");

@@ -23,7 +23,11 @@ const INITIALIZATION_TIMEOUT_MS: u64 = 24 * 60 * 60 * 1000;
 
 /// `None` unless the node runs the plugin.
 pub fn of<'a>(cluster: &'a Cluster, node: &Node<'_>) -> Option<&'a TieredStorage> {
-    cluster.tiered_storage.as_ref().filter(|_| node.roles.broker)
+    if node.roles.broker {
+        cluster.tiered_storage.as_ref()
+    } else {
+        None
+    }
 }
 
 pub fn add_settings(all: &mut BTreeMap<String, String>, cluster: &Cluster, node: &Node<'_>) {

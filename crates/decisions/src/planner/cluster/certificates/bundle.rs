@@ -8,7 +8,6 @@ use crate::model::{Cluster, ClusterState, Node, ObservedListeners, Roles};
 use crate::pki::{ExistingLeaf, IssueReason, LeafDecision, Renewal, SecretPem, decide, trusts};
 use crate::planner::cluster::certificates::node_certificates::{self, NodeCertificates};
 use crate::planner::cluster::snapshot::objects::KubernetesView;
-use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::render;
 use crate::render::DesiredObject;
 use jiff::Timestamp;
@@ -26,7 +25,6 @@ pub struct CertificateInputs {
 }
 
 impl CertificateInputs {
-    #[doc(hidden)]
     pub fn of(
         cluster: &Cluster,
         state: &ClusterState,
@@ -54,7 +52,6 @@ pub struct ClusterCertificates {
     /// Serial number of the certificate that each broker should serve to clients.
     pub servers: BTreeMap<i32, String>,
     /// When the certificate expires that a Secret had before its present one. A broker serves it until it reloads.
-    #[doc(hidden)]
     pub replaced_ends: BTreeMap<String, Timestamp>,
     /// What CA rotations wait for, as sentences.
     pub replacing: Vec<String>,
@@ -107,7 +104,6 @@ pub(crate) fn nodes(cluster: &Cluster, state: &ClusterState) -> Vec<(i32, Roles)
 }
 
 impl ClusterCertificates {
-    #[doc(hidden)]
     pub fn without_leaves(cluster_ca: StoredCa, clients_ca: StoredCa, made_for: CertificateInputs) -> Self {
         Self {
             cluster_ca,
@@ -129,7 +125,6 @@ impl ClusterCertificates {
     }
 
     /// The certificates as their Secrets have them. `None` unless all of them are there.
-    #[doc(hidden)]
     pub fn with_stored(&self, wanted: &[DesiredCertificate], stored: &BTreeMap<String, StoredLeaf>) -> Option<Self> {
         let mut certs = self.clone();
         for wanted in wanted {
@@ -198,12 +193,10 @@ impl ClusterCertificates {
         })
     }
 
-    #[doc(hidden)]
     pub fn check_at(&mut self, time: Option<Timestamp>) {
         self.next = self.next.into_iter().chain(time).min();
     }
 
-    #[doc(hidden)]
     pub fn insert(&mut self, wanted: &DesiredCertificate, leaf: StoredLeaf) {
         match (wanted.node, wanted.layout) {
             (Some(id), Layout::Node) => {
@@ -241,7 +234,6 @@ impl ClusterCertificates {
     }
 
     /// Whether this is complete, was issued for this input, and has nothing that must be checked yet.
-    #[doc(hidden)]
     pub fn is_current(
         &self,
         KubernetesView {
@@ -272,13 +264,5 @@ impl ClusterCertificates {
             .into_iter()
             .filter_map(StoredCa::loss)
             .collect()
-    }
-
-    /// When the first certificate expires, including former ones that nodes still run with.
-    pub fn first_end(&self, pods: &[KafkaPod]) -> Option<Timestamp> {
-        let formers = pods
-            .iter()
-            .filter_map(|pod| self.running.end_of_former(pod.node_id?, pod.certificate.as_deref()));
-        self.leaves.values().map(|leaf| leaf.not_after).chain(formers).min()
     }
 }

@@ -33,7 +33,6 @@ pub struct StoredCa {
 }
 
 impl StoredCa {
-    #[doc(hidden)]
     pub fn whole(rotation: CaRotation) -> Self {
         Self {
             trusted: Some(rotation.trusted()),
@@ -45,7 +44,6 @@ impl StoredCa {
     }
 
     /// The state after a step. `is_external`: an external Secret has caused the step.
-    #[doc(hidden)]
     #[must_use]
     pub fn changed(&self, rotation: CaRotation, is_external: bool) -> Self {
         Self {
@@ -55,7 +53,6 @@ impl StoredCa {
     }
 
     /// The CA that signs, unless it's lost or has expired. Without one, certificates stay as they are.
-    #[doc(hidden)]
     pub fn valid_signer(&self, now: jiff::Timestamp) -> Option<&CertificateAuthority> {
         self.signer().filter(|signer| !signer.has_expired(now))
     }

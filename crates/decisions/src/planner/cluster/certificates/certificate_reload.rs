@@ -9,9 +9,9 @@
 use crate::model::time::age::is_recent;
 use crate::planner::cluster::action::{Action, Plan};
 use crate::planner::cluster::input::ClusterInput;
-use crate::planner::cluster::snapshot::ServedCertificate;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
-use jiff::SignedDuration;
+use crate::planner::cluster::snapshot::{ServedCertificate, ServedCertificates};
+use jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -26,12 +26,13 @@ const RELOAD_INTERVAL: SignedDuration = SignedDuration::from_secs(10);
 const RELOAD_TIMEOUT: SignedDuration = SignedDuration::from_mins(10);
 
 pub fn plan(input: &ClusterInput, plan: &mut Plan) {
-    plan.report.reloading = outdated(input).map(|listener| listener.node).collect();
+    let served = &input.snapshot.certificates.served;
+    plan.report.reloading = outdated(served, input.now).map(|listener| listener.node).collect();
     if !plan.report.reloading.is_empty() {
         plan.again_in(RECHECK_INTERVAL);
     }
 
-    let due = outdated(input).filter(|listener| {
+    let due = outdated(served, input.now).filter(|listener| {
         listener
             .reloaded
             .is_none_or(|at| !is_recent(at, RELOAD_INTERVAL, input.now))
@@ -42,11 +43,16 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     }
 }
 
+/// The brokers that have yet to load a certificate.
+pub fn reloading_brokers(served: &ServedCertificates, now: Timestamp) -> BTreeSet<i32> {
+    outdated(served, now).map(|listener| listener.node).collect()
+}
+
 /// Listeners that don't serve their certificate. One that doesn't answer only counts while the certificate is new, so a
 /// restarted operator doesn't ask its broker again.
-pub fn outdated(input: &ClusterInput) -> impl Iterator<Item = &ServedCertificate> {
-    input.snapshot.certificates.served.values().filter(|listener| {
-        let age = input.now.duration_since(listener.issued.unwrap_or(listener.since));
+fn outdated(served: &ServedCertificates, now: Timestamp) -> impl Iterator<Item = &ServedCertificate> {
+    served.values().filter(move |listener| {
+        let age = now.duration_since(listener.issued.unwrap_or(listener.since));
         !listener.is_served && (listener.answers || (age <= RELOAD_TIMEOUT && listener.pod_created <= listener.issued))
     })
 }

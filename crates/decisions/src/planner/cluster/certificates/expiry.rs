@@ -16,15 +16,12 @@ use super::ca_rotation::is_renewed;
 use super::external_ca::URGENT_READ_INTERVAL;
 use crate::model::{ClientAuth, Cluster};
 use crate::pki::expiry::end_of_chain;
-use crate::planner::cluster::certificates::certificate_reload;
-use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::input::BaseInput;
 use crate::planner::cluster::snapshot::watched_certificate::{NoticePeriods, Urgency, WatchedCertificate};
 use jiff::Timestamp;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// The value of `status.cause` while an expired certificate locks clients out. It isn't a variant of `Cause`, because
-/// that enum is released.
-pub const CERTIFICATE_EXPIRED: &str = "CertificateExpired";
 /// The reason of `CertificatesValid` while somebody has to renew a certificate that isn't a CA's.
 pub const EXPIRES_SOON: &str = "ExpiresSoon";
 
@@ -141,10 +138,14 @@ pub fn ca_warnings(certs: &ClusterCertificates, cluster: &Cluster, now: Timestam
 
 /// Of the certificates that the operator issues, the first to expire of the nodes', and the first of its own. A node may
 /// still use a certificate that was replaced in its Secret.
-pub fn of_issued(certs: &ClusterCertificates, input: &ClusterInput) -> Vec<WatchedCertificate> {
+pub fn of_issued(
+    certs: &ClusterCertificates,
+    input: &BaseInput<'_>,
+    reloading: &BTreeSet<i32>,
+) -> Vec<WatchedCertificate> {
     const CHECK_RENEWAL: &str = "the operator hasn't renewed it, so check status.nextAction and the operator's log";
 
-    let cluster = &input.cluster;
+    let cluster = input.cluster;
     let watched = |subject: String, secret: &str, not_after, remedy: &str| WatchedCertificate {
         subject,
         secret: secret.to_owned(),
@@ -172,8 +173,9 @@ pub fn of_issued(certs: &ClusterCertificates, input: &ClusterInput) -> Vec<Watch
             of_nodes.push(watched(previous(), &names.tls_secret, end, remedy));
         }
 
-        let is_reloading = certificate_reload::outdated(input).any(|listener| listener.node == node.id);
-        if is_reloading && let Some(end) = certs.replaced_ends.get(&names.server_tls_secret) {
+        if reloading.contains(&node.id)
+            && let Some(end) = certs.replaced_ends.get(&names.server_tls_secret)
+        {
             of_nodes.push(watched(previous(), &names.server_tls_secret, *end, WAIT_FOR_RELOAD));
         }
     }

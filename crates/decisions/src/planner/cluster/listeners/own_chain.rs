@@ -17,7 +17,7 @@ pub struct OwnChain<'a> {
 }
 
 impl<'a> OwnChain<'a> {
-    /// What the brokers have. `None` if the listener has a certificate of the cluster CA.
+    /// The chain and the CAs that brokers read for this listener. `None` if the listener has a certificate of the cluster CA.
     pub fn in_files(SecretData(files): &'a SecretData, listener: &str) -> Option<Self> {
         Some(Self {
             chain: files.get(&certificate_file(listener))?,

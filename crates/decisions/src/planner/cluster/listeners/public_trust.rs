@@ -3,14 +3,14 @@
 
 use crate::model::ClientListener;
 use crate::pki::issuers;
-use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::input::BaseInput;
 use crate::render::certificate_file;
 use std::collections::BTreeSet;
 
 /// The listeners whose own certificate comes without a CA, and isn't from the cluster CA either.
-pub fn listeners(input: &ClusterInput, cluster_ca: &str) -> BTreeSet<String> {
+pub fn listeners(input: &BaseInput<'_>, cluster_ca: &str) -> BTreeSet<String> {
     let is_public = |listener: &&ClientListener| {
-        let chain = input.snapshot.addresses.without_authority.get(&listener.name);
+        let chain = input.addresses.without_authority.get(&listener.name);
         listener.certificate.is_some()
             && chain.is_some_and(|chain| !issuers::has_any(cluster_ca, &chain.names))
             && is_on_all_brokers(input, listener)
@@ -21,7 +21,7 @@ pub fn listeners(input: &ClusterInput, cluster_ca: &str) -> BTreeSet<String> {
 }
 
 /// Until it restarts, a broker that had the listener before presents a certificate of the cluster CA.
-fn is_on_all_brokers(input: &ClusterInput, listener: &ClientListener) -> bool {
+fn is_on_all_brokers(input: &BaseInput<'_>, listener: &ClientListener) -> bool {
     let file = certificate_file(&listener.name);
     let nodes = input.nodes();
 

@@ -1,6 +1,7 @@
 //! Decides the cluster state that the objects are rendered from: node ids, zones, volumes, and the listeners that stay
 //! open.
 
+mod broker_template;
 pub mod lost;
 pub mod observed_state;
 pub(super) mod served_claims;
@@ -30,6 +31,7 @@ pub fn with_nodes(view: KubernetesView<'_>, zones: &Zones) -> ClusterState {
     let cluster = view.cluster;
     let mut state = view.state.clone();
     zones.assign(&mut state, &cluster.pools);
+    broker_template::begin(cluster, &mut state);
     state.observed.long_retention = retention::beyond_defaults(&cluster.config);
 
     // A StatefulSet that the watch doesn't have yet triggers another reconciliation.

@@ -1,5 +1,6 @@
 //! Decides what a reconciliation adds to the observed part of the cluster state. Pure.
 
+use super::broker_template;
 use super::state_change::StateChange;
 use crate::model::listeners::listener_changes::ListenerRecords;
 use crate::model::version::METADATA;
@@ -35,13 +36,13 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     }
 
     // If the operator ends before the status has a loss, its next process has to check these brokers again.
-    let checked = &input.snapshot.checked_brokers;
-    if !checked.is_empty() && input.snapshot.data_loss.is_none() {
-        plan.save(StateChange::BrokersChecked(checked.clone()));
+    let losses = input.snapshot.losses.as_ref();
+    if let Some(losses) = losses.filter(|losses| !losses.checked_brokers.is_empty() && losses.unsaved.is_none()) {
+        plan.save(StateChange::BrokersChecked(losses.checked_brokers.clone()));
     }
 
     if let Some(offset) = input.snapshot.elections_checked_until() {
-        let last_election = input.snapshot.elections.last_election;
+        let last_election = losses.and_then(|losses| losses.elections.last_election);
         let has_new_election = |saved| last_election.is_some_and(|election| (saved..offset).contains(&election));
         if before
             .elections_checked_until
@@ -51,6 +52,8 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
                 .push(Action::SaveState(StateChange::ElectionsChecked(offset)));
         }
     }
+
+    broker_template::plan(input, plan);
 
     let listeners = listener_records(input);
     if listeners != before.listeners && listeners.is_changing() {
@@ -82,7 +85,7 @@ fn listener_records(input: &ClusterInput) -> ListenerRecords {
     if records.is_changing() && are_served(input) {
         records.note_served(&cluster.listeners);
         let bootstrap = render::client_addresses(cluster, &records, addresses);
-        let secrets = input.snapshot.users.secrets.as_ref();
+        let secrets = input.snapshot.users.as_ref().and_then(|users| users.secrets.as_ref());
         let are_written = secrets.is_some_and(|secrets| secrets.addresses == bootstrap && secrets.outdated.is_none());
         records.begin_overlap(are_written, input.now);
     }
@@ -94,7 +97,7 @@ fn listener_records(input: &ClusterInput) -> ListenerRecords {
 fn are_served(input: &ClusterInput) -> bool {
     let mut brokers = input.nodes().into_iter().filter(|node| node.roles.broker);
     !input.snapshot.apply_failed
-        && certificate_reload::outdated(input).next().is_none()
+        && certificate_reload::reloading_brokers(&input.snapshot.certificates.served, input.now).is_empty()
         && brokers.all(|node| input.is_current(&node))
         && input
             .snapshot

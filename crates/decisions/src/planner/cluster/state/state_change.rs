@@ -1,14 +1,13 @@
 //! Decisions and observations that are saved in the cluster state.
 
-use crate::model::disks::throttled_writes::ThrottledWrites;
+use crate::model::disks::throttled_writes::{DeniedWrites, ThrottledWrites};
 use crate::model::listeners::listener_changes::ListenerRecords;
 use crate::model::principals::Principals;
 use crate::model::state::cluster_state::RecoveryDecision;
-use crate::model::state::observed_state::{
-    AutomaticRebalance, DailySamples, DeniedWrites, GrownVolumes, Halt, TieredStorageState,
-};
+use crate::model::state::observed_state::{AutomaticRebalance, DailySamples, GrownVolumes, Halt, TieredStorageState};
 use crate::model::{Cluster, ClusterState, NodeVolumes};
 use jiff::Timestamp;
+use productionkafka_api::PodTemplate;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Each change touches only its own fields, so it stays right if another one of the same plan fails.
@@ -58,6 +57,8 @@ pub enum StateChange {
     AutomaticRebalance(Option<AutomaticRebalance>),
     RebalanceAnswered(jiff::Timestamp),
     TieredStorage(Option<TieredStorageState>),
+    /// A broker runs with this pod template, so the pods beside Kafka inherit it.
+    BrokerTemplate(Box<PodTemplate>),
     /// One step towards names that no client can log in under. Each step restarts every node.
     PrincipalsReserved(Principals),
 }
@@ -108,11 +109,12 @@ impl StateChange {
             }
             Self::VolumesGrown(grown) => state.observed.grown_volumes = grown,
             Self::DailySampleTaken(samples) => state.observed.daily_samples = samples,
-            Self::WritesThrottled(throttled) => state.observed.throttled_writes = throttled,
-            Self::WritesDenied(denied) => state.observed.denied_writes = denied,
+            Self::WritesThrottled(throttled) => state.observed.writes.set_throttled(throttled),
+            Self::WritesDenied(denied) => state.observed.writes.set_denied(denied),
             Self::AutomaticRebalance(rebalance) => state.observed.automatic_rebalance = rebalance,
             Self::RebalanceAnswered(request) => state.observed.answered_rebalance = Some(request),
             Self::TieredStorage(tiered) => state.observed.tiered_storage = tiered,
+            Self::BrokerTemplate(template) => state.observed.broker_template = Some(*template),
             Self::PrincipalsReserved(principals) => state.principals = principals,
         }
     }

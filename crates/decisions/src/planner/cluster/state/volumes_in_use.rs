@@ -98,7 +98,7 @@ pub fn lost(view: KubernetesView<'_>, live: &ObjectReads) -> Result<BTreeSet<Str
     for node in cluster.nodes(state) {
         let used: Vec<String> = match state.observed.volumes_in_use.get(&node.id) {
             Some(in_use) => claims(&node, in_use).collect(),
-            // An earlier version of the operator has stopped the node.
+            // The observed state is missing, and the node hasn't run since. It may have data on the volumes that it has now.
             None if state.bootstrapped
                 && state.observed.volumes_in_use.is_empty()
                 && watched.has(ObjectKind::StatefulSet, &node.names.stateful_set) =>
