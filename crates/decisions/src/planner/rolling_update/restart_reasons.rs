@@ -74,7 +74,7 @@ fn rank(index: &Index<'_>, due: &OutdatedPod<'_>) -> u8 {
 }
 
 /// Why `pod` should be restarted; empty if it is up to date.
-fn reasons(now: Timestamp, node: &Node, pod: &Pod, state: &State) -> Vec<RestartReason> {
+pub(super) fn reasons(now: Timestamp, node: &Node, pod: &Pod, state: &State) -> Vec<RestartReason> {
     let mut why = node.extra_restart_reasons.clone();
 
     // The revision covers the image. The image alone decides nothing, since admission webhooks may rewrite it.

@@ -189,6 +189,7 @@ impl Cause {
 
     /// The columns are the fields of [`CauseProperties`], in their order.
     #[rustfmt::skip]
+    #[expect(clippy::match_same_arms, reason = "one row for each cause")]
     pub const fn properties(self) -> CauseProperties {
         use Advice::{Act, Correct, Fix, Retry, Sleep, Wait};
         use Effect::{NoChange, Progresses, Rests, Stalls};

@@ -68,14 +68,14 @@ impl Loss<'_> {
             let volume = self.input.volume_usage(id.node, id.index);
             volume.is_some_and(|volume| !Filling::of(self.input.disks(), volume).may_be_full_within(THROTTLE_BEFORE))
         };
-        !is_active(self.input) && self.volumes.iter().all(lasts)
+        !is_active(&self.input.state) && self.volumes.iter().all(lasts)
     }
 
     fn stops_partitions(&self) -> bool {
         let cluster = &self.input.cluster;
         let factor = usize::try_from(cluster.replication_factor).unwrap_or_default();
         let minimum = usize::try_from(cluster.min_in_sync_replicas).unwrap_or_default();
-        let has_begun = is_active(self.input);
+        let has_begun = is_active(&self.input.state);
         let outlasts_restart = self.outlasts_restart();
 
         // A topic with fewer replicas was made to tolerate less, and isn't worth the writes of all others.

@@ -249,7 +249,7 @@ impl PoolVolume<'_> {
         let class = |index: usize| self.pool.volumes.get(index).map(|volume| &volume.storage_class);
         let is_shared = |node: &Node<'_>, index| {
             let usage = self.input.volume_usage(node.id, index)?;
-            Some(claim(self.input, node, index)?.shares_file_system(usage))
+            Some(claim(self.input.disks(), node, index)?.shares_file_system(usage))
         };
 
         let nodes = self.input.nodes();
