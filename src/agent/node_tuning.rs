@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
 
-use productionkafka_runtime::shutdown::Shutdown;
+use productionkafka_runtime::shutdown;
 use productionkafka_runtime::telemetry::print_error;
 
 /// Parameters that may be set. They are not namespaced, so they apply to everything that runs on the Kubernetes node.
@@ -60,7 +60,7 @@ fn setting(text: &str) -> Result<(String, u64), String> {
 /// Runs until the process gets a signal to stop. If a parameter can't be written, that is reported each time, and the
 /// others are written nevertheless.
 pub async fn run(args: Args) -> ExitCode {
-    let shutdown = match Shutdown::on_signals() {
+    let shutdown = match shutdown::on_signals() {
         Ok(shutdown) => shutdown,
         Err(error) => {
             print_error(&error);
@@ -78,7 +78,7 @@ pub async fn run(args: Args) -> ExitCode {
         }
 
         tokio::select! {
-            () = shutdown.requested() => return ExitCode::SUCCESS,
+            () = shutdown.cancelled() => return ExitCode::SUCCESS,
             () = tokio::time::sleep(Duration::from_secs(args.interval.max(1))) => {}
         }
     }

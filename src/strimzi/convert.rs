@@ -37,17 +37,8 @@ struct Converter<'a> {
     defaults: BTreeMap<String, ClusterDefaults>,
 }
 
-/// Converts the resources of one namespace. `new_names`: names of clusters, by their names in Strimzi.
-pub fn convert(objects: Vec<DynamicObject>, namespace: &str, new_names: &BTreeMap<String, String>) -> Import {
-    let options = Options {
-        new_names: new_names.clone(),
-        ..Options::default()
-    };
-    convert_with(objects, namespace, &options)
-}
-
-/// The same with all options.
-pub fn convert_with(objects: Vec<DynamicObject>, namespace: &str, options: &Options) -> Import {
+/// Converts the resources of one namespace.
+pub fn convert(objects: Vec<DynamicObject>, namespace: &str, options: &Options) -> Import {
     let import = Import {
         namespace: namespace.to_owned(),
         ..Import::default()

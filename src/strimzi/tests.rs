@@ -1,6 +1,6 @@
 //! Conversions of the manifests in e2e/inputs/strimzi.
 
-use super::convert::convert_with;
+use super::convert::convert;
 use super::options::Options;
 use super::output::{Origin, Part};
 use crate::cli::manifests::yaml;
@@ -28,7 +28,7 @@ fn unchanged_clients() -> Options {
 }
 
 fn printed_with(documents: Value, options: &Options) -> String {
-    let import = convert_with(serde_json::from_value(documents).unwrap(), "kafka", options);
+    let import = convert(serde_json::from_value(documents).unwrap(), "kafka", options);
     let mut lines: Vec<String> = import
         .resources
         .values()

@@ -143,7 +143,7 @@ fn validation_findings(kind: &str, resource: &Value) -> Result<Vec<Finding>, Str
         "KafkaUser" => {
             let user = parsed::<KafkaUser>(resource, 60)?;
             if let Some(why) = bindings::finding(&user.spec, None) {
-                return Err(why);
+                return Err(why.to_string());
             }
         }
         "KafkaConnector" => drop(parsed::<KafkaConnector>(resource, 120)?),

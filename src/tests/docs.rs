@@ -7,7 +7,6 @@ mod figures;
 use super::simulation::Rights;
 use crate::cli::manifests::yaml;
 use productionkafka_decisions::planner::cluster::cause::{Cause, Effect};
-use productionkafka_decisions::planner::cluster::certificates::expiry::CERTIFICATE_EXPIRED;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -303,16 +302,10 @@ fn the_table_of_causes_is_generated() {
         effects.extend((cause.reason() != name).then(|| format!("reason `{}`", cause.reason())));
         format!("| `{name}` | {} | {meaning} | {remedy} |\n", effects.join(", "))
     };
-    let expired = format!(
-        "| `{CERTIFICATE_EXPIRED}` | not `Ready` | An expired certificate locks clients out. | [Renew \
-         it](runbooks/certificate-expiry.md). |\n"
-    );
     check_table(
         "docs/status.md",
         "| cause | conditions | what it means | what to do |\n|---|---|---|---|\n",
-        &std::iter::once(expired)
-            .chain(Cause::iter().map(row))
-            .collect::<String>(),
+        &Cause::iter().map(row).collect::<String>(),
     );
 }
 

@@ -140,17 +140,6 @@ pub const JVM_OPTIONS: [&str; 27] = [
     "-Djdk.",
 ];
 
-/// Ends of broker keys whose values are names of classes.
-const CLASS_KEYS: [&str; 5] = [".class", ".class.name", ".class.path", "reporters", "interceptors"];
-
-/// Broker keys that only [`owned_keys`] rejects. Each has a counterpart in milliseconds.
-const COARSE_TIME_KEYS: [&str; 4] = [
-    "log.retention.hours",
-    "log.retention.minutes",
-    "log.roll.hours",
-    "log.roll.jitter.hours",
-];
-
 /// Of a map or list, `self`: refused if there is an item `k` of which the condition is true; the message names the first
 /// such item (to join all of them may cost more than the apiserver allows).
 fn none(condition: &str, advice: &str) -> Rule {

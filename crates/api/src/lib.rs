@@ -74,7 +74,9 @@ pub use cluster::{
     REBALANCE_THROTTLE, RESERVE_PRINCIPALS, default_version,
 };
 pub use conditions::ConditionType;
-pub use connect::{InstalledPlugin, KafkaConnect, KafkaConnectSpec, KafkaConnectStatus, MOST_WORKERS, WorkerPods};
+pub use connect::{
+    InstalledPlugin, KafkaConnect, KafkaConnectSpec, KafkaConnectStatus, MOST_WORKERS, TrustedCertificates, WorkerPods,
+};
 pub use connector::{
     ConnectorState, KafkaConnector, KafkaConnectorSpec, KafkaConnectorStatus, OnDeniedWrite, TaskState, TaskStatus,
 };

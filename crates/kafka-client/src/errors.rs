@@ -51,7 +51,6 @@ impl ErrorCode {
     pub const INVALID_PRODUCER_ID_MAPPING: Self = Self(49);
     pub const CONCURRENT_TRANSACTIONS: Self = Self(51);
     pub const TRANSACTIONAL_ID_AUTHORIZATION_FAILED: Self = Self(53);
-    pub const SECURITY_DISABLED: Self = Self(54);
     pub const KAFKA_STORAGE_ERROR: Self = Self(56);
     pub const LOG_DIR_NOT_FOUND: Self = Self(57);
     pub const SASL_AUTHENTICATION_FAILED: Self = Self(58);
@@ -68,9 +67,6 @@ impl ErrorCode {
     pub const INVALID_UPDATE_VERSION: Self = Self(95);
     pub const FEATURE_UPDATE_FAILED: Self = Self(96);
     pub const UNKNOWN_TOPIC_ID: Self = Self(100);
-    pub const BROKER_ID_NOT_REGISTERED: Self = Self(102);
-    pub const INCONSISTENT_TOPIC_ID: Self = Self(103);
-    pub const MISMATCHED_ENDPOINT_TYPE: Self = Self(114);
     pub const TRANSACTION_ABORTABLE: Self = Self(120);
     pub const DUPLICATE_VOTER: Self = Self(126);
     pub const VOTER_NOT_FOUND: Self = Self(127);

@@ -43,14 +43,8 @@ fn command_section(command: &Command, parent: &Command, path: &str) -> String {
         .filter(|argument| !connects_to_kubernetes || !KUBECTL_ARGUMENTS.contains(&argument.get_id().as_str()));
     let rows: String = own_arguments.map(argument_row).collect();
 
-    let mut after_help = command
-        .get_after_help()
-        .or(parent.get_after_help())
-        .map(ToString::to_string)
-        .unwrap_or_default();
-    if !after_help.contains("Exit codes:") {
-        after_help += "\n\nExit codes: 0 success; 1 an error.";
-    }
+    let after_help = command.get_after_help().or(parent.get_after_help());
+    let after_help = after_help.map_or_else(|| "Exit codes: 0 success; 1 an error.".to_owned(), ToString::to_string);
 
     let examples = examples::of(command, path.trim_start()).join("\n$ ");
     format!(

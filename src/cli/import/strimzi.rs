@@ -7,7 +7,7 @@ use crate::cli::manifests::resource_file;
 use crate::cli::output::terminal::plain;
 use crate::cli::{output, validate};
 use crate::k8s::request::{allowed, bounded};
-use crate::strimzi::convert::{ADD_ONS, STRIMZI, convert_with};
+use crate::strimzi::convert::{ADD_ONS, STRIMZI, convert};
 use crate::strimzi::options::{MIRROR_USER_SUFFIX, Options};
 use crate::strimzi::output::{Import, Origin, Part, SecretCopy};
 use k8s_openapi::ByteString;
@@ -180,7 +180,7 @@ fn unknown_clusters<'a>(renames: &'a [(String, String)], objects: &[DynamicObjec
 }
 
 fn convert_and_validate(objects: Vec<DynamicObject>, namespace: &str, options: &Options) -> Import {
-    let mut import = convert_with(objects, namespace, options);
+    let mut import = convert(objects, namespace, options);
     let errors = validate::errors(import.resources.values().flatten(), namespace);
     import.leave_out_invalid(errors);
     import

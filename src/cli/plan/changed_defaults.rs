@@ -16,8 +16,7 @@ use productionkafka_decisions::model::stars;
 use productionkafka_decisions::model::text::short_list;
 use productionkafka_decisions::model::validate::literal_secrets;
 use productionkafka_decisions::planner::topics;
-use productionkafka_decisions::planner::users::acl::bindings::bindings;
-use productionkafka_decisions::planner::users::acl::declared_topics;
+use productionkafka_decisions::planner::users::acl::neighbours::{Neighbours, Reach, internal_prefix};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -105,11 +104,15 @@ impl Dependents {
     }
 
     fn of_access(&self, tls: &Tls) -> impl Iterator<Item = String> {
-        let declared: BTreeSet<String> = self.topics.iter().map(topics::name_of).collect();
+        let roles = self.users.iter().flat_map(|user| &user.spec.roles);
+        let neighbours = Neighbours {
+            prefixes: roles.filter_map(internal_prefix).collect(),
+            declared: self.topics.iter().map(topics::name_of).collect(),
+            existing: BTreeSet::new(),
+        };
         let loses_topics = |user: &KafkaUser| {
             let principal = format!("User:{}", user.full_name());
-            let listed = bindings(&user.spec, &principal);
-            !declared_topics::of_user(&user.spec, &principal, listed, &declared).is_empty()
+            !Reach::of_spec(&user.spec, &principal).denials(&neighbours).is_empty()
         };
         let has_password = |config: &BTreeMap<String, String>| !literal_secrets::of_config(config).0.is_empty();
         let literal_password = "a password in spec.config is rejected when it changes or the resource is created again";
@@ -123,7 +126,7 @@ impl Dependents {
             line(
                 &self.users,
                 loses_topics,
-                "a role's prefix no longer reaches declared topics",
+                "a role's prefix no longer reaches declared topics and other applications",
             ),
             line(
                 &self.users,
@@ -269,7 +272,10 @@ mod tests {
             ..Dependents::default()
         };
 
-        let lines: Vec<String> = dependents.of_access().chain(dependents.of_records()).collect();
+        let lines: Vec<String> = dependents
+            .of_access(&Tls::default())
+            .chain(dependents.of_records())
+            .collect();
 
         let names: Vec<&str> = lines.iter().map(|line| line.split_once(':').unwrap().0).collect();
         let expected = [

@@ -70,14 +70,16 @@ fn manifest_schema(of_crd: &Value) -> Value {
 
 /// Replaces the regular expressions of the two fields that people most often get wrong.
 fn with_examples(mut violations: Findings, resource: &Value) -> Findings {
+    // Such a name can only fail the pattern.
+    let name_has_valid_length = (1..=253).contains(&text_at(resource, "/metadata/name").len());
+
     for finding in &mut violations.0 {
-        let is_about_pattern = finding.message.starts_with("must match");
         if finding.path == "spec.version" {
             finding.message = format!(
                 "write a supported version, with three numbers: {}",
                 KafkaVersion::known()
             );
-        } else if finding.path == "metadata.name" && is_about_pattern {
+        } else if finding.path == "metadata.name" && name_has_valid_length {
             "Kubernetes takes only lower-case letters, digits, '-' and '.': rename it".clone_into(&mut finding.message);
             if text_at(resource, "/kind") == "KafkaTopic" {
                 finding

@@ -48,8 +48,8 @@ impl Problems {
 
     /// A finding about a missing Secret is left out, because no Secret is known.
     pub fn add_findings(&mut self, resource: ResourceId, findings: Findings) {
-        for finding in findings.0.iter().filter(|finding| !finding.is_awaited()) {
-            self.add_finding(resource, Severity::Error, finding);
+        for finding in findings.0.into_iter().filter(|finding| !finding.is_awaited()) {
+            self.add(resource, Severity::Error, finding.path, finding.message);
         }
     }
 

@@ -36,7 +36,12 @@ pub fn narrowed(released: &Value, new: &Value, path: &str) -> Vec<String> {
             found(format!("`{keyword}` was {} and is {}", released[keyword], new[keyword]));
         }
     }
+    // Only the operator writes a status, and it has always written times in that format.
+    let is_time_in_status = path.contains(".status.") && new.get("format").is_some_and(|format| format == "date-time");
     for keyword in SAME_OR_GONE {
+        if keyword == "format" && is_time_in_status {
+            continue;
+        }
         if new.get(keyword).is_some_and(|now| Some(now) != released.get(keyword)) {
             found(format!("`{keyword}` was {} and is {}", released[keyword], new[keyword]));
         }

@@ -64,11 +64,6 @@ impl<'a> CleanupPolicy<'a> {
         self.0 == "compact"
     }
 
-    /// An empty policy keeps all records, whatever their retention is.
-    pub fn keeps_all(self) -> bool {
-        self.0.trim().is_empty()
-    }
-
     /// Compaction and retention each remove records that the other one keeps.
     pub fn removes_records_kept_by(self, other: Self) -> bool {
         self.0.split(',').any(|policy| !other.0.contains(policy))
@@ -229,7 +224,6 @@ mod tests {
         );
         assert_eq!(policies.map(CleanupPolicy::compacts), [false, true, true, false]);
         assert_eq!(policies.map(CleanupPolicy::only_compacts), [false, true, false, false]);
-        assert_eq!(policies.map(CleanupPolicy::keeps_all), [false, false, false, true]);
         assert_eq!(
             policies.map(|policy| policy.removes_records_kept_by(CleanupPolicy::new("compact"))),
             [true, false, true, false]

@@ -9,12 +9,13 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt as _;
 use kube::api::{LogParams, Patch};
 use productionkafka_api::conditions::rfc3339;
-use productionkafka_decisions::model::start_check::{ACCEPT_DATA_LOSS, VOLUME_FULL};
+use productionkafka_decisions::model::start_check::{ACCEPT_DATA_LOSS, BLOCK_PREFIX};
 use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
 use productionkafka_decisions::planner::start_check::broker_start::{
     REASONS_PREFIX, REPORT_PREFIX, WAIT_ENDED, WaitReasons, WaitingReplicas,
 };
 use productionkafka_decisions::render::labels::BROKER;
+use productionkafka_decisions::stored::start_block::FORMER_VOLUME_FULL;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::json;
@@ -110,7 +111,7 @@ pub fn all_wait_or_are_absent(cluster: &SelectedCluster, waiting: &[WaitingBroke
 /// Whether the container's first check of the replicas still runs.
 fn is_before_first_result(log: &str) -> bool {
     let is_whole = log.lines().count() < LOG_LINES.into();
-    let results = [REPORT_PREFIX, WAIT_ENDED, VOLUME_FULL];
+    let results = [REPORT_PREFIX, WAIT_ENDED, BLOCK_PREFIX, FORMER_VOLUME_FULL];
 
     is_whole && !results.iter().any(|result| log.contains(result))
 }
@@ -195,7 +196,7 @@ mod tests {
             (String::new(), true),
             ("broker 100 doesn't report its logs: timed out".to_owned(), true),
             (format!("{REPORT_PREFIX}{{}}"), false),
-            (format!("/data-0 {VOLUME_FULL}"), false),
+            (format!("/data-0 {FORMER_VOLUME_FULL}"), false),
             (format!("{WAIT_ENDED}\nINFO Recovering 40 logs"), false),
             ("INFO Loading a log\n".repeat(LOG_LINES.into()), false),
         ] {

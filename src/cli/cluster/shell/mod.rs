@@ -17,7 +17,7 @@ use kube::{Resource, ResourceExt as _};
 use objects::ShellObjects;
 use productionkafka_api::{ConditionStatus, ConditionType, KafkaUser, json};
 use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
-use productionkafka_runtime::shutdown::Shutdown;
+use productionkafka_runtime::shutdown;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::io::IsTerminal as _;
@@ -50,14 +50,14 @@ pub struct Args {
 pub async fn run(args: Args) -> CommandResult {
     let cluster = SelectedCluster::open(&args.cluster).await?;
     let objects = ShellObjects::new(&cluster).map_err(CommandError::Failed)?;
-    let shutdown = Shutdown::on_signals().map_err(|error| CommandError::Io("listen for signals".into(), error))?;
+    let shutdown = shutdown::on_signals().map_err(|error| CommandError::Io("listen for signals".into(), error))?;
 
     let job: Job = create(&cluster, "Job", objects.job(args.minutes)).await?;
     let result = tokio::select! {
         result = async {
             run_kubectl_exec(&args, &prepare_shell_pod(&cluster, &objects, &job, args.admin).await?).await
         } => result,
-        () = shutdown.requested() => Err(CommandError::Failed("interrupted".into())),
+        () = shutdown.cancelled() => Err(CommandError::Failed("interrupted".into())),
     };
 
     let name = &objects.name;

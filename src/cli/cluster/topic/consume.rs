@@ -27,7 +27,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 #[command(
     after_help = "Each line has partition, offset, time, key and value, with tabs between them. Control characters and \
                         bytes that aren't UTF-8 are escaped. With -o json, each line is an object that also has the headers, and \
-                        such bytes in base64."
+                        such bytes in base64.\n\nExit codes: 0 success; 1 an error."
 )]
 #[command(override_usage = "kubectl productionkafka topic consume [OPTIONS] [NAME] <TOPIC>")]
 pub struct Args {

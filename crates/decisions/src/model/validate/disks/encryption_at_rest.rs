@@ -22,7 +22,7 @@ pub fn check(spec: &ProductionKafkaSpec, facts: &ValidationFacts, findings: &mut
         for (index, volume) in pool.storage.volumes.iter().enumerate() {
             // A missing class is reported elsewhere.
             let class = class_of(classes, volume.storage_class_name.as_deref());
-            if let Some(VolumeEncryption::NotShown(why)) = class.map(judge) {
+            if let Some(VolumeEncryption::NotShown(why) | VolumeEncryption::Denied(why)) = class.map(judge) {
                 findings.add(
                     format!(
                         "spec.nodePools[{}].storage.volumes[{index}].storageClassName",
