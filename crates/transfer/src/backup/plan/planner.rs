@@ -113,7 +113,12 @@ impl<'a> Planner<'a> {
             if selection.stale_since.is_some() {
                 selection.extend_to(&later, partition);
             }
-            if !selection.is_complete() {
+
+            // A replaced copy gets no more records, although checkpoints name it for weeks.
+            let is_replaced = later
+                .partition(id)
+                .is_some_and(|current| current.generation != selection.generation);
+            if !selection.is_complete() && !is_replaced {
                 self.is_final = false;
             }
         }
