@@ -26,9 +26,6 @@ impl From<ReconcileError> for ReadyState {
     }
 }
 
-/// Reason of a resource whose cluster is hibernated.
-pub const HIBERNATED: &str = CommonReason::ClusterHibernated.into_str();
-
 /// Why no broker of a cluster answers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Absence {
@@ -129,24 +126,6 @@ impl ClusterMissing {
     pub fn ended(&mut self) {
         self.0 = None;
     }
-}
-
-/// Follows up on a write of a finalizer. Returns the state of the resource if that has failed. Nothing is created for
-/// it in Kafka then, because that would stay behind if the resource were deleted.
-pub fn after_finalizer(written: &Result<(), ReconcileError>, requeue: &mut Requeue) -> Option<ReadyState> {
-    match written {
-        Ok(()) => requeue.sooner(Duration::ZERO),
-        // The watch is behind, and will deliver the change that caused the conflict.
-        Err(problem) if problem.category() == ErrorCategory::Conflict => requeue.sooner(PENDING_REQUEST_INTERVAL),
-        Err(problem) => {
-            requeue.wait(RECHECK_INTERVAL);
-            return Some(ReadyState::waiting(
-                CommonReason::NotHeld,
-                &format!("can't set the finalizer: {}", problem.chain()),
-            ));
-        }
-    }
-    None
 }
 
 #[cfg(test)]

@@ -9,7 +9,6 @@ use super::bulk;
 use super::request::bounded;
 use super::resource_status::{Written, place};
 use crate::error::ReconcileError;
-use jiff::Timestamp;
 use kube::ResourceExt;
 use kube::api::{Patch, PatchParams};
 use productionkafka_decisions::render::labels::MANAGER;
@@ -61,14 +60,6 @@ pub async fn remove<K: Written>(kubernetes: &Kubernetes, object: &K, finalizer: 
     Ok(())
 }
 
-/// Selects up to `bound` objects whose finalizer must still be added or removed. Objects that were never tried come
-/// first, then those whose last failure is oldest, so that objects that always fail don't delay the others.
-pub fn next<K>(all: impl Iterator<Item = (Option<Timestamp>, K)>, bound: usize) -> Vec<K> {
-    let mut all: Vec<(Option<Timestamp>, K)> = all.collect();
-    all.sort_by_key(|(failed, _)| *failed);
-    all.into_iter().take(bound).map(|(_, object)| object).collect()
-}
-
 /// Adds or removes the finalizer of many objects concurrently. The failure of one doesn't affect the others. Returns an
 /// error only if this process is not the leader.
 pub async fn of_each<K: Written>(
@@ -101,17 +92,4 @@ pub async fn of_each<K: Written>(
     }
 
     Ok(results)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn objects_that_failed_do_not_delay_the_others() {
-        let at = |second| Some(Timestamp::from_second(second).unwrap());
-        let all = [(at(20), "a"), (at(10), "b"), (None, "c"), (None, "d"), (at(30), "e")];
-        assert_eq!(next(all.into_iter(), 3), ["c", "d", "b"]);
-        assert_eq!(next(all.into_iter(), 9), ["c", "d", "b", "a", "e"]);
-    }
 }

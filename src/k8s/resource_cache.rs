@@ -285,10 +285,6 @@ impl<K: Limited> ResourceCache<K> {
         teams.map(|(name, _)| name.clone()).collect()
     }
 
-    pub fn namespaces(&self) -> BTreeSet<String> {
-        lock(&self.namespaces).keys().cloned().collect()
-    }
-
     /// The namespaces with a resource that is over the limit or can't be read. Usually there is none.
     pub(crate) fn namespaces_with_exceptions(&self) -> BTreeSet<String> {
         let all = lock(&self.namespaces);

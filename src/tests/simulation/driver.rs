@@ -442,7 +442,7 @@ impl Simulation {
     /// What the command `status` shows of the cluster.
     pub fn overview(&self) -> Entry {
         let resource = serde_json::from_value(self.get(CLUSTER.0, CLUSTER.1).unwrap()).unwrap();
-        let observed = Observed::parse(Kind::ProductionKafka, resource);
+        let observed = Observed::parse(Kind::ProductionKafka, &resource);
         Overview::of(&[observed], clock::now()).items.remove(0)
     }
 

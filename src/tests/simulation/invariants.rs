@@ -215,15 +215,16 @@ impl Invariants {
         };
 
         if let Some(old) = self.identity.take() {
-            let is_kept = old.cluster_id == new.cluster_id
-                && old.directory_ids == new.directory_ids
+            let keeps_voters = old.directory_ids == new.directory_ids
                 && old.initial_voters == new.initial_voters
-                && old.pools.iter().all(|(pool, first)| new.pools.get(pool) == Some(first))
-                && old.racks.iter().all(|(node, rack)| stays(*node, rack, &new, all))
                 && old
                     .volumes
                     .iter()
                     .all(|(node, volume)| new.volumes.get(node) == Some(volume));
+            let is_kept = old.cluster_id == new.cluster_id
+                && (keeps_voters || old.has_never_started())
+                && old.pools.iter().all(|(pool, first)| new.pools.get(pool) == Some(first))
+                && old.racks.iter().all(|(node, rack)| stays(*node, rack, &new, all));
             if !is_kept {
                 self.report_violation(format!("the identity changed: {old:?} became {new:?}"));
             }

@@ -438,6 +438,7 @@ impl KafkaAdmin for Admin {
                 }
                 ConfigResource::Broker(id) => state.described(*id),
                 ConfigResource::ClusterDefault => entries(&state.defaults, ConfigSource::DynamicDefaultBroker),
+                ConfigResource::Group(name) => state.described_group(name),
                 ConfigResource::Loggers(_) => Vec::new(),
             };
 

@@ -3,13 +3,35 @@
 use super::{KafkaState, replication};
 use productionkafka_decisions::model::version::METADATA;
 use productionkafka_kafka_client::{
-    BrokerError, ConfigChange, ConfigOp, ConfigResource, ErrorCode, NewTopic, TopicPartition,
+    BrokerError, ConfigChange, ConfigEntry, ConfigOp, ConfigResource, ConfigSource, ErrorCode, NewTopic, TopicPartition,
 };
 use std::collections::BTreeMap;
 
 impl KafkaState {
     pub fn note_violation(&mut self, what: &str) {
         self.violations.insert(what.to_owned());
+    }
+
+    /// The settings for share consumers, which Kafka describes for any name of a group.
+    pub(super) fn described_group(&self, group: &str) -> Vec<ConfigEntry> {
+        const OF_GROUP: ConfigSource = ConfigSource::Other(8);
+
+        let entry = |(key, default): (&str, &str)| {
+            let own = self.group_configs.get(group).and_then(|config| config.get(key));
+            ConfigEntry {
+                name: key.to_owned(),
+                value: Some(own.map_or(default, String::as_str).to_owned()),
+                source: own.map_or(ConfigSource::Default, |_| OF_GROUP),
+                read_only: false,
+                sensitive: false,
+                synonyms: Vec::new(),
+            }
+        };
+        let defaults = [
+            ("share.auto.offset.reset", "latest"),
+            ("share.isolation.level", "read_uncommitted"),
+        ];
+        defaults.map(entry).to_vec()
     }
 
     /// Why a change is rejected. `asked`: the broker that gets a change of the cluster-wide settings, and checks it
@@ -26,7 +48,7 @@ impl KafkaState {
         }
 
         let validating_broker = match &change.resource {
-            ConfigResource::Topic(_) | ConfigResource::Loggers(_) => return None,
+            ConfigResource::Topic(_) | ConfigResource::Group(_) | ConfigResource::Loggers(_) => return None,
             ConfigResource::Broker(id) if !self.registered.contains(id) => return Some("no such broker".to_owned()),
             ConfigResource::Broker(id) => *id,
             ConfigResource::ClusterDefault => asked?,
@@ -52,7 +74,9 @@ impl KafkaState {
             return;
         }
 
-        self.alterations.push(format!("{:?} {:?}", change.resource, change.ops));
+        if !matches!(change.resource, ConfigResource::Group(_)) {
+            self.alterations.push(format!("{:?} {:?}", change.resource, change.ops));
+        }
         let mut nothing = BTreeMap::new();
         let values = match &change.resource {
             ConfigResource::Topic(name) => self
@@ -60,6 +84,7 @@ impl KafkaState {
                 .get_mut(name)
                 .map_or(&mut nothing, |topic| &mut topic.config),
             ConfigResource::Broker(id) => self.broker_configs.entry(*id).or_default(),
+            ConfigResource::Group(name) => self.group_configs.entry(name.clone()).or_default(),
             ConfigResource::ClusterDefault => &mut self.defaults,
             ConfigResource::Loggers(_) => &mut nothing,
         };

@@ -62,7 +62,7 @@ pub struct KafkaState {
     pub log_levels: BTreeMap<String, BTreeMap<String, String>>,
     /// Dynamic settings in an old metadata snapshot. A process starts with them before it reads the current ones.
     pub snapshot: BTreeMap<String, String>,
-    /// Every change of a configuration, in order.
+    /// Every change of the configuration of brokers and topics, in order.
     pub alterations: Vec<String>,
     pub topics: BTreeMap<String, Topic>,
     /// How often a topic of this name was created.
@@ -81,6 +81,8 @@ pub struct KafkaState {
     pub registered: BTreeSet<i32>,
     /// Dynamic settings of single brokers.
     pub broker_configs: BTreeMap<i32, BTreeMap<String, String>>,
+    /// Settings of single groups.
+    pub group_configs: BTreeMap<String, BTreeMap<String, String>>,
     /// Reassignments in progress, and their age in steps.
     pub moving: BTreeMap<TopicPartition, (Reassignment, usize)>,
     pub replication: replicas::Replication,
