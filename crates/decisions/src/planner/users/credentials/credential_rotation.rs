@@ -28,9 +28,6 @@ use std::time::Duration;
 /// that is further behind is fenced (`broker.session.timeout.ms`, 9 s) or about to be.
 pub const PROPAGATION_DELAY: Duration = Duration::from_secs(5);
 
-/// The former name of [`PROPAGATION_DELAY`].
-pub const SPREAD: Duration = PROPAGATION_DELAY;
-
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, strum::Display)]
 pub enum Phase {
     #[default]
