@@ -166,7 +166,8 @@ impl SpecReview<'_> {
             publish_event(context, resource, EventType::Warning, "ZoneWithoutNodes", &note).await;
         }
         for warning in validate::warnings(&resource.spec, &facts) {
-            publish_event(context, resource, EventType::Warning, warning.reason, &warning.message).await;
+            let note = warning.to_string();
+            publish_event(context, resource, EventType::Warning, warning.event_reason(), &note).await;
         }
         Ok(facts)
     }

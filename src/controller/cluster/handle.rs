@@ -36,7 +36,7 @@ pub struct ClusterHandle {
 impl ClusterHandle {
     /// Returns `None` if Kafka was never reached. `serves`: at least one broker has answered.
     pub fn of(cache: &ClusterCache, key: &ClusterKey, serves: bool) -> Option<Self> {
-        let kafka = cache.observed.kafka.clone()?;
+        let kafka = cache.kafka.last.clone()?;
         let features = kafka.features.as_ref();
         let level = features.and_then(|features| features.finalized.get(METADATA).copied());
         let cluster = cache.cluster.clone()?;
@@ -46,10 +46,10 @@ impl ClusterHandle {
 
         Some(Self {
             key: key.clone(),
-            admin: Arc::clone(&cache.observed.client.as_ref()?.admin),
+            admin: cache.kafka.admin()?,
             metadata_version: level.map(i32::from),
             mark: user_inputs_hash(&cluster, &state, &certs, cache),
-            public_listeners: cache.observed.public_listeners.clone(),
+            public_listeners: cache.public_listeners.clone(),
             addresses: cache.listeners.addresses.clone(),
             state,
             kafka,
@@ -89,7 +89,7 @@ fn user_inputs_hash(cluster: &Cluster, state: &ClusterState, certs: &ClusterCert
 
     let mut hasher = DefaultHasher::new();
     addresses.without_authority.hash(&mut hasher);
-    cache.observed.public_listeners.hash(&mut hasher);
+    cache.public_listeners.hash(&mut hasher);
     for listener in &cluster.listeners {
         std::mem::discriminant(&listener.authentication).hash(&mut hasher);
         addresses.authorities.get(&listener.name).hash(&mut hasher);
@@ -106,7 +106,7 @@ fn user_inputs_hash(cluster: &Cluster, state: &ClusterState, certs: &ClusterCert
     // What teams may grant. A change has all users checked again.
     format!("{:?} {:?}", cluster.teams, cluster.default_user_quotas).hash(&mut hasher);
     // Edits of quotas wait for the end of a throttle.
-    state.observed.throttled_writes.is_some().hash(&mut hasher);
+    state.observed.writes.throttled().is_some().hash(&mut hasher);
     let security = &cluster.security;
     format!(
         "{:?} {:?} {:?} {:?}",

@@ -10,7 +10,6 @@ pub(crate) mod execute;
 pub mod format_permissions;
 pub(crate) mod handle;
 pub mod listeners;
-pub mod metrics;
 pub(crate) mod observe;
 pub(crate) mod pod_templates;
 pub(crate) mod problems;

@@ -1,230 +1,246 @@
-//! Reads what every plan starts from. It must not change anything.
+//! Builds the planner's input from the results of the observers, for the operator and for a dry run. It must not change
+//! anything.
 
-use super::cache::{ClusterCache, Observations};
-use super::certificates::served;
-use super::metrics;
-use super::snapshot::consumer_lag::ConsumerLag;
-use super::snapshot::kafka::{self, KafkaAccess};
-use super::snapshot::objects::ask_planner;
-use super::snapshot::{controller_log_ends, log_recovery};
-use crate::controller::context::Context;
+use super::snapshot::kafka::KafkaReading;
+use super::snapshot::monitors::Measurements;
+use super::snapshot::objects::{ask_planner, watched};
+use super::snapshot::pods::PodReading;
+use crate::controller::context::{Context, Settings};
 use crate::controller::topics::snapshot::changed_replication_factors;
 use crate::error::ReconcileError;
+use jiff::Timestamp;
 use productionkafka_api::ProductionKafka;
-use productionkafka_decisions::model::names::cluster_key;
-use productionkafka_decisions::model::{Cluster, ClusterState};
+use productionkafka_decisions::model::disks::encryption_at_rest::VolumeEncryption;
+use productionkafka_decisions::model::names::{ClusterKey, cluster_key};
+use productionkafka_decisions::model::{Cluster, ClusterState, ObservedListeners};
 use productionkafka_decisions::planner::cluster::certificates::annotations::RotationRequests;
-use productionkafka_decisions::planner::cluster::certificates::bundle::ClusterCertificates;
-use productionkafka_decisions::planner::cluster::certificates::expiry;
 use productionkafka_decisions::planner::cluster::hibernation;
-use productionkafka_decisions::planner::cluster::input::ClusterInput;
-use productionkafka_decisions::planner::cluster::listeners::{certificate_names, public_trust};
-use productionkafka_decisions::planner::cluster::plan::first_input;
+use productionkafka_decisions::planner::cluster::input::{BaseInput, ClusterInput};
+use productionkafka_decisions::planner::cluster::plan::{ServedCluster, served_cluster};
+use productionkafka_decisions::planner::cluster::report::Report;
 use productionkafka_decisions::planner::cluster::rolling_update::restart_input::unreadable_request;
-use productionkafka_decisions::planner::cluster::snapshot::objects::WatchedObjects;
-use productionkafka_decisions::planner::cluster::snapshot::{
-    CertificateChecks, CertificateSnapshot, ServedCertificates,
-};
+use productionkafka_decisions::planner::cluster::snapshot::live::LiveState;
+use productionkafka_decisions::planner::cluster::snapshot::objects::{KubernetesView, WatchedObjects};
+use productionkafka_decisions::planner::cluster::snapshot::users::UsersReport;
+use productionkafka_decisions::planner::cluster::snapshot::{CertificateSnapshot, Snapshot, VolumeSnapshot};
 use productionkafka_decisions::planner::connect::writers::WritingConnectors;
+use productionkafka_decisions::planner::security_controls;
+use productionkafka_decisions::render::input::Input;
 use productionkafka_decisions::render::{ObjectKind, labels};
-use productionkafka_kafka_client::LogEnds;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// The planner's input before listeners and certificates are known.
-pub async fn begin(
-    context: &Context,
-    resource: ProductionKafka,
-    spec: Arc<Cluster>,
-    state: ClusterState,
-    watched: &WatchedObjects,
-) -> Result<ClusterInput, ReconcileError> {
-    let mut input = first_input(resource, spec, state, watched, context.now());
-    input.snapshot.volumes.lost = ask_planner(context, &input.cluster, |live| {
-        hibernation::lost_volumes(&input, watched, live)
-    })
-    .await?;
-    Ok(input)
+/// What is known before the listeners and certificates are.
+pub struct Start {
+    pub resource: ProductionKafka,
+    pub served: ServedCluster,
+    pub state: ClusterState,
+    pub watched: WatchedObjects,
+    /// PVCs that were deleted while the cluster is hibernated.
+    pub lost_claims: BTreeSet<String>,
 }
 
-/// Adds what the watch caches and the Secrets say. Sends no request.
-pub fn cached(context: &Context, input: &mut ClusterInput, certs: Option<&ClusterCertificates>) {
-    let names = &input.cluster.names;
-    let snapshot = &mut input.snapshot;
-    let key = cluster_key(names);
+impl Start {
+    pub async fn observe(
+        context: &Context,
+        resource: ProductionKafka,
+        spec: Arc<Cluster>,
+        state: ClusterState,
+    ) -> Result<Self, ReconcileError> {
+        let watched = watched(context, &ClusterKey::of(&resource));
+        let now = context.now();
+        let served = served_cluster(spec, &state, &watched, now);
 
-    for (object, meta) in context.objects.children_of(&key) {
-        if object.kind == ObjectKind::PersistentVolumeClaim {
-            let is_delete = |(name, value): &(String, String)| name == labels::RECLAIM && value == "Delete";
-            snapshot
-                .volumes
-                .claims
-                .insert(object.name, meta.annotations.iter().any(is_delete));
+        let view = KubernetesView {
+            cluster: &served.cluster,
+            state: &state,
+            watched: &watched,
+            now,
+        };
+        let lost_claims = ask_planner(context, view.cluster, |live| {
+            hibernation::lost_volumes(view, &served.hibernation, live)
+        })
+        .await?;
+
+        Ok(Self {
+            resource,
+            served,
+            state,
+            watched,
+            lost_claims,
+        })
+    }
+
+    pub fn view(&self, now: Timestamp) -> KubernetesView<'_> {
+        KubernetesView {
+            cluster: &self.served.cluster,
+            state: &self.state,
+            watched: &self.watched,
+            now,
         }
     }
-    snapshot.volumes.may_delete = context.settings.may_delete_volumes;
-    snapshot.volumes.deleted = context.objects.leaving_claims(&key);
 
-    if input.cluster.protects_disks {
-        snapshot.writing_connectors = WritingConnectors::of(&context.stores.connectors_with_workers(&key));
+    pub fn base<'a>(
+        &'a self,
+        addresses: &'a ObservedListeners,
+        revisions: &'a BTreeMap<String, String>,
+        now: Timestamp,
+    ) -> BaseInput<'a> {
+        BaseInput {
+            resource: &self.resource,
+            cluster: &self.served.cluster,
+            state: &self.state,
+            revisions,
+            pods: &self.watched.pods,
+            addresses,
+            hibernation: &self.served.hibernation,
+            nodes_without_claims: &self.served.nodes_without_claims,
+            now,
+        }
     }
+}
 
-    for listener in &input.cluster.listeners {
+/// `certificates`: the serial number of each node's certificate.
+pub fn render_input<'a>(
+    view: KubernetesView<'a>,
+    addresses: &'a ObservedListeners,
+    settings: &'a Settings,
+    certificates: &'a BTreeMap<i32, String>,
+    withhold_voters: &'a BTreeSet<i32>,
+) -> Input<'a> {
+    Input {
+        cluster: view.cluster,
+        state: view.state,
+        operator_image: &settings.operator_image,
+        operator_namespace: settings.operator_namespace.as_deref(),
+        metrics_from: &settings.metrics_from,
+        certificates,
+        withhold_voters,
+        addresses,
+    }
+}
+
+/// The results of the observers.
+pub struct Readings {
+    pub kafka: KafkaReading,
+    pub pods: PodReading,
+    pub certificates: CertificateSnapshot,
+    /// `None` in a dry run.
+    pub measurements: Option<Measurements>,
+    /// `None` in a dry run, which assumes that every write succeeds.
+    pub earlier_steps: Option<EarlierSteps>,
+}
+
+/// What the operator has found before it observes Kafka.
+pub struct EarlierSteps {
+    pub users: UsersReport,
+    /// `None` if the StorageClasses can't be read.
+    pub encryption: Option<Vec<VolumeEncryption>>,
+    pub failed_controls: Vec<security_controls::Outcome>,
+    pub postponed: BTreeMap<String, String>,
+    pub invalid_requests: Option<String>,
+    pub finalizer_failed: bool,
+    pub apply_failed: bool,
+    pub is_spec_rejected: bool,
+}
+
+/// Adds what the watch caches say. Sends no request. `report`: that of the last plan.
+pub fn input(
+    context: &Context,
+    start: &Start,
+    base: &BaseInput<'_>,
+    readings: Readings,
+    report: Report,
+) -> ClusterInput {
+    ClusterInput {
+        resource: start.resource.clone(),
+        cluster: Arc::clone(&start.served.cluster),
+        state: start.state.clone(),
+        revisions: base.revisions.clone(),
+        snapshot: snapshot(context, base, &start.lost_claims, readings),
+        live: LiveState::default(),
+        report,
+        now: context.now(),
+    }
+}
+
+fn snapshot(context: &Context, base: &BaseInput<'_>, lost_claims: &BTreeSet<String>, readings: Readings) -> Snapshot {
+    let Readings { kafka, pods, .. } = readings;
+    let measured = readings.measurements.as_ref();
+    let steps = readings.earlier_steps.as_ref();
+    let cluster = base.cluster;
+    let key = cluster_key(&cluster.names);
+
+    let replication_factors = kafka
+        .current
+        .as_ref()
+        .map(|kafka| changed_replication_factors(context, cluster, kafka));
+    let invalid_requests = unreadable_request(base.resource).or_else(|| RotationRequests::unreadable(base.resource));
+    // A dry run doesn't list connectors.
+    let reads_connectors = cluster.protects_disks && steps.is_some();
+
+    Snapshot {
+        pods: base.pods.to_vec(),
+        kafka: kafka.current,
+        kafka_before: kafka.before,
+        addresses: base.addresses.clone(),
+        delays: pods.delays,
+        eligible_nodes: pods.eligible_nodes,
+        dns_cache_time: pods.dns_cache_time,
+        log_ends: kafka.log_ends,
+        certificates: readings.certificates,
+        volumes: VolumeSnapshot {
+            may_delete: context.settings.may_delete_volumes,
+            claims: claims(context, &key),
+            deleted: context.objects.leaving_claims(&key),
+            lost: lost_claims.clone(),
+            nodes_without_claims: base.nodes_without_claims.clone(),
+            resizes: pods.claims.waiting,
+            sizes: pods.claims.sizes,
+            refused_class: pods.claims.refused_class,
+            usage: measured.and_then(|measured| measured.usage.clone()),
+            load: measured.and_then(|measured| measured.load.clone()),
+            days_until_full: measured.and_then(|measured| measured.days_until_full),
+            encryption: steps.and_then(|steps| steps.encryption.clone()),
+            offline_full: measured.map(|measured| measured.offline_full.clone()),
+        },
+        users: steps.map(|steps| steps.users.clone()),
+        writing_connectors: reads_connectors
+            .then(|| WritingConnectors::of(&context.stores.connectors_with_workers(&key))),
+        not_ready: context.stores.not_ready(cluster, base.now),
+        consumer_lag: measured.map(|measured| measured.consumer_lag.clone()),
+        losses: measured.map(|measured| measured.losses.clone()),
+        broker_load: measured.map(|measured| measured.broker_load.clone()),
+        rates: measured.map_or_else(Arc::default, |measured| Arc::clone(&measured.rates)),
+        tiered_storage: measured.map(|measured| measured.tiered_storage.clone()),
+        restart_requests: pods.restart_requests,
+        replication_factors: replication_factors.unwrap_or_default(),
+        unreachable_listeners: unreachable_listeners(context, cluster),
+        hibernation: base.hibernation.clone(),
+        failed_controls: steps.map_or_else(Vec::new, |steps| steps.failed_controls.clone()),
+        postponed: steps.map_or_else(BTreeMap::new, |steps| steps.postponed.clone()),
+        invalid_requests: invalid_requests.or_else(|| steps?.invalid_requests.clone()),
+        finalizer_failed: steps.is_some_and(|steps| steps.finalizer_failed),
+        apply_failed: steps.is_some_and(|steps| steps.apply_failed),
+        is_spec_rejected: steps.is_some_and(|steps| steps.is_spec_rejected),
+    }
+}
+
+/// The cluster's PVCs, and whether each has the reclaim policy `Delete`.
+fn claims(context: &Context, key: &ClusterKey) -> BTreeMap<String, bool> {
+    let is_delete = |(name, value): &(String, String)| name == labels::RECLAIM && value == "Delete";
+    let children = context.objects.children_of(key).into_iter();
+    let claims = children.filter(|(object, _)| object.kind == ObjectKind::PersistentVolumeClaim);
+    claims
+        .map(|(object, meta)| (object.name, meta.annotations.iter().any(is_delete)))
+        .collect()
+}
+
+fn unreachable_listeners(context: &Context, cluster: &Cluster) -> Vec<String> {
+    let names = &cluster.names;
+    let unreachable = cluster.listeners.iter().filter(|listener| {
         let service = names.bootstrap_service(&listener.name);
-        if context.stores.ready_endpoints(&names.namespace, &service) == Some(0) {
-            snapshot.unreachable_listeners.push(listener.name.clone());
-        }
-    }
-
-    let invalid = unreadable_request(&input.resource).or_else(|| RotationRequests::unreadable(&input.resource));
-    snapshot.invalid_requests = invalid.or(snapshot.invalid_requests.take());
-
-    let Some(certs) = certs else { return };
-    input.snapshot.certificates = CertificateSnapshot {
-        public_listeners: public_trust::listeners(input, certs.cluster_ca.public().unwrap_or_default()),
-        nodes: certs.running.clone(),
-        served: ServedCertificates::new(),
-        first_expiry: certs.first_end(&input.snapshot.pods),
-        rotations: certs.replacing.clone(),
-        ca_problems: certs.ca_problems().into_iter().map(str::to_owned).collect(),
-        external_ca_problems: certs.external_ca_problems.clone(),
-        expiring_cas: expiry::ca_warnings(certs, &input.cluster, input.now),
-        are_stacked: certs.are_stacked,
-    };
-}
-
-/// Adds the state of Kafka, and the certificates that it serves.
-pub async fn kafka(context: &Context, input: &mut ClusterInput, certs: &ClusterCertificates, cache: &mut ClusterCache) {
-    let last = &mut cache.observed;
-    last.public_listeners
-        .clone_from(&input.snapshot.certificates.public_listeners);
-
-    if let Some(access) = KafkaAccess::open(&*context.connections, input, certs, &mut last.client) {
-        let kafka = kafka::or_last_complete(access.observe(context.now()).await, last.kafka.as_ref());
-        input.snapshot.replication_factors = changed_replication_factors(context, &input.cluster, &kafka);
-        if kafka.partitions.is_some() || kafka.quorum.is_some() {
-            last.answered_at = Some(kafka.at);
-        }
-        if let Some(partitions) = &kafka.partitions {
-            last.topic_minimums.observe(&*access.admin, partitions, kafka.at).await;
-        }
-        input.snapshot.topic_minimums = Arc::clone(&last.topic_minimums.by_topic);
-        input.snapshot.kafka = Some(kafka);
-    } else {
-        last.client = None;
-    }
-    input.snapshot.kafka_before = std::mem::replace(&mut last.kafka, input.snapshot.kafka.clone());
-
-    let log_ends = std::mem::take(&mut last.log_ends);
-    if input.kafka().is_some_and(|kafka| kafka.leaderless) {
-        last.log_ends = controller_log_ends::observe(context, input, log_ends).await;
-    }
-    input.snapshot.log_ends.clone_from(&last.log_ends.found);
-
-    cache.certificates.served = served::observe(context, input, certs, &cache.certificates.served).await;
-    input.snapshot.certificates.served = cache.certificates.served.clone();
-}
-
-/// Adds when certificates expire, and the hosts that they are missing.
-pub(crate) async fn certificates(
-    context: &Context,
-    input: &mut ClusterInput,
-    certs: &ClusterCertificates,
-    cache: &mut ClusterCache,
-) {
-    let files = cache.listeners.broker_files();
-    let expiry = &mut cache.observed.certificate_expiry;
-    expiry.observe(context, input, certs, files).await;
-
-    let missing_names =
-        files.map(|files| certificate_names::problems(&input.cluster, &input.state, &input.snapshot.addresses, files));
-    input.snapshot.certificates.first_expiry = expiry.watched.first().map(|first| first.not_after);
-    input.snapshot.certificate_checks = CertificateChecks {
-        watched: expiry.watched.clone(),
-        missing_names: missing_names.unwrap_or_default(),
-        problem: expiry.problem.clone(),
-    };
-}
-
-/// Adds why pods are late, where else they could run, and what their restarts depend on.
-pub async fn pods(context: &Context, input: &mut ClusterInput, last: &mut Observations) {
-    last.delays = log_recovery::observe(context, input, &last.delays).await;
-    last.resizes.observe(context, &input.cluster.names).await;
-    last.restart_requests.observe(context, &input.cluster.names).await;
-
-    input.snapshot.eligible_nodes = last.eligible_nodes.observe(context, input).await;
-    input.snapshot.dns_cache_time = last.dns_cache.observe(context, input).await;
-    input.snapshot.delays = last.delays.clone();
-    input.snapshot.volumes.resizes = last.resizes.waiting.clone();
-    input.snapshot.volumes.sizes = last.resizes.sizes.clone();
-    input
-        .snapshot
-        .volumes
-        .refused_class
-        .clone_from(&last.resizes.refused_class);
-    input.snapshot.restart_requests = last.restart_requests.times.clone();
-    input.now = context.now();
-}
-
-/// Adds disk usage, losses, consumer lag, the load of brokers and tiered storage. Returns the high watermarks
-/// if they were read just now.
-pub async fn usage(context: &Context, input: &mut ClusterInput, last: &mut Observations) -> Option<LogEnds> {
-    let admin = last.admin();
-    let capacity = input.status().and_then(|status| status.capacity.as_ref());
-    last.disk_usage
-        .resume(capacity.and_then(|capacity| capacity.days_until_full));
-    last.broker_load.follow_pods(input);
-    last.disk_usage
-        .observe(context, admin.as_deref(), input, &last.broker_load)
-        .await;
-
-    if input.partitions().is_none() {
-        last.consumer_lag = ConsumerLag::default();
-        metrics::lags(context, &input.resource, &last.consumer_lag);
-    }
-    input.snapshot.consumer_lag.clone_from(&last.consumer_lag.groups);
-    input
-        .snapshot
-        .consumer_lag_problem
-        .clone_from(&last.consumer_lag.problem);
-
-    let ends = losses(input, last).await;
-
-    input.snapshot.broker_load.clone_from(&last.broker_load.brokers);
-    last.certificates_until = input.snapshot.certificates.first_expiry;
-    input.snapshot.volumes.usage = last.disk_usage.usage().cloned();
-    input.snapshot.volumes.load.clone_from(&last.disk_usage.load);
-    input.snapshot.rates = Arc::clone(&last.disk_usage.rates);
-    input.snapshot.volumes.days_until_full = last.disk_usage.days;
-    input.snapshot.offline_full_volumes = Box::pin(last.offline_volumes.observe(context, input)).await;
-
-    last.tiered_storage.observe(admin.as_deref(), input).await;
-    input.snapshot.tiered_storage = last.tiered_storage.snapshot.clone();
-    ends
-}
-
-async fn losses(input: &mut ClusterInput, last: &mut Observations) -> Option<LogEnds> {
-    let admin = last.admin();
-    let watermarks = &mut last.high_watermarks;
-
-    if let Some(admin) = admin.as_deref()
-        && let Some(message) = last.unclean_elections.observe(admin, input).await
-    {
-        watermarks.add_possible_loss(input, &message);
-    }
-    let ends = watermarks.observe(admin.as_deref(), input).await;
-
-    let snapshot = &mut input.snapshot;
-    snapshot.data_loss.clone_from(&watermarks.loss);
-    snapshot.checked_brokers.clone_from(&watermarks.checked_brokers);
-    snapshot.elections.clone_from(&last.unclean_elections.check);
-    ends
-}
-
-/// Reads the lag for the metrics and the next status.
-pub async fn consumer_lag(context: &Context, input: &ClusterInput, last: &mut Observations, ends: &LogEnds) {
-    if let Some((admin, kafka)) = last.admin().zip(input.kafka())
-        && last.consumer_lag.observe(&*admin, kafka, ends).await
-    {
-        metrics::lags(context, &input.resource, &last.consumer_lag);
-    }
+        context.stores.ready_endpoints(&names.namespace, &service) == Some(0)
+    });
+    unreachable.map(|listener| listener.name.clone()).collect()
 }

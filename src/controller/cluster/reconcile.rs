@@ -6,11 +6,13 @@ use super::cache::ClusterCache;
 use super::certificates::{self, CertificateCache};
 use super::effective_spec::SpecReview;
 use super::execute::executor::Executor;
+use super::observe::{EarlierSteps, Start, render_input};
 use super::problems::{Problems, notice_of};
-use super::render_cache::{RenderedCluster, render_input};
-use super::snapshot::objects::watched;
+use super::render_cache::RenderedCluster;
 use super::state::{self, StateCache};
-use super::{deletion_protection, format_permissions, listeners, observe, prune, reconcile_kafka, status_writer};
+use super::{
+    deletion_protection, format_permissions, listeners, observe, pod_templates, prune, reconcile_kafka, status_writer,
+};
 use crate::controller::context::Context;
 use crate::controller::queue::requeue::Requeue;
 use crate::error::ReconcileError;
@@ -20,20 +22,25 @@ use kube::ResourceExt;
 use productionkafka_api::ProductionKafka;
 use productionkafka_decisions::model::names::{self, ClusterKey};
 use productionkafka_decisions::model::time::age::is_recent;
-use productionkafka_decisions::model::{Cluster, ClusterState, Zones, validate};
+use productionkafka_decisions::model::{Cluster, ClusterState, ObservedListeners, Zones, validate};
 use productionkafka_decisions::planner::cluster::action::IDLE_INTERVAL;
 use productionkafka_decisions::planner::cluster::cause::{Cause, Notice};
 use productionkafka_decisions::planner::cluster::certificates::annotations::RotationRequests;
 use productionkafka_decisions::planner::cluster::deletion_protection::{is_deletion_blocked, is_managed};
-use productionkafka_decisions::planner::cluster::input::ClusterInput;
+use productionkafka_decisions::planner::cluster::input::BaseInput;
+use productionkafka_decisions::planner::cluster::rolling_update::carried_revisions::cluster_before_edit;
 use productionkafka_decisions::planner::cluster::rolling_update::pod_templates::postponed;
+use productionkafka_decisions::planner::cluster::snapshot::objects::KubernetesView;
+use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
 use productionkafka_decisions::planner::cluster::snapshot::users::UsersReport;
 use productionkafka_decisions::planner::cluster::spec;
 use productionkafka_decisions::planner::cluster::spec::EffectiveSpec;
+use productionkafka_decisions::planner::cluster::state::observed_state::as_served;
 use productionkafka_decisions::planner::cluster::state::with_listeners;
-use productionkafka_decisions::planner::cluster::status::{self, summary};
-use productionkafka_decisions::render::ObjectKind;
+use productionkafka_decisions::planner::cluster::status::summary;
+use productionkafka_decisions::render::{self, DisruptionsAllowed, ObjectKind};
 use productionkafka_runtime::metrics::Outcome;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -71,7 +78,6 @@ pub async fn reconcile(
     users: &UsersReport,
     cache: &mut ClusterCache,
 ) -> Result<Requeue, ReconcileError> {
-    let key = ClusterKey::of(resource);
     let uid = resource.uid().unwrap_or_default();
     if cache.uid != uid {
         *cache = ClusterCache {
@@ -99,7 +105,6 @@ pub async fn reconcile(
         });
     }
 
-    cache.observed.deleted_pvcs = context.objects.leaving_claims(&key);
     let metadata = MetadataProblems {
         invalid_requests: corrected.as_ref().map(|(_, problems)| problems.clone()),
         finalizer_failed: protection == Protection::Failed,
@@ -161,19 +166,16 @@ async fn reconcile_objects(
 
     let mut problems = Problems::default();
     let state = next_state(context, &cluster, &zones, cache, &mut problems).await?;
-    let watched = watched(context, &key);
-    let resource_with_status = with_last_status(resource, cache);
-    let mut input = Box::pin(observe::begin(context, resource_with_status, cluster, state, &watched)).await?;
-    let view = input.view(&watched);
+    let mut start = Box::pin(Start::observe(
+        context,
+        with_last_status(resource, cache),
+        cluster,
+        state,
+    ))
+    .await?;
+    let view = start.view(context.now());
 
-    let listeners = listeners::ensure(context, view, &mut cache.listeners).await;
-    let before = cache.rendered.is_some().then(|| cache.listeners.addresses.clone());
-    let addresses = problems.or_last(listeners.addresses, before)?;
-    cache.listeners.addresses.clone_from(&addresses);
-    if listeners.has_unusable_secret {
-        // Validation reports it, but reads Secrets only once for each generation.
-        cache.spec.facts = None;
-    }
+    let addresses = Box::pin(ensure_listeners(context, view, cache, &mut problems)).await?;
 
     let known = &mut cache.certificates;
     let written = certificates::ensure(context, view, &addresses, RotationRequests::of(resource), known).await;
@@ -187,23 +189,55 @@ async fn reconcile_objects(
         return create_certificates(context, resource, certs.missing, cache).await;
     }
 
-    let withheld = format_permissions::permit_format(context, &mut input, &mut cache.state).await?;
-    input.snapshot.addresses = addresses;
-    input.snapshot.users = users.clone();
-    input.now = context.now();
-    input.snapshot.not_ready = context.stores.not_ready(&input.cluster, input.now);
+    let (state, withheld) = format_permissions::permit_format(context, view, &mut cache.state).await?;
+    start.state = state;
 
-    let rendered = RenderedCluster::of(
-        &render_input(&input, &context.settings, &certs.running.serials, &withheld),
-        cache.rendered.take(),
-    );
-
+    let render = |view: KubernetesView<'_>, known| {
+        let input = render_input(view, &addresses, &context.settings, &certs.running.serials, &withheld);
+        RenderedCluster::of(&input, known)
+    };
+    let mut rendered = render(start.view(context.now()), cache.rendered.take());
     cache.rendered = Some(Arc::clone(&rendered));
-    apply_objects(context, &mut input, &rendered, cache, &mut problems).await?;
-    cache.cluster = Some(Arc::clone(&input.cluster));
-    input.snapshot.invalid_requests = metadata.invalid_requests;
-    input.snapshot.finalizer_failed = metadata.finalizer_failed;
-    input.report = std::mem::take(&mut cache.report);
+    let compared = before_edit(&start, cache).map_or_else(
+        || Arc::clone(&rendered),
+        |before| {
+            render(
+                KubernetesView {
+                    cluster: &before,
+                    ..start.view(context.now())
+                },
+                None,
+            )
+        },
+    );
+    if let Some(state) = Box::pin(carry_revisions(context, &start, &compared, cache, &mut problems)).await? {
+        start.state = state;
+        rendered = render(start.view(context.now()), None);
+        cache.rendered = Some(Arc::clone(&rendered));
+    }
+    drop(compared);
+
+    let base = start.base(&addresses, &rendered.revisions, context.now());
+    let objects = ObjectsToApply {
+        rendered: &rendered,
+        lost_claims: &start.lost_claims,
+    };
+    let postponed = Box::pin(apply_objects(context, &base, objects, cache, &mut problems)).await?;
+    cache.cluster = Some(Arc::clone(&start.served.cluster));
+
+    let earlier_steps = EarlierSteps {
+        users: users.clone(),
+        encryption: cache.spec.at_rest.clone(),
+        failed_controls: rendered.failed_controls.clone(),
+        postponed,
+        invalid_requests: metadata.invalid_requests,
+        finalizer_failed: metadata.finalizer_failed,
+        apply_failed: problems.first().is_some(),
+        is_spec_rejected: cache.spec.refused.is_some(),
+    };
+    let (readings, high_watermarks) =
+        Box::pin(reconcile_kafka::observe(context, &base, &certs, earlier_steps, cache)).await;
+    let input = observe::input(context, &start, &base, readings, std::mem::take(&mut cache.report));
 
     let mut executor = Executor {
         context,
@@ -212,7 +246,12 @@ async fn reconcile_objects(
         stateful_sets: &rendered.stateful_sets,
         is_busy: false,
     };
-    let result = Box::pin(reconcile_kafka::reconcile(&mut executor, &certs, problems)).await;
+    let result = Box::pin(reconcile_kafka::reconcile(
+        &mut executor,
+        high_watermarks.as_ref(),
+        problems,
+    ))
+    .await;
     executor.cache.report = executor.input.report;
 
     let mut requeue = result?;
@@ -220,6 +259,25 @@ async fn reconcile_objects(
         requeue.again = Duration::ZERO;
     }
     Ok(requeue)
+}
+
+/// Returns the addresses of the listeners. After a failure, those that the last objects were rendered with stay in use.
+async fn ensure_listeners(
+    context: &Context,
+    view: KubernetesView<'_>,
+    cache: &mut ClusterCache,
+    problems: &mut Problems,
+) -> Result<ObservedListeners, ReconcileError> {
+    let listeners = listeners::ensure(context, view, &mut cache.listeners).await;
+    let before = cache.rendered.is_some().then(|| cache.listeners.addresses.clone());
+    let addresses = problems.or_last(listeners.addresses, before)?;
+
+    cache.listeners.addresses.clone_from(&addresses);
+    if listeners.has_unusable_secret {
+        // Validation reports it, but reads Secrets only once for each generation.
+        cache.spec.facts = None;
+    }
+    Ok(addresses)
 }
 
 /// If Kubernetes rejects the next state, the stored one stays in use.
@@ -232,11 +290,37 @@ async fn next_state(
 ) -> Result<ClusterState, ReconcileError> {
     let claims = cache.spec.facts.as_ref().map(|(_, facts)| facts.claims.as_slice());
     let state = state::ensure(context, cluster, zones, claims.unwrap_or_default(), &mut cache.state).await;
-    let stored = cache
-        .state
-        .state()
-        .map(|stored| with_listeners(stored.clone(), cluster, context.now()));
+    // A cluster that has never started may have to start over, and its former voters must not form a quorum meanwhile.
+    let stored = cache.state.state().filter(|stored| !stored.has_never_started());
+    let stored = stored.map(|stored| with_listeners(stored.clone(), cluster, context.now()));
     problems.or_before(state, stored)
+}
+
+/// The cluster that the last status describes, if the spec was edited since.
+fn before_edit(start: &Start, cache: &ClusterCache) -> Option<Arc<Cluster>> {
+    let (_, facts) = cache.spec.facts.as_ref()?;
+    let before = cluster_before_edit(&start.resource, facts)?;
+    Some(as_served(Arc::new(before), &start.state, &start.watched.pods))
+}
+
+/// After an upgrade of the operator, saves and returns the state in which the pods keep their revisions.
+async fn carry_revisions(
+    context: &Context,
+    start: &Start,
+    rendered: &RenderedCluster,
+    cache: &mut ClusterCache,
+    problems: &mut Problems,
+) -> Result<Option<ClusterState>, ReconcileError> {
+    let status = start.resource.status.as_ref();
+    let is_stored = cache.spec.refused.is_some() || rendered.cluster.generation != start.served.cluster.generation;
+    let carried = pod_templates::with_carried_revisions(context, rendered, status, &start.watched.pods, is_stored);
+    let Some(carried) = carried.await? else {
+        return Ok(None);
+    };
+
+    // If this write fails, the hashes in the pod templates restore the result.
+    let saved = state::commit(context, &start.served.cluster, &mut cache.state, carried.clone()).await;
+    problems.or(saved, carried).map(Some)
 }
 
 /// Ends the reconciliation. The next ones create the missing certificates. That may take minutes, so the objects
@@ -278,7 +362,7 @@ async fn effective_spec(
         context,
         resource,
         key,
-        kafka: cache.observed.kafka.as_deref(),
+        kafka: cache.kafka.last.as_deref(),
         listeners: &cache.listeners.addresses,
     };
     Box::pin(review.effective_spec(&mut cache.spec, &mut cache.state)).await
@@ -303,7 +387,7 @@ async fn write_last_status(
     let resource = with_last_status(resource, cache);
     let mut status = resource.status.clone().unwrap_or_default();
     let mut notices = spec::notices(&resource, cache.spec.refused.as_ref(), context.now());
-    let since = *cache.observed.unobserved_since.get_or_insert(context.now());
+    let since = *cache.status.unobserved_since.get_or_insert(context.now());
     match notice {
         Some(notice) if is_recent(since, MAX_UNOBSERVED_TIME, context.now()) => notices.push(notice),
         Some(notice) => {
@@ -317,24 +401,29 @@ async fn write_last_status(
     }
 
     let status = summary::summarize(status, &resource, notices, context.now());
-    status_writer::write(context, &resource, cache, status).await
+    Box::pin(status_writer::write(context, &resource, cache, status)).await
 }
 
-/// Applies all objects, the StatefulSets last, and adds the result to the planner's input. If that succeeds, deletes
-/// the objects that are no longer needed.
+struct ObjectsToApply<'a> {
+    rendered: &'a RenderedCluster,
+    /// These PVCs aren't created again.
+    lost_claims: &'a BTreeSet<String>,
+}
+
+/// Applies all objects, the StatefulSets last. If that succeeds, deletes the objects that are no longer needed. Returns
+/// the StatefulSets that have to wait, and why.
 async fn apply_objects(
     context: &Context,
-    input: &mut ClusterInput,
-    rendered: &RenderedCluster,
+    input: &BaseInput<'_>,
+    ObjectsToApply { rendered, lost_claims }: ObjectsToApply<'_>,
     cache: &ClusterCache,
     problems: &mut Problems,
-) -> Result<(), ReconcileError> {
+) -> Result<BTreeMap<String, String>, ReconcileError> {
     let key = names::cluster_key(&input.cluster.names);
-    input.revisions.clone_from(&rendered.revisions);
 
     let key_of = |name: &str| ObjectKey::new(ObjectKind::StatefulSet, &key.namespace, name);
     let postponed = postponed(input, |name| context.objects.has_child(&key_of(name)));
-    let before = rendered.before_without(&input.snapshot.volumes.lost);
+    let before = rendered.before_without(lost_claims);
     problems.or(apply::all(context, &key.namespace, &before).await, ())?;
 
     let certificates = cache.certificates.written.as_ref();
@@ -343,21 +432,20 @@ async fn apply_objects(
         |secret| certificates.is_some_and(|written| written.leaves.contains_key(secret)),
     );
     let sets: Vec<&HashedObject> = sets.filter(|desired| !postponed.contains_key(&desired.name)).collect();
-    problems.or(super::pod_templates::apply(context, input, &sets).await, ())?;
+    problems.or(pod_templates::apply(context, input, &sets).await, ())?;
 
     if problems.first().is_none() {
         let accepted = cache.spec.accepted.as_ref().map(AcceptedSpec::child);
         // Only the names of the budgets matter here. Their content is decided once Kafka was observed.
-        let budgets: Vec<HashedObject> = status::budgets(input, None).into_iter().map(Into::into).collect();
+        let closed = DisruptionsAllowed {
+            brokers: false,
+            controllers: false,
+        };
+        let budgets = render::budgets(input.cluster, closed, KafkaPod::any_combined(input.pods));
+        let budgets: Vec<HashedObject> = budgets.into_iter().map(Into::into).collect();
         let kept: Vec<&HashedObject> = rendered.children().chain(&budgets).chain(accepted).collect();
-        problems.or(prune::run(context, &input.cluster, &kept).await, ())?;
+        problems.or(prune::run(context, input.cluster, &kept).await, ())?;
     }
 
-    let snapshot = &mut input.snapshot;
-    snapshot.postponed = postponed;
-    snapshot.apply_failed = problems.first().is_some();
-    snapshot.failed_controls.clone_from(&rendered.failed_controls);
-    snapshot.volumes.encryption.clone_from(&cache.spec.at_rest);
-    snapshot.is_spec_rejected = cache.spec.refused.is_some();
-    Ok(())
+    Ok(postponed)
 }

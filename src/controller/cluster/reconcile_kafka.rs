@@ -1,10 +1,14 @@
 //! The part of a reconciliation that needs Kafka. It runs once the Kubernetes objects are applied.
 
 use super::cache::ClusterCache;
+use super::certificates::served;
 use super::execute::executor::Executor;
+use super::observe::{EarlierSteps, Readings};
 use super::problems::{Problems, notice_of};
+use super::snapshot::certificate_expiry::ListenerCertificates;
+use super::snapshot::kafka::KafkaReading;
 use super::snapshot::live::LiveReader;
-use super::{execute, observe, status_writer};
+use super::{execute, status_writer};
 use crate::controller::context::Context;
 use crate::controller::events::publish_event;
 use crate::controller::queue::requeue::{Requeue, retry};
@@ -14,35 +18,71 @@ use kube::runtime::events::EventType;
 use productionkafka_api::{ConditionType, ProductionKafka, ProductionKafkaStatus, conditions};
 use productionkafka_decisions::planner::cluster::action::{Disruption, Event, Plan};
 use productionkafka_decisions::planner::cluster::certificates::bundle::ClusterCertificates;
-use productionkafka_decisions::planner::cluster::input::ClusterInput;
+use productionkafka_decisions::planner::cluster::input::{BaseInput, ClusterInput};
+use productionkafka_decisions::planner::cluster::listeners::public_trust;
 use productionkafka_decisions::planner::cluster::plan::{confirm_restart, next_interval, plan};
 use productionkafka_decisions::planner::cluster::snapshot::live::LiveState;
+use productionkafka_decisions::planner::cluster::snapshot::{CertificateSnapshot, ServedCertificates};
 use productionkafka_decisions::planner::cluster::status::shortened::shortened;
 use productionkafka_decisions::planner::cluster::{spec, status};
+use productionkafka_kafka_client::LogEnds;
 use productionkafka_runtime::metrics::Outcome;
 use std::time::Duration;
 
-/// Observes, plans, executes the actions, writes the status, and then executes the disruption that it names.
+/// Runs the observers. Also returns the high watermarks, if they were read just now.
+pub async fn observe(
+    context: &Context,
+    base: &BaseInput<'_>,
+    certs: &ClusterCertificates,
+    earlier_steps: EarlierSteps,
+    cache: &mut ClusterCache,
+) -> (Readings, Option<LogEnds>) {
+    cache.public_listeners = public_trust::listeners(base, certs.cluster_ca.public().unwrap_or_default());
+
+    let (kafka, served) = if base.hibernation.is_resting() {
+        cache.kafka.disconnect();
+        (KafkaReading::NOT_READ, ServedCertificates::new())
+    } else {
+        let kafka = Box::pin(cache.kafka.observe(context, base, certs)).await;
+        cache.certificates.served = served::observe(context, base, certs, &cache.certificates.served).await;
+        (kafka, cache.certificates.served.clone())
+    };
+    let pods = Box::pin(cache.pods.observe(context, base)).await;
+
+    // Requests to a cluster in trouble take seconds.
+    let base = &BaseInput {
+        now: context.now(),
+        ..*base
+    };
+    let listeners = ListenerCertificates {
+        files: cache.listeners.broker_files(),
+        served: &served,
+    };
+    let checks = Box::pin(cache.certificate_expiry.observe(context, base, certs, listeners)).await;
+    let (measurements, high_watermarks) = Box::pin(cache.monitors.observe(context, base, &kafka, &pods)).await;
+
+    let readings = Readings {
+        kafka,
+        pods,
+        certificates: CertificateSnapshot {
+            nodes: certs.running.clone(),
+            served,
+            public_listeners: cache.public_listeners.clone(),
+            checks: Some(checks),
+        },
+        measurements: Some(measurements),
+        earlier_steps: Some(earlier_steps),
+    };
+    (readings, high_watermarks)
+}
+
+/// Plans, executes the actions, writes the status, and then executes the disruption that it names.
 pub async fn reconcile(
     executor: &mut Executor<'_>,
-    certs: &ClusterCertificates,
+    high_watermarks: Option<&LogEnds>,
     mut problems: Problems,
 ) -> Result<Requeue, ReconcileError> {
     let context = executor.context;
-    let input = &mut executor.input;
-    let cache = &mut *executor.cache;
-
-    observe::cached(context, input, Some(certs));
-    if input.snapshot.hibernation.is_resting() {
-        // Users and topics wait without these two.
-        cache.observed.client = None;
-        cache.observed.kafka = None;
-    } else {
-        observe::kafka(context, input, certs, cache).await;
-        observe::pods(context, input, &mut cache.observed).await;
-    }
-    Box::pin(observe::certificates(context, input, certs, cache)).await;
-    let high_watermarks = observe::usage(context, input, &mut cache.observed).await;
 
     let mut plan = plan_with_live_reads(executor, plan, &mut problems).await?;
     let has_acted = act(executor, &mut plan, &mut problems).await?;
@@ -57,7 +97,7 @@ pub async fn reconcile(
     }
 
     let status = status_with_budgets(executor, &mut problems).await?;
-    executor.cache.observed.unobserved_since = None;
+    executor.cache.status.unobserved_since = None;
     let is_ready = conditions::is_true(&status.conditions, ConditionType::Ready);
     let again = next_interval(&executor.input, &plan, &status, executor.is_busy);
 
@@ -87,15 +127,11 @@ pub async fn reconcile(
         publish_event(context, &input.resource, kind, reason, &note).await;
     }
 
-    // These can take seconds, so nothing is decided after them.
-    if let Some(ends) = &high_watermarks {
-        observe::consumer_lag(context, input, &mut executor.cache.observed, ends).await;
-    }
-    let observed = &mut executor.cache.observed;
-    observed.broker_load.refresh(context, input).await;
-    if let Some(admin) = observed.admin() {
-        Box::pin(observed.tiered_storage.check_brokers(context, &*admin, input)).await;
-    }
+    let admin = executor.cache.kafka.admin();
+    let monitors = &mut executor.cache.monitors;
+    monitors
+        .read_ahead(context, input, admin.as_deref(), high_watermarks)
+        .await;
 
     Ok(requeue_of(&problems, is_ready, again, executor.cache))
 }
@@ -106,11 +142,7 @@ async fn plan_with_live_reads(
     planner: fn(&ClusterInput) -> Plan,
     problems: &mut Problems,
 ) -> Result<Plan, ReconcileError> {
-    let mut reader = LiveReader::new(
-        executor.context,
-        executor.cache.observed.admin(),
-        executor.stateful_sets,
-    );
+    let mut reader = LiveReader::new(executor.context, executor.cache.kafka.admin(), executor.stateful_sets);
     executor.input.now = executor.context.now();
 
     loop {
@@ -209,9 +241,9 @@ async fn try_write(
     has_intent: bool,
 ) -> Result<bool, ReconcileError> {
     if has_intent {
-        return status_writer::write_intent(context, resource, cache, status).await;
+        return Box::pin(status_writer::write_intent(context, resource, cache, status)).await;
     }
-    status_writer::write(context, resource, cache, status).await?;
+    Box::pin(status_writer::write(context, resource, cache, status)).await?;
     Ok(true)
 }
 

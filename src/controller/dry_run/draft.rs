@@ -1,7 +1,8 @@
 //! The input of a dry run.
 
 use crate::controller::cluster::listeners::ListenerForecast;
-use crate::controller::cluster::render_cache::{RenderedCluster, render_input};
+use crate::controller::cluster::observe::render_input;
+use crate::controller::cluster::render_cache::RenderedCluster;
 use crate::controller::context::Context;
 use crate::k8s::apply::applied_cache::ObjectKey;
 use productionkafka_decisions::model::validate::facts::ValidationFacts;
@@ -10,6 +11,7 @@ use productionkafka_decisions::planner::cluster::input::ClusterInput;
 use productionkafka_decisions::planner::cluster::snapshot::objects::WatchedObjects;
 use productionkafka_decisions::render::ObjectKind;
 use productionkafka_decisions::render::input::Input;
+use productionkafka_kafka_client::KafkaAdmin;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -23,6 +25,11 @@ pub struct Draft<'a> {
     pub listeners: ListenerForecast,
     pub watched: WatchedObjects,
     pub withheld: BTreeSet<i32>,
+    /// The objects that the operator would apply first.
+    pub rendered: Arc<RenderedCluster>,
+    pub admin: Option<Arc<dyn KafkaAdmin>>,
+    /// Why Kafka can't be reached from here, although it has pods.
+    pub why_unreachable: Option<String>,
     /// The settings of the operator that runs the cluster.
     pub settings: crate::controller::context::Settings,
 }
@@ -34,7 +41,8 @@ impl Draft<'_> {
 
     pub fn render_input<'a>(&'a self, input: &'a ClusterInput) -> Input<'a> {
         render_input(
-            input,
+            input.view(&self.watched),
+            &input.snapshot.addresses,
             &self.settings,
             &input.snapshot.certificates.nodes.serials,
             &self.withheld,

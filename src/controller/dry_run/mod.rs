@@ -12,6 +12,7 @@ mod live;
 mod nodes;
 mod notes;
 mod objects;
+mod observe;
 mod rebalance;
 mod removed;
 mod requests;
@@ -19,29 +20,23 @@ mod restarts;
 mod settings;
 mod users;
 mod value;
+pub(super) mod workloads;
 
-use super::cluster::cache::ClusterCache;
 use super::cluster::problems::Problems;
 use super::cluster::snapshot::live::LiveReader;
-use super::cluster::snapshot::objects::watched;
 use super::cluster::snapshot::validation_facts::{self, CachedFacts};
-use super::cluster::state::{self, StateCache};
-use super::cluster::{certificates, format_permissions, listeners, observe};
-use super::context::{Context, Settings};
+use super::cluster::state::StateCache;
+use super::context::Context;
 use crate::error::ReconcileError;
-use crate::k8s::request::allowed;
 use draft::Draft;
 use kube::ResourceExt;
 use productionkafka_api::ProductionKafka;
 use productionkafka_decisions::model::names::ClusterKey;
-use productionkafka_decisions::model::{Cluster, Finding, ValidationFacts, validate};
-use productionkafka_decisions::planner::cluster::certificates::annotations::RotationRequests;
+use productionkafka_decisions::model::{Cluster, Finding, validate};
 use productionkafka_decisions::planner::cluster::deletion_protection::{is_deletion_blocked, is_managed};
 use productionkafka_decisions::planner::cluster::forecast::{self, Forecast, Scenario};
 use productionkafka_decisions::planner::cluster::input::ClusterInput;
 use productionkafka_decisions::planner::cluster::snapshot::live::Read;
-use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
-use productionkafka_decisions::planner::cluster::spec::zones_of;
 use productionkafka_decisions::render;
 use std::sync::Arc;
 pub use value::{
@@ -135,7 +130,7 @@ pub async fn draft_with_request(
 
     preview.notes.extend(validate::empty_zones(&resource.spec, &facts));
     for warning in validate::warnings(&resource.spec, &facts) {
-        preview.warn(warning.message);
+        preview.warn(warning);
     }
     if let Some(before) = &before {
         let users = context.stores.users.naming(&key).objects;
@@ -160,7 +155,11 @@ pub async fn draft_with_request(
     };
 
     let spec = Arc::new(cluster);
-    let mut draft = Box::pin(prepare_draft(context, resource, &spec, facts, settings)).await?;
+    let specs = observe::Specs {
+        before: before.as_ref(),
+        edited: &spec,
+    };
+    let mut draft = Box::pin(observe::draft(context, resource, specs, facts, settings)).await?;
     Box::pin(fill_preview(&mut draft, before.as_ref(), &spec, restart, &mut preview)).await?;
     Ok(preview)
 }
@@ -172,44 +171,7 @@ fn problem(finding: Finding) -> Problem {
     }
 }
 
-/// The steps of a reconciliation before it applies objects.
-async fn prepare_draft<'a>(
-    context: &'a Context,
-    resource: ProductionKafka,
-    spec: &Arc<Cluster>,
-    facts: ValidationFacts,
-    settings: Settings,
-) -> Result<Draft<'a>, ReconcileError> {
-    let watched = watched(context, &ClusterKey::of(&resource));
-    let zones = zones_of(&resource, &facts);
-    let state = state::next(context, spec, &zones, &facts.claims, facts.state.clone()).await?;
-    let mut input = Box::pin(observe::begin(context, resource, Arc::clone(spec), state, &watched)).await?;
-
-    let view = input.view(&watched);
-    let requests = RotationRequests::of(&input.resource);
-    let listeners = listeners::observe(context, view).await?;
-    let certificates = allowed(certificates::observe(context, view, &listeners.addresses, requests).await)?;
-
-    let (state, withheld) = format_permissions::observe(context, &input).await?;
-    input.state = state;
-    input.snapshot.addresses = listeners.addresses.clone();
-
-    let serial = |pod: &KafkaPod| Some((pod.node_id?, pod.certificate.clone()?));
-    input.snapshot.certificates.nodes.serials = watched.pods.iter().filter_map(serial).collect();
-
-    Ok(Draft {
-        context,
-        input,
-        validation_facts: facts,
-        certificates,
-        listeners,
-        watched,
-        withheld,
-        settings,
-    })
-}
-
-/// Observes the cluster, asks the planner, and describes the result.
+/// Asks the planner, and describes the result.
 async fn fill_preview(
     draft: &mut Draft<'_>,
     before: Option<&Cluster>,
@@ -218,25 +180,9 @@ async fn fill_preview(
     preview: &mut Preview,
 ) -> Result<(), ReconcileError> {
     let context = draft.context;
-    let input = &mut draft.input;
-    let mut cache = ClusterCache::default();
-    let certs = draft.certificates.as_ref().and_then(|stored| stored.certs.as_ref());
-    observe::cached(context, input, certs);
-
-    let mut why_unreachable = None;
-    if !input.snapshot.pods.is_empty()
-        && let Err(why) = kafka::observe(context, input, certs, &mut cache).await
-    {
-        input.snapshot.kafka = None;
-        cache.observed.client = None;
-        why_unreachable = Some(why);
-    }
-
-    observe::pods(context, input, &mut cache.observed).await;
-
-    let rendered = draft.render(&draft.input);
-    draft.input.revisions.clone_from(&rendered.revisions);
-    let mut reader = LiveReader::new(context, cache.observed.admin(), &rendered.stateful_sets);
+    let rendered = Arc::clone(&draft.rendered);
+    let admin = draft.admin.clone();
+    let mut reader = LiveReader::new(context, admin.clone(), &rendered.stateful_sets);
 
     let mut forecast = Forecast::default();
     let mut problems = Problems::default();
@@ -258,9 +204,9 @@ async fn fill_preview(
         forecast = forecast::forecast(&mut end, &scenario);
         if forecast.reads.contains(&Read::Traffic)
             && !std::mem::replace(&mut has_measured, true)
-            && let Some(admin) = cache.observed.admin()
+            && let Some(admin) = admin.as_deref()
         {
-            rebalance::measure_traffic(context, &*admin, &mut draft.input, preview).await;
+            rebalance::measure_traffic(context, admin, &mut draft.input, preview).await;
         }
 
         // The dry run of a pod needs the permission to create one.
@@ -269,8 +215,8 @@ async fn fill_preview(
 
     problems.into_result()?;
 
-    if let Some(why) = why_unreachable {
-        kafka::add_status(&draft.input, &why, &forecast, preview);
+    if let Some(why) = &draft.why_unreachable {
+        kafka::add_status(&draft.input, why, &forecast, preview);
         preview.settings = before
             .map(|before| settings::of_specs(before, spec))
             .unwrap_or_default();
@@ -296,6 +242,10 @@ async fn fill_preview(
         pod_settings.chain(&mut preview.settings),
         &draft.input.resource.spec.tuning.config,
     );
+
+    if let (Some(before), Some(state)) = (before, &draft.validation_facts.state) {
+        preview.other_restarts = workloads::restarts(context, (before, state), (&end.cluster, &end.state)).await?;
+    }
 
     notes::describe(draft, &forecast, preview);
     objects::describe(draft, &end, preview).await

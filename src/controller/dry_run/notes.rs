@@ -10,6 +10,9 @@ use productionkafka_kafka_client::secret::SecretData;
 
 const HIBERNATES: &str = "the cluster hibernates: all Kafka pods stop, the brokers first; volumes, certificates, \
     addresses, users and topics are kept";
+const STAYS_HIBERNATED: &str = "the cluster stays hibernated: changes of its nodes take effect when Kafka starts again";
+const HIBERNATION_ENDS: &str =
+    "the hibernation ends: all Kafka nodes start at once, as the resource describes them now";
 const LISTENERS_CHANGE: &str = "a listener changes: users' Secrets get its address once every broker has it, and a \
     former address stays for spec.maintenance.listenerOverlap";
 const ADDRESSES_UNKNOWN: &str =
@@ -17,10 +20,7 @@ const ADDRESSES_UNKNOWN: &str =
 const SECRETS_UNREADABLE: &str = "Secrets can't be read from here, so renewed certificates aren't listed";
 
 pub fn describe(draft: &Draft<'_>, forecast: &Forecast, preview: &mut Preview) {
-    match hibernation_note(&draft.input) {
-        Some(HIBERNATES) => preview.warn(HIBERNATES.to_owned()),
-        note => preview.notes.extend(note.map(str::to_owned)),
-    }
+    describe_hibernation(&draft.input, preview);
     if draft.input.state.observed.listeners.is_changing() {
         preview.notes.push(LISTENERS_CHANGE.to_owned());
     }
@@ -29,7 +29,7 @@ pub fn describe(draft: &Draft<'_>, forecast: &Forecast, preview: &mut Preview) {
     }
 
     for warning in missing_names(draft) {
-        preview.warn(warning);
+        preview.warn_of_spec(certificate_names::NAMES_MISSING, warning);
     }
 
     if let Some(certificates) = &draft.certificates {
@@ -53,16 +53,12 @@ fn missing_names(draft: &Draft<'_>) -> Vec<String> {
     certificate_names::problems(&input.cluster, &input.state, &draft.listeners.addresses, &files)
 }
 
-fn hibernation_note(input: &ClusterInput) -> Option<&'static str> {
+fn describe_hibernation(input: &ClusterInput, preview: &mut Preview) {
     let stopped_since = input.status().and_then(hibernation::stopped_since);
     match (input.cluster.maintenance.hibernated, stopped_since) {
-        (true, None) => Some(HIBERNATES),
-        (true, Some(_)) => {
-            Some("the cluster stays hibernated: changes of its nodes take effect when Kafka starts again")
-        }
-        (false, Some(_)) => {
-            Some("the hibernation ends: all Kafka nodes start at once, as the resource describes them now")
-        }
-        (false, None) => None,
+        (true, None) => preview.warn_of_spec("Hibernating", HIBERNATES.to_owned()),
+        (true, Some(_)) => preview.notes.push(STAYS_HIBERNATED.to_owned()),
+        (false, Some(_)) => preview.notes.push(HIBERNATION_ENDS.to_owned()),
+        (false, None) => {}
     }
 }

@@ -87,6 +87,7 @@ async fn read_consumers(
     }
 
     let queue = &ReadingQueue::default();
+    let input = &input.base();
     let read = |id: i32| async move { (id, queue.run(broker_load::read(context, input, id, true)).await) };
     let mut answers = stream::iter(brokers.iter().copied().map(read)).buffer_unordered(MAX_CONCURRENT_READS);
     while let Some((id, text)) = answers.next().await {

@@ -7,7 +7,7 @@ use crate::error::ReconcileError;
 use k8s_openapi::api::core::v1::Node;
 use kube::api::ListParams;
 use productionkafka_api::Quantity;
-use productionkafka_decisions::model::{Cluster, Pool, quantities};
+use productionkafka_decisions::model::{Cluster, Finding, Pool, quantities};
 use std::collections::BTreeMap;
 
 type Allocatable = BTreeMap<String, Quantity>;
@@ -17,7 +17,7 @@ pub async fn warnings(
     context: &Context,
     before: Option<&Cluster>,
     cluster: &Cluster,
-) -> Result<Vec<String>, ReconcileError> {
+) -> Result<Vec<Finding>, ReconcileError> {
     let former_pools = || before.iter().flat_map(|before| &before.pools);
     let has_new_resources = |pool: &&Pool| former_pools().all(|former| former.resources != pool.resources);
     let pools: Vec<&Pool> = cluster.pools.iter().filter(has_new_resources).collect();
@@ -40,7 +40,7 @@ fn allocatable(node: Node) -> Allocatable {
         .collect()
 }
 
-fn too_large(pool: &Pool, resource: &str, nodes: &[Allocatable]) -> Option<String> {
+fn too_large(pool: &Pool, resource: &str, nodes: &[Allocatable]) -> Option<Finding> {
     // Kubernetes requests the limit if there is no request.
     let requested = pool
         .resources
@@ -53,10 +53,15 @@ fn too_large(pool: &Pool, resource: &str, nodes: &[Allocatable]) -> Option<Strin
         .max_by_key(|amount| quantities::milli(amount))?;
 
     (quantities::milli(requested)? > quantities::milli(largest)?).then(|| {
-        format!(
-            "spec.nodePools[{}].resources: each pod requests {} of {resource}, and the largest Kubernetes node has {}: \
-             lower the request, or the new pod stays Pending until there is a larger node",
-            pool.name, requested.0, largest.0
+        let message = format!(
+            "each pod requests {} of {resource}, and the largest Kubernetes node has {}: lower the request, or the new \
+             pod stays Pending until there is a larger node",
+            requested.0, largest.0
+        );
+        Finding::warning(
+            "RequestTooLarge",
+            format!("spec.nodePools[{}].resources", pool.name),
+            message,
         )
     })
 }

@@ -1,5 +1,7 @@
 //! The result of a dry run. Contains only values: the command line formats them.
 
+use super::workloads::WorkloadRestart;
+use productionkafka_decisions::model::Finding;
 use serde::Serialize;
 
 /// What would happen if a resource were applied.
@@ -34,13 +36,16 @@ pub struct Preview {
     pub lost_access: Vec<String>,
     /// The notes about settings that are known to fail.
     #[serde(skip)]
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Finding>,
     /// The static quorum becomes dynamic.
     pub dynamic_quorum: bool,
     /// In the order in which they happen.
     pub restarts: Vec<RestartStep>,
     /// Pods that should restart but stay blocked.
     pub left: Vec<PodRestart>,
+    /// The pods beside Kafka that restart or stop.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub other_restarts: Vec<WorkloadRestart>,
     /// Brokers that get new volumes, one at a time. Each of them restarts for it.
     pub disks: Vec<i32>,
     pub levels: Vec<LevelChange>,
@@ -203,9 +208,15 @@ impl Preview {
     }
 
     /// Scripts read the warnings in `notes`, too.
-    pub(crate) fn warn(&mut self, warning: String) {
-        self.notes.push(warning.clone());
+    pub(crate) fn warn(&mut self, warning: Finding) {
+        self.notes.push(warning.to_string());
         self.warnings.push(warning);
+    }
+
+    /// The same for a warning that is about no single field.
+    pub(crate) fn warn_of_spec(&mut self, reason: &'static str, message: String) {
+        self.warnings.push(Finding::warning(reason, "spec", &message));
+        self.notes.push(message);
     }
 
     /// Adds a reason that isn't about the restart of a pod.
@@ -222,6 +233,7 @@ impl Preview {
             || !self.nodes.is_empty()
             || !self.restarts.is_empty()
             || !self.left.is_empty()
+            || !self.other_restarts.is_empty()
             || !self.disks.is_empty()
             || !self.voters.is_empty()
             || !self.moves.is_empty()

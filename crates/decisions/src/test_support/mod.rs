@@ -3,4 +3,5 @@
 pub mod objects;
 pub mod partitions;
 pub mod resource;
+pub mod snapshot;
 pub mod yaml;

@@ -149,11 +149,11 @@ pub fn combined() -> World {
 }
 
 pub fn demo_acl_job() -> Vec<DesiredObject> {
-    let host = "orders-brokers-100-0.orders-nodes.kafka.svc:9091";
+    let world = demo();
     acl_job(
-        &valid_cluster(),
+        &world.cluster,
+        &world.state,
         "operator:1",
-        host,
         "0123456789abcdef",
         &["{\"acls\":[]}".to_owned(), "{}".to_owned()],
     )

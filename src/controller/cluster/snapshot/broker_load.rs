@@ -6,7 +6,7 @@ use productionkafka_decisions::model::Cluster;
 use productionkafka_decisions::model::listeners::ports;
 use productionkafka_decisions::model::time::age::is_recent;
 use productionkafka_decisions::planner::capacity::rates::ConsumerRates;
-use productionkafka_decisions::planner::cluster::input::ClusterInput;
+use productionkafka_decisions::planner::cluster::input::BaseInput;
 use productionkafka_decisions::planner::cluster::snapshot::{BrokerLoad, LoadSample};
 use productionkafka_runtime::scrape::{ReadingQueue, by_topic, sum};
 use std::collections::BTreeMap;
@@ -40,7 +40,7 @@ pub struct LoadCache {
 
 impl LoadCache {
     /// Keeps only the ready brokers, and forgets the readings of former processes.
-    pub fn follow_pods(&mut self, input: &ClusterInput) {
+    pub fn follow_pods(&mut self, input: &BaseInput<'_>) {
         let mut known = std::mem::take(&mut self.brokers);
         let mut consumers = std::mem::take(&mut self.consumers);
         if !input.cluster.jmx_exporter {
@@ -50,7 +50,7 @@ impl LoadCache {
         for node in input.nodes().iter().filter(|node| node.roles.broker) {
             if let Some(pod) = input.pod(node).filter(|pod| pod.ready && !pod.terminating) {
                 let load = known.remove(&node.id).filter(|load| load.process == pod.process);
-                let reads = consumers.remove(&node.id).filter(|_| load.is_some());
+                let reads = load.as_ref().and(consumers.remove(&node.id));
                 self.consumers.insert(node.id, reads.unwrap_or_default());
 
                 let new = || BrokerLoad {
@@ -71,7 +71,7 @@ impl LoadCache {
     }
 
     /// Reads the brokers that have waited longest, for the next status.
-    pub async fn refresh(&mut self, context: &Context, input: &ClusterInput) {
+    pub async fn refresh(&mut self, context: &Context, input: &BaseInput<'_>) {
         let now = context.now();
         let mut due: Vec<_> = self.brokers.iter_mut().zip(self.consumers.values_mut()).collect();
         due.retain(|((_, load), _)| !is_recent(load.tried_at, interval(load), now));
@@ -103,7 +103,7 @@ impl LoadCache {
                 match sample {
                     Some(sample) => {
                         load.previous = load.last.replace(sample);
-                        load.connections = connections(&text, with_exceptions(&input.cluster));
+                        load.connections = connections(&text, with_exceptions(input.cluster));
                         note_use(load, &text, now);
                         load.failures = 0;
                         if has_topics {
@@ -132,11 +132,11 @@ fn interval(load: &BrokerLoad) -> SignedDuration {
     }
 }
 
-pub async fn read(context: &Context, input: &ClusterInput, id: i32, has_topics: bool) -> Option<String> {
+pub async fn read(context: &Context, input: &BaseInput<'_>, id: i32, has_topics: bool) -> Option<String> {
     let address = format!("{}:{}", input.pod(&input.node(id)?)?.host()?, ports::METRICS);
     context
         .connections
-        .metrics(address, path(&input.cluster, has_topics), TIMEOUT)
+        .metrics(address, path(input.cluster, has_topics), TIMEOUT)
         .await
 }
 

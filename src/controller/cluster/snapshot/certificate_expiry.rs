@@ -9,34 +9,43 @@ use productionkafka_decisions::model::time::age::is_recent;
 use productionkafka_decisions::planner::cluster::certificates::bundle::ClusterCertificates;
 use productionkafka_decisions::planner::cluster::certificates::user_secrets::{self, SecretFacts, UserSecrets};
 use productionkafka_decisions::planner::cluster::certificates::{certificate_reload, expiry};
-use productionkafka_decisions::planner::cluster::input::ClusterInput;
+use productionkafka_decisions::planner::cluster::input::BaseInput;
+use productionkafka_decisions::planner::cluster::listeners::certificate_names;
 use productionkafka_decisions::planner::cluster::snapshot::watched_certificate::WatchedCertificate;
+use productionkafka_decisions::planner::cluster::snapshot::{CertificateChecks, ServedCertificates};
 use productionkafka_kafka_client::secret::SecretData;
 use std::collections::BTreeSet;
 
 const READ_INTERVAL: SignedDuration = SignedDuration::from_mins(1);
 
 #[derive(Clone, Default)]
-pub(crate) struct CertificateExpiry {
+pub struct CertificateExpiry {
     /// The last result, the first to expire first.
     pub watched: Vec<WatchedCertificate>,
     /// Why a Secret couldn't be read.
-    pub problem: Option<String>,
+    problem: Option<String>,
     of_listeners: Vec<WatchedCertificate>,
     secrets: UserSecrets,
     read_at: Timestamp,
 }
 
+/// The certificates of the client listeners.
+pub struct ListenerCertificates<'a> {
+    /// What the brokers get.
+    pub files: Option<&'a SecretData>,
+    /// What they present.
+    pub served: &'a ServedCertificates,
+}
+
 impl CertificateExpiry {
-    /// `files`: what the brokers get for their listeners.
     pub async fn observe(
         &mut self,
         context: &Context,
-        input: &ClusterInput,
+        input: &BaseInput<'_>,
         certs: &ClusterCertificates,
-        files: Option<&SecretData>,
-    ) {
-        let cluster = &input.cluster;
+        ListenerCertificates { files, served }: ListenerCertificates<'_>,
+    ) -> CertificateChecks {
+        let cluster = input.cluster;
         let key = cluster_key(&cluster.names);
         let backups = context
             .stores
@@ -54,20 +63,34 @@ impl CertificateExpiry {
 
         let current = files.map(|files| user_secrets::of_listeners(cluster, files, &self.secrets));
         let current = current.unwrap_or_default();
-        self.of_listeners = if certificate_reload::outdated(input).next().is_some() {
-            user_secrets::while_reloading(current, &self.of_listeners)
-        } else {
+        let reloading = certificate_reload::reloading_brokers(served, input.now);
+        self.of_listeners = if reloading.is_empty() {
             current
+        } else {
+            user_secrets::while_reloading(current, &self.of_listeners)
         };
 
         self.watched = [
             expiry::of_cas(certs, cluster),
             self.of_listeners.clone(),
-            expiry::of_issued(certs, input),
+            expiry::of_issued(certs, input, &reloading),
             user_secrets::of_sources(&sources, &self.secrets),
         ]
         .concat();
         self.watched.sort_by_key(|certificate| certificate.not_after);
+
+        let missing_names =
+            files.map(|files| certificate_names::problems(cluster, input.state, input.addresses, files));
+        CertificateChecks {
+            watched: self.watched.clone(),
+            missing_names: missing_names.unwrap_or_default(),
+            problem: self.problem.clone(),
+            rotations: certs.replacing.clone(),
+            ca_problems: certs.ca_problems().into_iter().map(str::to_owned).collect(),
+            external_ca_problems: certs.external_ca_problems.clone(),
+            expiring_cas: expiry::ca_warnings(certs, cluster, input.now),
+            are_stacked: certs.are_stacked,
+        }
     }
 
     /// A Secret that can't be read keeps its last facts. Whatever needs a missing Secret reports that itself.

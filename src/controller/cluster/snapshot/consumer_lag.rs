@@ -4,6 +4,7 @@
 use futures::future::join_all;
 use jiff::{SignedDuration, Timestamp};
 use productionkafka_decisions::model::time::age::is_recent;
+use productionkafka_decisions::planner::cluster::snapshot::GroupLags;
 use productionkafka_decisions::planner::cluster::snapshot::kafka::KafkaSnapshot;
 use productionkafka_kafka_client::topics::internal_topics::OPERATOR_PREFIX;
 use productionkafka_kafka_client::{KafkaAdmin, LogEnds};
@@ -29,14 +30,14 @@ pub struct ConsumerLag {
     pub(crate) unknown: Vec<String>,
     has_failed: bool,
     /// Why `groups` is incomplete or old. A single failure changes no status.
-    pub problem: Option<String>,
+    problem: Option<String>,
 }
 
 impl ConsumerLag {
-    /// Asks the unfenced brokers if the last result is outdated. Returns whether the result was updated.
-    pub async fn observe(&mut self, admin: &dyn KafkaAdmin, kafka: &KafkaSnapshot, ends: &LogEnds) -> bool {
+    /// Asks the unfenced brokers if the last result is outdated.
+    pub async fn observe(&mut self, admin: &dyn KafkaAdmin, kafka: &KafkaSnapshot, ends: &LogEnds) {
         if self.at.is_some_and(|at| is_recent(at, INTERVAL, kafka.at)) {
-            return false;
+            return;
         }
         self.at = Some(kafka.at);
 
@@ -48,7 +49,13 @@ impl ConsumerLag {
         }
 
         self.record_answers(answers);
-        true
+    }
+
+    pub fn lags(&self) -> GroupLags {
+        GroupLags {
+            groups: self.groups.clone(),
+            problem: self.problem.clone(),
+        }
     }
 
     /// A group that can't be read keeps its last lag, so that a failure doesn't end its alert.

@@ -8,7 +8,7 @@ use crate::controller::context::Context;
 use jiff::{SignedDuration, Timestamp};
 use productionkafka_decisions::model::listeners::ports;
 use productionkafka_decisions::model::time::age::is_recent;
-use productionkafka_decisions::planner::cluster::input::ClusterInput;
+use productionkafka_decisions::planner::cluster::input::BaseInput;
 use productionkafka_decisions::planner::cluster::snapshot::ControllerLogEnd;
 use productionkafka_runtime::scrape;
 use std::time::Duration;
@@ -30,7 +30,7 @@ pub struct ControllerLogEnds {
 }
 
 /// Asks all running controllers. `last` is the result of the last call.
-pub async fn observe(context: &Context, input: &ClusterInput, last: ControllerLogEnds) -> ControllerLogEnds {
+pub async fn observe(context: &Context, input: &BaseInput<'_>, last: ControllerLogEnds) -> ControllerLogEnds {
     let now = context.now();
     if last.at.is_some_and(|at| is_recent(at, CACHE_LIFETIME, now)) {
         return last;
@@ -39,7 +39,7 @@ pub async fn observe(context: &Context, input: &ClusterInput, last: ControllerLo
         return ControllerLogEnds::default();
     }
 
-    let nodes = input.cluster.controller_nodes(&input.state).into_iter();
+    let nodes = input.cluster.controller_nodes(input.state).into_iter();
     let requests = nodes.filter_map(|node| {
         let pod = input.pod(&node).filter(|pod| pod.running && !pod.terminating)?;
         let address = format!("{}:{}", pod.host()?, ports::METRICS);

@@ -6,7 +6,7 @@ use jiff::{SignedDuration, Timestamp};
 use kube::api::ListParams;
 use productionkafka_decisions::model::time::age::is_recent;
 use productionkafka_decisions::model::zones::WorkerNode;
-use productionkafka_decisions::planner::cluster::input::ClusterInput;
+use productionkafka_decisions::planner::cluster::input::BaseInput;
 use productionkafka_decisions::planner::cluster::shared_nodes;
 use productionkafka_decisions::planner::cluster::snapshot::EligibleNodes;
 
@@ -20,7 +20,7 @@ pub struct EligibleNodesCache {
 }
 
 impl EligibleNodesCache {
-    pub async fn observe(&mut self, context: &Context, input: &ClusterInput) -> Option<EligibleNodes> {
+    pub async fn observe(&mut self, context: &Context, input: &BaseInput<'_>) -> Option<EligibleNodes> {
         if !shared_nodes::any(input) {
             return None;
         }
@@ -37,7 +37,7 @@ impl EligibleNodesCache {
     }
 }
 
-fn by_pool(all: &[WorkerNode], input: &ClusterInput) -> EligibleNodes {
+fn by_pool(all: &[WorkerNode], input: &BaseInput<'_>) -> EligibleNodes {
     let brokers = input.nodes().iter().filter(|node| node.roles.broker).count();
 
     let pools = input.cluster.pools.iter().filter(|pool| pool.roles.broker);

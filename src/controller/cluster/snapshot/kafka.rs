@@ -1,25 +1,147 @@
 //! Reads the state of Kafka once per reconciliation for all steps: quorum, brokers, partitions, features. The result
 //! has the time and, if something is missing, the reason. It must not change anything.
 
+use super::controller_log_ends::{self, ControllerLogEnds};
 use super::disks::log_dirs::read_log_dirs;
+use super::topic_minimums::TopicMinimums;
 use crate::controller::connections::Connections;
+use crate::controller::context::Context;
+use jiff::Timestamp;
 use productionkafka_decisions::model::Cluster;
 use productionkafka_decisions::model::listeners::ports;
 use productionkafka_decisions::model::time::age::is_recent;
 use productionkafka_decisions::planner::cluster::certificates::bundle::ClusterCertificates;
-use productionkafka_decisions::planner::cluster::input::ClusterInput;
+use productionkafka_decisions::planner::cluster::input::BaseInput;
+use productionkafka_decisions::planner::cluster::snapshot::ControllerLogEnd;
 use productionkafka_decisions::planner::cluster::snapshot::kafka::KafkaSnapshot;
+use productionkafka_kafka_client::PartitionsView;
 use productionkafka_kafka_client::admin::KafkaAdmin;
 use productionkafka_kafka_client::connection::endpoint::{Endpoint, Endpoints, Target};
 use productionkafka_kafka_client::errors::{ErrorCode, KafkaError};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+/// The cluster's client, and what the last reconciliation has read with it.
+#[derive(Clone, Default)]
+pub struct KafkaObserver {
+    client: Option<CachedClient>,
+    pub last: Option<Arc<KafkaSnapshot>>,
+    /// When a broker or a controller last answered.
+    pub answered_at: Option<Timestamp>,
+    topic_minimums: TopicMinimums,
+    log_ends: ControllerLogEnds,
+}
+
+/// What one reconciliation knows of Kafka.
+pub struct KafkaReading {
+    pub admin: Option<Arc<dyn KafkaAdmin>>,
+    pub current: Option<Arc<KafkaSnapshot>>,
+    /// What the previous reconciliation has observed.
+    pub before: Option<Arc<KafkaSnapshot>>,
+    pub log_ends: Vec<ControllerLogEnd>,
+}
+
+impl KafkaReading {
+    /// Kafka wasn't asked.
+    pub const NOT_READ: Self = Self {
+        admin: None,
+        current: None,
+        before: None,
+        log_ends: Vec::new(),
+    };
+
+    pub fn partitions(&self) -> Option<&PartitionsView> {
+        self.current.as_ref()?.partitions.as_ref()
+    }
+
+    pub fn admin_and_partitions(&self) -> Option<(&dyn KafkaAdmin, &PartitionsView)> {
+        Some((self.admin.as_deref()?, self.partitions()?))
+    }
+}
+
+impl KafkaObserver {
+    pub fn admin(&self) -> Option<Arc<dyn KafkaAdmin>> {
+        self.client.as_ref().map(|client| Arc::clone(&client.admin))
+    }
+
+    /// `None` if no pod has an address, or the operator's certificate can't be used.
+    pub fn connect(
+        &mut self,
+        context: &Context,
+        input: &BaseInput<'_>,
+        certs: &ClusterCertificates,
+    ) -> Option<KafkaAccess> {
+        let endpoints = running_pod_endpoints(input);
+        let controllers = endpoints
+            .controllers
+            .iter()
+            .filter_map(|endpoint| endpoint.node_id)
+            .collect();
+
+        self.client = cached_or_new_client(
+            &*context.connections,
+            input.cluster,
+            certs,
+            endpoints,
+            self.client.take(),
+        );
+        Some(KafkaAccess {
+            admin: self.admin()?,
+            brokers_up: brokers_up(input),
+            controllers,
+            without_vote: input.nodes_without_claims.clone(),
+        })
+    }
+
+    /// Users and topics wait from now on.
+    pub fn disconnect(&mut self) {
+        self.client = None;
+        self.last = None;
+    }
+
+    pub async fn observe(
+        &mut self,
+        context: &Context,
+        input: &BaseInput<'_>,
+        certs: &ClusterCertificates,
+    ) -> KafkaReading {
+        let current = match self.connect(context, input, certs) {
+            Some(access) => Some(self.read(&access, context.now()).await),
+            None => None,
+        };
+
+        let log_ends = std::mem::take(&mut self.log_ends);
+        if current.as_ref().is_some_and(|kafka| kafka.leaderless) {
+            self.log_ends = controller_log_ends::observe(context, input, log_ends).await;
+        }
+
+        KafkaReading {
+            admin: self.admin(),
+            before: std::mem::replace(&mut self.last, current.clone()),
+            current,
+            log_ends: self.log_ends.found.clone(),
+        }
+    }
+
+    async fn read(&mut self, access: &KafkaAccess, now: Timestamp) -> Arc<KafkaSnapshot> {
+        let mut kafka = access.observe(now).await;
+        if let Some(partitions) = &kafka.partitions {
+            kafka.topic_minimums = self.topic_minimums.observe(&*access.admin, partitions, now).await;
+        }
+
+        let kafka = or_last_complete(kafka, self.last.as_ref());
+        if kafka.partitions.is_some() || kafka.quorum.is_some() {
+            self.answered_at = Some(kafka.at);
+        }
+        kafka
+    }
+}
+
 /// An open client, and the endpoints and certificate that it was opened for.
 #[derive(Clone)]
-pub struct CachedClient {
-    pub admin: Arc<dyn KafkaAdmin>,
-    pub opened_for: String,
+struct CachedClient {
+    admin: Arc<dyn KafkaAdmin>,
+    opened_for: String,
 }
 
 /// A client for the cluster's Kafka, and which of its nodes can answer.
@@ -34,28 +156,6 @@ pub struct KafkaAccess {
 }
 
 impl KafkaAccess {
-    /// `None` if no pod has an address, or the operator's certificate can't be used. `open`: the client of the last
-    /// reconciliation.
-    pub fn open(
-        connections: &dyn Connections,
-        input: &ClusterInput,
-        certs: &ClusterCertificates,
-        open: &mut Option<CachedClient>,
-    ) -> Option<Self> {
-        let endpoints = running_pod_endpoints(input);
-        let controllers = endpoints
-            .controllers
-            .iter()
-            .filter_map(|endpoint| endpoint.node_id)
-            .collect();
-        Some(Self {
-            admin: cached_or_new_client(connections, &input.cluster, certs, endpoints, open)?,
-            brokers_up: brokers_up(input),
-            controllers,
-            without_vote: input.snapshot.volumes.nodes_without_claims.clone(),
-        })
-    }
-
     /// The nodes that answer questions about the whole cluster.
     pub const fn target(&self) -> Target {
         if self.brokers_up {
@@ -66,7 +166,7 @@ impl KafkaAccess {
     }
 
     /// Reads the state of Kafka.
-    pub async fn observe(&self, now: jiff::Timestamp) -> KafkaSnapshot {
+    async fn observe(&self, now: Timestamp) -> KafkaSnapshot {
         let mut kafka = KafkaSnapshot {
             at: now,
             ..KafkaSnapshot::default()
@@ -96,7 +196,7 @@ impl KafkaAccess {
 }
 
 /// Endpoints of the running pods, with the server names that are in their certificates.
-fn running_pod_endpoints(input: &ClusterInput) -> Endpoints {
+fn running_pod_endpoints(input: &BaseInput<'_>) -> Endpoints {
     let mut endpoints = Endpoints::default();
     for node in input.nodes() {
         let Some(pod) = input.pod(&node).filter(|pod| pod.running && !pod.terminating) else {
@@ -124,7 +224,7 @@ fn running_pod_endpoints(input: &ClusterInput) -> Endpoints {
 }
 
 /// Whether at least one broker's pod is ready.
-fn brokers_up(input: &ClusterInput) -> bool {
+fn brokers_up(input: &BaseInput<'_>) -> bool {
     let nodes = input.nodes();
     let mut brokers = nodes.iter().filter(|node| node.roles.broker);
     brokers.any(|node| input.pod(node).is_some_and(|pod| pod.ready))
@@ -137,30 +237,22 @@ fn cached_or_new_client(
     cluster: &Cluster,
     certs: &ClusterCertificates,
     endpoints: Endpoints,
-    open: &mut Option<CachedClient>,
-) -> Option<Arc<dyn KafkaAdmin>> {
+    open: Option<CachedClient>,
+) -> Option<CachedClient> {
     if endpoints.brokers.is_empty() && endpoints.controllers.is_empty() {
-        *open = None;
         return None;
     }
 
     let (certificate, serial) = certs.operator(cluster)?;
     let opened_for = format!("{serial} {endpoints:?}");
-    if let Some(known) = open.as_ref().filter(|known| known.opened_for == opened_for) {
-        return Some(Arc::clone(&known.admin));
+    if let Some(known) = open.filter(|known| known.opened_for == opened_for) {
+        return Some(known);
     }
 
     match connections.open(&certificate, endpoints) {
-        Ok(admin) => {
-            *open = Some(CachedClient {
-                admin: Arc::clone(&admin),
-                opened_for,
-            });
-            Some(admin)
-        }
+        Ok(admin) => Some(CachedClient { admin, opened_for }),
         Err(error) => {
             tracing::error!(%error, "can't open a Kafka client with the operator's certificate");
-            *open = None;
             None
         }
     }
@@ -171,7 +263,7 @@ const MAX_FALLBACK_AGE: jiff::SignedDuration = jiff::SignedDuration::from_secs(2
 
 /// Returns the last complete observation for a while if this one is incomplete: a single lost answer doesn't mean that
 /// the cluster has changed. Nothing that could do harm is decided from it.
-pub fn or_last_complete(kafka: KafkaSnapshot, last: Option<&Arc<KafkaSnapshot>>) -> Arc<KafkaSnapshot> {
+fn or_last_complete(kafka: KafkaSnapshot, last: Option<&Arc<KafkaSnapshot>>) -> Arc<KafkaSnapshot> {
     match last {
         Some(last)
             if kafka.problem.is_some()
@@ -252,7 +344,8 @@ mod tests {
 
     fn observe(second: i64, complete: bool) -> KafkaSnapshot {
         KafkaSnapshot {
-            at: jiff::Timestamp::from_second(second).unwrap(),
+            at: Timestamp::from_second(second).unwrap(),
+            topic_minimums: Arc::default(),
             quorum: None,
             brokers: None,
             partitions: complete.then(PartitionsView::default),

@@ -15,7 +15,7 @@ use kube::api::Api;
 use productionkafka_decisions::model::listeners::ports;
 use productionkafka_decisions::model::time::age::is_recent;
 use productionkafka_decisions::model::{Cluster, Node};
-use productionkafka_decisions::planner::cluster::input::ClusterInput;
+use productionkafka_decisions::planner::cluster::input::BaseInput;
 use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
 use productionkafka_decisions::planner::cluster::snapshot::{StartupDelay, StartupDelays};
 use productionkafka_decisions::planner::rolling_update::{POD_START_TIMEOUT, Recovery};
@@ -34,7 +34,7 @@ const METRICS_TIMEOUT: Duration = Duration::from_secs(5);
 const LOGS: &str = "kafka_log_logmanager_remaininglogstorecover";
 
 /// Checks every pod that should be ready. `last` is the result of the last call.
-pub async fn observe(context: &Context, input: &ClusterInput, last: &StartupDelays) -> StartupDelays {
+pub async fn observe(context: &Context, input: &BaseInput<'_>, last: &StartupDelays) -> StartupDelays {
     let mut delays = StartupDelays::new();
     let now = context.now();
 
@@ -43,7 +43,7 @@ pub async fn observe(context: &Context, input: &ClusterInput, last: &StartupDela
             let known = last.get(&node.names.pod).filter(|known| known.uid.is_empty());
             delays.insert(
                 node.names.pod.clone(),
-                check_missing_pod(context, &input.cluster, &node, known).await,
+                check_missing_pod(context, input.cluster, &node, known).await,
             );
             continue;
         };
@@ -61,7 +61,7 @@ pub async fn observe(context: &Context, input: &ClusterInput, last: &StartupDela
         let delay = if let Some(known) = known {
             known.clone()
         } else {
-            let reading = read_recovery_progress(context, &input.cluster, &node, pod, age).await;
+            let reading = read_recovery_progress(context, input.cluster, &node, pod, age).await;
             let before = last.get(&pod.name).filter(|before| before.process == pod.process);
             let recovering_at = match reading {
                 Recovery::Progressing { .. } => Some(now),

@@ -13,13 +13,24 @@ const MAX_AGE: SignedDuration = SignedDuration::from_secs(15);
 
 #[derive(Clone, Debug, Default)]
 pub struct TopicMinimums {
-    pub by_topic: Arc<BTreeMap<String, usize>>,
+    by_topic: Arc<BTreeMap<String, usize>>,
     requested: BTreeSet<String>,
     requested_at: Timestamp,
 }
 
 impl TopicMinimums {
-    pub async fn observe(&mut self, admin: &dyn KafkaAdmin, view: &PartitionsView, now: Timestamp) {
+    /// Returns the minimum of each such topic.
+    pub async fn observe(
+        &mut self,
+        admin: &dyn KafkaAdmin,
+        view: &PartitionsView,
+        now: Timestamp,
+    ) -> Arc<BTreeMap<String, usize>> {
+        self.refresh(admin, view, now).await;
+        Arc::clone(&self.by_topic)
+    }
+
+    async fn refresh(&mut self, admin: &dyn KafkaAdmin, view: &PartitionsView, now: Timestamp) {
         let degraded = view
             .partitions
             .iter()

@@ -6,8 +6,7 @@ use super::report::Report;
 use super::snapshot::live::{LiveClaim, Read};
 use super::snapshot::pod::KafkaPod;
 use super::state::state_change::StateChange;
-use crate::model::disks::throttled_writes::ThrottledWrites;
-use crate::model::state::observed_state::DeniedWrites;
+use crate::model::disks::throttled_writes::{DeniedWrites, ThrottledWrites};
 use crate::planner::feature_levels::Raise;
 use crate::planner::quorum::Step;
 use crate::planner::reassignment::goal::RequestedGoal;
@@ -26,7 +25,7 @@ pub enum Action {
     SaveState(StateChange),
     /// Ask these brokers to read the certificates of their client listeners again.
     ReloadCertificates(BTreeSet<i32>),
-    SetLogLevels(BTreeMap<i32, Levels>),
+    SetLogLevels(BTreeMap<i32, LogLevelChange>),
     /// Alter settings that the brokers apply without a restart.
     AlterBrokerConfig(Vec<ConfigOp>),
     RaiseFeatureLevel {
@@ -34,6 +33,8 @@ pub enum Action {
         /// If Kafka rejects the level, register removed controllers again.
         may_register: bool,
     },
+    /// A user is to raise this level. If removed controllers would block that, register them again.
+    UnblockFeatureLevel(Raise),
     /// Delete a PVC that the node doesn't use any more.
     DeleteVolume {
         node: i32,
@@ -83,6 +84,13 @@ pub enum Disruption {
     ElectPreferredLeaders(Vec<(String, i32)>),
 }
 
+/// The log levels to set on one node.
+pub struct LogLevelChange {
+    pub levels: Levels,
+    /// The note of an event, if this undoes what somebody else has set.
+    pub put_back: Option<String>,
+}
+
 /// One step of a reassignment.
 pub struct ReplicaMoves {
     pub goal: RequestedGoal,
@@ -125,7 +133,6 @@ pub struct Plan {
     pub disruption: Option<Disruption>,
     pub events: Vec<Event>,
     /// Published unless Kubernetes rejects the restart.
-    #[doc(hidden)]
     pub restart_events: Vec<Event>,
     pub report: Report,
     /// When to plan again, if something is in progress.

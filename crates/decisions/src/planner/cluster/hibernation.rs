@@ -3,8 +3,7 @@
 //! sends Kafka no requests.
 
 use super::cause::Cause;
-use super::input::ClusterInput;
-use super::snapshot::objects::{ObjectReads, Undecided, WatchedObjects};
+use super::snapshot::objects::{KubernetesView, ObjectReads, Undecided};
 use super::snapshot::pod::KafkaPod;
 use super::state::volumes_in_use;
 use crate::model::time::age::is_recent;
@@ -71,12 +70,12 @@ pub fn stopped_since(status: &ProductionKafkaStatus) -> Option<jiff::Timestamp> 
 
 /// While no pod needs them, deleted PVCs aren't created again, so that a person can restore them under their names.
 pub fn lost_volumes(
-    input: &ClusterInput,
-    watched: &WatchedObjects,
+    view: KubernetesView<'_>,
+    stage: &Stage,
     live: &ObjectReads,
 ) -> Result<BTreeSet<String>, Undecided> {
-    if !input.snapshot.hibernation.is_resting() {
+    if !stage.is_resting() {
         return Ok(BTreeSet::new());
     }
-    volumes_in_use::lost(input.view(watched), live)
+    volumes_in_use::lost(view, live)
 }

@@ -1,15 +1,16 @@
-//! Everything that the planner of a cluster knows.
+//! Everything that the planner of a cluster knows, and the parts of it that are known while it is still being observed.
 
 use super::report::Report;
-use super::snapshot::Snapshot;
 use super::snapshot::kafka::KafkaSnapshot;
 use super::snapshot::live::LiveState;
 use super::snapshot::objects::{KubernetesView, WatchedObjects};
 use super::snapshot::pod::KafkaPod;
+use super::snapshot::{ClaimSize, Snapshot};
 use crate::model::listeners::ports;
 use crate::model::state::observed_state::VolumeId;
-use crate::model::{Cluster, ClusterState, Node, Roles};
-use crate::planner::capacity::Volume;
+use crate::model::{Cluster, ClusterState, Node, ObservedListeners, Roles};
+use crate::planner::capacity::{Usage, Volume};
+use crate::planner::hibernation::Stage;
 use crate::render;
 use jiff::Timestamp;
 use kube::ResourceExt;
@@ -35,23 +36,101 @@ pub struct ClusterInput {
     pub now: Timestamp,
 }
 
+/// What is known once the objects are rendered. The observers start from it, so none can see a field of the
+/// [`Snapshot`] that isn't read yet.
+#[derive(Clone, Copy)]
+pub struct BaseInput<'a> {
+    pub resource: &'a ProductionKafka,
+    pub cluster: &'a Cluster,
+    pub state: &'a ClusterState,
+    pub revisions: &'a BTreeMap<String, String>,
+    pub pods: &'a [KafkaPod],
+    pub addresses: &'a ObservedListeners,
+    pub hibernation: &'a Stage,
+    pub nodes_without_claims: &'a BTreeSet<i32>,
+    pub now: Timestamp,
+}
+
+impl<'a> BaseInput<'a> {
+    pub fn nodes(&self) -> Vec<Node<'a>> {
+        self.cluster.nodes(self.state)
+    }
+
+    pub fn node(&self, id: i32) -> Option<Node<'a>> {
+        self.nodes().into_iter().find(|node| node.id == id)
+    }
+
+    /// The node's pod according to the watch cache.
+    pub fn pod(&self, node: &Node<'_>) -> Option<&'a KafkaPod> {
+        self.pods.iter().find(|pod| pod.name == node.names.pod)
+    }
+
+    /// The node's roles, without one that it has just gained: its pod only has that role after a restart.
+    pub fn current_roles(&self, node: &Node<'_>) -> Roles {
+        let Some(pod) = self.pod(node).filter(|pod| !pod.ports.is_empty()) else {
+            return node.roles;
+        };
+
+        let listens_on = |wanted: i32| pod.ports.iter().any(|(_, port)| *port == wanted);
+        Roles {
+            controller: node.roles.controller && listens_on(ports::CONTROLLER),
+            broker: node.roles.broker && listens_on(ports::REPLICATION),
+        }
+    }
+
+    pub fn annotation(&self, name: &str) -> Option<&'a str> {
+        self.resource.annotations().get(name).map(String::as_str)
+    }
+
+    pub const fn status(&self) -> Option<&'a ProductionKafkaStatus> {
+        self.resource.status.as_ref()
+    }
+}
+
+/// What the rules about filling volumes depend on. Their observer asks these rules, too, which brokers to read next.
+#[derive(Clone, Copy)]
+pub struct DiskInput<'a> {
+    pub cluster: &'a Cluster,
+    pub state: &'a ClusterState,
+    /// By name of the PVC.
+    pub sizes: &'a BTreeMap<String, ClaimSize>,
+    pub usage: Option<&'a Usage>,
+    pub now: Timestamp,
+}
+
+impl<'a> DiskInput<'a> {
+    pub fn node(&self, id: i32) -> Option<Node<'a>> {
+        self.cluster.nodes(self.state).into_iter().find(|node| node.id == id)
+    }
+
+    /// The volumes whose usage is known.
+    pub fn volumes(&self) -> impl Iterator<Item = &'a Volume> + use<'a> {
+        self.usage.into_iter().flat_map(|usage| &usage.volumes)
+    }
+}
+
 impl ClusterInput {
-    pub fn new(
-        resource: ProductionKafka,
-        cluster: Arc<Cluster>,
-        state: ClusterState,
-        snapshot: Snapshot,
-        now: Timestamp,
-    ) -> Self {
-        Self {
-            resource,
-            cluster,
-            state,
-            revisions: BTreeMap::new(),
-            snapshot,
-            live: LiveState::default(),
-            report: Report::default(),
-            now,
+    pub fn base(&self) -> BaseInput<'_> {
+        BaseInput {
+            resource: &self.resource,
+            cluster: &self.cluster,
+            state: &self.state,
+            revisions: &self.revisions,
+            pods: &self.snapshot.pods,
+            addresses: &self.snapshot.addresses,
+            hibernation: &self.snapshot.hibernation,
+            nodes_without_claims: &self.snapshot.volumes.nodes_without_claims,
+            now: self.now,
+        }
+    }
+
+    pub fn disks(&self) -> DiskInput<'_> {
+        DiskInput {
+            cluster: &self.cluster,
+            state: &self.state,
+            sizes: &self.snapshot.volumes.sizes,
+            usage: self.snapshot.volumes.usage.as_deref(),
+            now: self.now,
         }
     }
 
@@ -69,26 +148,15 @@ impl ClusterInput {
     }
 
     pub fn node(&self, id: i32) -> Option<Node<'_>> {
-        self.nodes().into_iter().find(|node| node.id == id)
+        self.base().node(id)
     }
 
-    /// The node's pod according to the watch cache.
     pub fn pod(&self, node: &Node<'_>) -> Option<&KafkaPod> {
-        self.snapshot.pods.iter().find(|pod| pod.name == node.names.pod)
+        self.base().pod(node)
     }
 
-    /// The node's roles, without one that it has just gained: its pod only has that role after a restart.
-    #[doc(hidden)]
     pub fn current_roles(&self, node: &Node<'_>) -> Roles {
-        let Some(pod) = self.pod(node).filter(|pod| !pod.ports.is_empty()) else {
-            return node.roles;
-        };
-
-        let listens_on = |wanted: i32| pod.ports.iter().any(|(_, port)| *port == wanted);
-        Roles {
-            controller: node.roles.controller && listens_on(ports::CONTROLLER),
-            broker: node.roles.broker && listens_on(ports::REPLICATION),
-        }
+        self.base().current_roles(node)
     }
 
     /// Brokers that have gained the role Controller, and can't vote until they have restarted.
@@ -127,7 +195,7 @@ impl ClusterInput {
     }
 
     pub fn annotation(&self, name: &str) -> Option<&str> {
-        self.resource.annotations().get(name).map(String::as_str)
+        self.base().annotation(name)
     }
 
     pub fn status(&self) -> Option<&ProductionKafkaStatus> {
@@ -159,19 +227,15 @@ impl ClusterInput {
             .volume(node, &render::log_dir(index))
     }
 
-    /// The log directories that a broker has taken offline. One without established replicas only shows in the disk usage.
-    #[doc(hidden)]
+    /// The log directories that a broker has taken offline.
     pub fn failed_dirs(&self, node: i32) -> Option<&Vec<String>> {
-        let with_replicas = self.kafka().and_then(|kafka| kafka.failed_dirs.get(&node));
-        with_replicas.or_else(|| self.snapshot.volumes.usage.as_ref()?.failed_dirs.get(&node))
+        KafkaSnapshot::offline_dirs(self.kafka(), self.snapshot.volumes.usage.as_deref(), node)
     }
 
     /// When Kafka has taken this volume offline, if that was because it is full.
     pub(crate) fn offline_full_at(&self, node: i32, index: usize) -> Option<Timestamp> {
-        self.snapshot
-            .offline_full_volumes
-            .get(&VolumeId { node, index })
-            .copied()
+        let offline = self.snapshot.volumes.offline_full.as_ref()?;
+        offline.get(&VolumeId { node, index }).copied()
     }
 
     /// Where requests about this node itself go.

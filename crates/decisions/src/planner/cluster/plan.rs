@@ -9,7 +9,6 @@ use super::reassignment::{self, adoption, decommission};
 use super::rolling_update::restarts;
 use super::settings::{broker_config, log_levels};
 use super::snapshot::objects::WatchedObjects;
-use super::snapshot::{Snapshot, VolumeSnapshot};
 use super::state::state_change::StateChange;
 use super::state::{observed_state, served_claims};
 use super::{feature_levels, hibernation, tiered_storage};
@@ -17,36 +16,38 @@ use crate::model::{Cluster, ClusterState};
 use crate::planner::hibernation::Stage;
 use crate::render::ObjectKind;
 use jiff::Timestamp;
-use productionkafka_api::{ConditionType, ProductionKafka, ProductionKafkaStatus, RESERVE_PRINCIPALS, conditions};
+use productionkafka_api::{ConditionType, ProductionKafkaStatus, RESERVE_PRINCIPALS, conditions};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Decides which cluster is rendered: unlike the spec, it may have former listeners, or wait for its hibernation.
-pub fn first_input(
-    resource: ProductionKafka,
+/// The cluster to render. Unlike the spec, it may have former listeners, or wait for its hibernation.
+pub struct ServedCluster {
+    pub cluster: Arc<Cluster>,
+    pub hibernation: Stage,
+    /// The nodes with both roles whose PVCs were all deleted since they were last ready.
+    pub nodes_without_claims: BTreeSet<i32>,
+}
+
+pub fn served_cluster(
     spec: Arc<Cluster>,
-    state: ClusterState,
+    state: &ClusterState,
     watched: &WatchedObjects,
     now: Timestamp,
-) -> ClusterInput {
+) -> ServedCluster {
     let deleted = watched
         .of_kind(ObjectKind::PersistentVolumeClaim)
         .filter(|claim| claim.is_terminating);
     let deleted = deleted.map(|claim| claim.name.clone()).collect();
 
-    let hibernation = hibernation::stage_of(&spec, &state, &watched.pods, &deleted, now);
-    let cluster = observed_state::as_served(hibernation::rendered_as(spec, &hibernation), &state, &watched.pods);
+    let hibernation = hibernation::stage_of(&spec, state, &watched.pods, &deleted, now);
+    let cluster = observed_state::as_served(hibernation::rendered_as(spec, &hibernation), state, &watched.pods);
 
-    let snapshot = Snapshot {
-        pods: watched.pods.clone(),
+    ServedCluster {
+        nodes_without_claims: served_claims::all_gone(&cluster, state, watched),
+        cluster,
         hibernation,
-        volumes: VolumeSnapshot {
-            nodes_without_claims: served_claims::all_gone(&cluster, &state, watched),
-            ..VolumeSnapshot::default()
-        },
-        ..Snapshot::default()
-    };
-    ClusterInput::new(resource, cluster, state, snapshot, now)
+    }
 }
 
 /// Decides what to do now. An idle cluster gets no action.

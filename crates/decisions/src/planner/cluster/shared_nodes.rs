@@ -1,7 +1,7 @@
 //! Finds brokers that share a Kubernetes node, so that its loss would stop partitions which otherwise survive the loss of
 //! a broker.
 
-use super::input::ClusterInput;
+use super::input::{BaseInput, ClusterInput};
 use super::snapshot::EligibleNodes;
 use crate::planner::rolling_update::node_list;
 use productionkafka_kafka_client::PartitionState;
@@ -19,7 +19,7 @@ struct Place<'a> {
 type Places<'a> = BTreeMap<i32, Place<'a>>;
 
 /// Whether two brokers run on the same Kubernetes node.
-pub fn any(input: &ClusterInput) -> bool {
+pub fn any(input: &BaseInput<'_>) -> bool {
     let places = places(input);
     let used: BTreeSet<&str> = places.values().map(|place| place.kubernetes_node).collect();
     used.len() < places.len()
@@ -28,7 +28,7 @@ pub fn any(input: &ClusterInput) -> bool {
 /// `None` if no partition depends on one Kubernetes node, or if there is no other one for its replicas.
 pub(crate) fn warning(input: &ClusterInput) -> Option<String> {
     let eligible = input.snapshot.eligible_nodes.as_ref()?;
-    let places = places(input);
+    let places = places(&input.base());
     let min_in_sync = usize::try_from(input.cluster.min_in_sync_replicas).ok()?;
 
     let mut at_risk: BTreeMap<&str, Vec<&PartitionState>> = BTreeMap::new();
@@ -68,7 +68,7 @@ pub(crate) fn warning(input: &ClusterInput) -> Option<String> {
     ))
 }
 
-fn places(input: &ClusterInput) -> Places<'_> {
+fn places<'a>(input: &BaseInput<'a>) -> Places<'a> {
     let place = |node: &crate::model::Node<'_>| {
         let pool = input.cluster.pools.iter().find(|pool| pool.name == node.pool.name)?;
         let place = Place {

@@ -4,15 +4,15 @@
 use super::log_dirs::read_log_dirs;
 use super::retentions::Retentions;
 use crate::controller::cluster::snapshot::broker_load::LoadCache;
+use crate::controller::cluster::snapshot::kafka::KafkaReading;
 use crate::controller::cluster::snapshot::replicas;
-use crate::controller::context::Context;
 use jiff::{SignedDuration, Timestamp};
 use productionkafka_decisions::model::time::age::is_recent;
 use productionkafka_decisions::planner::capacity::forecast::{ForecastInput, forecast};
 use productionkafka_decisions::planner::capacity::rates::PartitionRates;
 use productionkafka_decisions::planner::capacity::{FillHistory, Forecast, Usage, trend};
 use productionkafka_decisions::planner::cluster::disks::{disk_protection, volume_growth};
-use productionkafka_decisions::planner::cluster::input::ClusterInput;
+use productionkafka_decisions::planner::cluster::input::DiskInput;
 use productionkafka_decisions::planner::cluster::snapshot::kafka::KafkaSnapshot;
 use productionkafka_decisions::planner::reassignment::load::{ClusterLoad, PartitionUsage};
 use productionkafka_decisions::planner::reassignment::{Broker, BrokerState};
@@ -77,31 +77,28 @@ impl DiskUsage {
         }
     }
 
-    /// Asks the unfenced brokers if the last values are outdated.
-    pub async fn observe(
-        &mut self,
-        context: &Context,
-        admin: Option<&dyn KafkaAdmin>,
-        input: &ClusterInput,
-        metrics: &LoadCache,
-    ) {
-        let now = context.now();
+    /// Asks the unfenced brokers if the last values are outdated. `input` has the last usage.
+    pub async fn observe(&mut self, input: DiskInput<'_>, kafka: &KafkaReading, metrics: &LoadCache) {
+        let now = input.now;
         self.seen.take_if(|(at, _)| !is_recent(*at, MAX_AGE, now));
 
-        let (Some(admin), Some(scope)) = (admin, input.kafka().and_then(Scope::of)) else {
+        let (Some(admin), Some(kafka)) = (kafka.admin.as_deref(), kafka.current.as_deref()) else {
             return;
         };
+        let Some(scope) = Scope::of(kafka) else { return };
         let is_fresh = |(at, asked_scope): &(Timestamp, Scope)| *asked_scope == scope && is_recent(*at, INTERVAL, now);
         if scope.serving.is_empty() {
             return;
         }
         if self.asked.as_ref().is_some_and(is_fresh) {
-            return self.observe_endangered(admin, input, &scope, now).await;
+            return self.observe_endangered(admin, input, &scope).await;
         }
 
         let answers = read_log_dirs(admin, scope.serving.clone()).await;
         let answers = successful(&answers);
-        if let Some(view) = input.partitions().filter(|_| !answers.is_empty()) {
+        if let Some(view) = &kafka.partitions
+            && !answers.is_empty()
+        {
             let rates = Arc::make_mut(&mut self.rates);
             rates.record(now, &view.partitions, &answers);
             if let Some(consumed) = metrics.consumed() {
@@ -112,7 +109,7 @@ impl DiskUsage {
             let mut usage = self.merge_with_last_usage(now, &answers, &scope.registered);
             self.forecast(input, &answers, &mut usage);
             self.seen = Some((now, Arc::new(usage)));
-            if let Some(load) = cluster_load(input, &answers, &self.rates) {
+            if let Some(load) = cluster_load(input, kafka, &answers, &self.rates) {
                 self.load = Some(Arc::new(load));
             }
         }
@@ -120,15 +117,10 @@ impl DiskUsage {
     }
 
     /// Between two readings of all brokers, asks those whose volumes may soon be full.
-    async fn observe_endangered(
-        &mut self,
-        admin: &dyn KafkaAdmin,
-        input: &ClusterInput,
-        scope: &Scope,
-        now: Timestamp,
-    ) {
+    async fn observe_endangered(&mut self, admin: &dyn KafkaAdmin, input: DiskInput<'_>, scope: &Scope) {
+        let now = input.now;
         let Some(before) = self.usage().cloned() else { return };
-        let watched = disk_protection::watched(input, &before);
+        let watched = disk_protection::watched(input);
         let due = watched.filter(|volume| !is_recent(volume.read_at, MIN_INTERVAL, now));
         let brokers: BTreeSet<i32> = due
             .map(|volume| volume.node)
@@ -149,7 +141,7 @@ impl DiskUsage {
         }
     }
 
-    fn forecast(&mut self, input: &ClusterInput, log_dirs: &Answers<'_>, usage: &mut Usage) {
+    fn forecast(&mut self, input: DiskInput<'_>, log_dirs: &Answers<'_>, usage: &mut Usage) {
         let facts = ForecastInput {
             log_dirs,
             rates: &self.rates,
@@ -200,8 +192,13 @@ impl DiskUsage {
 }
 
 /// The loads as a rebalance would find them. `None` if a broker hasn't answered.
-fn cluster_load(input: &ClusterInput, answers: &Answers<'_>, rates: &PartitionRates) -> Option<ClusterLoad> {
-    let registered = &input.kafka()?.brokers.as_ref()?.brokers;
+fn cluster_load(
+    input: DiskInput<'_>,
+    kafka: &KafkaSnapshot,
+    answers: &Answers<'_>,
+    rates: &PartitionRates,
+) -> Option<ClusterLoad> {
+    let registered = &kafka.brokers.as_ref()?.brokers;
     let brokers = registered.iter().map(|broker| {
         let dirs = answers.get(&broker.id)?;
         let free = dirs
@@ -216,7 +213,7 @@ fn cluster_load(input: &ClusterInput, answers: &Answers<'_>, rates: &PartitionRa
     });
     let brokers: Vec<Broker> = brokers.collect::<Option<_>>()?;
 
-    let partitions = input.partitions()?.partitions.iter().map(|partition| {
+    let partitions = kafka.partitions.as_ref()?.partitions.iter().map(|partition| {
         let rate = rates
             .get(&partition.topic, partition.partition)
             .copied()

@@ -11,7 +11,9 @@ use kube::api::{Api, LogParams};
 use productionkafka_decisions::model::state::observed_state::VolumeId;
 use productionkafka_decisions::model::text::log_line;
 use productionkafka_decisions::model::time::age::is_recent;
-use productionkafka_decisions::planner::cluster::input::ClusterInput;
+use productionkafka_decisions::planner::capacity::Usage;
+use productionkafka_decisions::planner::cluster::input::BaseInput;
+use productionkafka_decisions::planner::cluster::snapshot::kafka::KafkaSnapshot;
 use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
 use productionkafka_decisions::render;
 use std::collections::BTreeMap;
@@ -35,12 +37,18 @@ struct Diagnosis {
 
 impl OfflineVolumes {
     /// Returns the full ones, with the time of their failure.
-    pub async fn observe(&mut self, context: &Context, input: &ClusterInput) -> BTreeMap<VolumeId, Timestamp> {
+    pub async fn observe(
+        &mut self,
+        context: &Context,
+        input: &BaseInput<'_>,
+        kafka: Option<&KafkaSnapshot>,
+        usage: Option<&Usage>,
+    ) -> BTreeMap<VolumeId, Timestamp> {
         let mut before = std::mem::take(&mut self.0);
         let mut has_read = false;
 
         for node in input.nodes() {
-            let Some((pod, dirs)) = input.pod(&node).zip(input.failed_dirs(node.id)) else {
+            let Some((pod, dirs)) = input.pod(&node).zip(KafkaSnapshot::offline_dirs(kafka, usage, node.id)) else {
                 continue;
             };
             let is_valid = |known: &Diagnosis| {

@@ -4,7 +4,7 @@
 use crate::controller::context::Context;
 use jiff::{SignedDuration, Timestamp};
 use productionkafka_decisions::model::time::age::is_recent;
-use productionkafka_decisions::planner::cluster::input::ClusterInput;
+use productionkafka_decisions::planner::cluster::input::BaseInput;
 use std::time::Duration;
 
 /// A longer TTL is cut to this, so an older address is in no cache.
@@ -24,8 +24,8 @@ pub struct DnsCache {
 }
 
 impl DnsCache {
-    pub async fn observe(&mut self, context: &Context, input: &ClusterInput) -> Duration {
-        let mut addresses = input.snapshot.pods.iter().filter_map(|pod| pod.address_since);
+    pub async fn observe(&mut self, context: &Context, input: &BaseInput<'_>) -> Duration {
+        let mut addresses = input.pods.iter().filter_map(|pod| pod.address_since);
         let has_new_address = addresses.any(|since| input.now.duration_since(since).abs() < MAX_TTL);
         if !has_new_address || input.cluster.maintenance.dns_cache_time.is_some() {
             *self = Self::default();

@@ -3,6 +3,7 @@
 mod tiered_broker;
 mod tiered_metrics;
 
+use super::kafka::KafkaReading;
 use crate::controller::context::Context;
 use crate::controller::internal_acls;
 use crate::error::{ReconcileError, in_kafka};
@@ -11,7 +12,7 @@ use jiff::{SignedDuration, Timestamp};
 use productionkafka_decisions::model::principals::EVERYONE;
 use productionkafka_decisions::model::tiered_storage::METADATA_TOPIC;
 use productionkafka_decisions::model::time::age::is_recent;
-use productionkafka_decisions::planner::cluster::input::ClusterInput;
+use productionkafka_decisions::planner::cluster::input::{BaseInput, ClusterInput};
 use productionkafka_decisions::planner::cluster::snapshot::live::RemoteReadCheck;
 use productionkafka_decisions::planner::cluster::snapshot::tiered_storage::{
     BrokerTiering, MetadataTopic, TieredStorageSnapshot,
@@ -29,21 +30,26 @@ const MAX_CONCURRENT_CHECKS: usize = 8;
 
 #[derive(Clone, Default)]
 pub struct TieredStorageCache {
-    pub snapshot: TieredStorageSnapshot,
+    snapshot: TieredStorageSnapshot,
     /// When the topics were last read, and how many partitions there were.
     read_at: Timestamp,
     partitions: usize,
 }
 
 impl TieredStorageCache {
-    /// Reads the topics if that is due, and forgets the checks of former processes.
-    pub async fn observe(&mut self, admin: Option<&dyn KafkaAdmin>, input: &ClusterInput) {
-        let (Some(admin), Some(view), Some(_)) = (admin, input.partitions(), &input.cluster.tiered_storage) else {
+    /// Returns the tiered topics, and the last checks of the brokers.
+    pub async fn observe(&mut self, input: &BaseInput<'_>, kafka: &KafkaReading) -> TieredStorageSnapshot {
+        if let (Some((admin, view)), Some(_)) = (kafka.admin_and_partitions(), &input.cluster.tiered_storage) {
+            self.refresh(admin, input, view).await;
+        } else {
             self.snapshot.topics = None;
             self.snapshot.metadata_topic = None;
-            return;
-        };
+        }
+        self.snapshot.clone()
+    }
 
+    /// Reads the topics if that is due, and forgets the checks of former processes.
+    async fn refresh(&mut self, admin: &dyn KafkaAdmin, input: &BaseInput<'_>, view: &PartitionsView) {
         self.follow_pods(input);
         self.snapshot.metadata_topic = None;
         let is_current = self.partitions == view.partitions.len() && is_recent(self.read_at, INTERVAL, input.now);
@@ -70,7 +76,7 @@ impl TieredStorageCache {
         }
     }
 
-    fn follow_pods(&mut self, input: &ClusterInput) {
+    fn follow_pods(&mut self, input: &BaseInput<'_>) {
         let mut known = std::mem::take(&mut self.snapshot.brokers);
         for node in input.nodes().iter().filter(|node| node.roles.broker) {
             if let Some(pod) = input.pod(node).filter(|pod| pod.ready && !pod.terminating) {

@@ -66,7 +66,6 @@ impl BrokerCheck<'_> {
 
         if let Some(metrics) = metrics {
             let now = self.context.now();
-            checks.has_old_exporter = metrics.active_segments.is_none();
             checks.pending.record(due_work(self.topics, &replicas, &metrics), now);
             checks.record_uploads(metrics.uploads, self.topics, now);
             checks.record_fetch_errors(metrics.fetch_errors);

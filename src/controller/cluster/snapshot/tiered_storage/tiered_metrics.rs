@@ -3,7 +3,7 @@
 use crate::controller::context::Context;
 use productionkafka_decisions::planner::cluster::snapshot::tiered_storage::UploadSample;
 use productionkafka_decisions::planner::cluster::snapshot::tiered_work::{Counts, TieredMetrics};
-use productionkafka_runtime::scrape::{by_label, by_topic, sum};
+use productionkafka_runtime::scrape::{by_label, by_topic};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -18,9 +18,8 @@ const SEGMENTS_TO_DELETE: &str = "kafka_server_brokertopicmetrics_remotedeletela
 const STATE_LOADS: &str = "kafka_server_brokertopicmetrics_buildremotelogauxstaterequests_total";
 const STATE_ERRORS: &str = "kafka_server_brokertopicmetrics_buildremotelogauxstateerrors_total";
 
-/// These two come from `SegmentCollector.java` of the metrics agent.
+/// It comes from `SegmentCollector.java` of the metrics agent.
 const ACTIVE_SEGMENTS: &str = "kafka_log_active_segment_offset";
-const PARTITIONS: &str = "kafka_log_partitions_with_closed_segments";
 
 /// It takes three requests, because the size of each answer is limited.
 pub async fn read(context: &Context, address: &str) -> Option<TieredMetrics> {
@@ -37,8 +36,7 @@ pub async fn read(context: &Context, address: &str) -> Option<TieredMetrics> {
         ],
     )
     .await?;
-    let segments = request(context, address, &[ACTIVE_SEGMENTS, PARTITIONS]).await?;
-    let has_segments = sum(&segments, PARTITIONS, |_| true).is_some();
+    let segments = request(context, address, &[ACTIVE_SEGMENTS]).await?;
 
     Some(TieredMetrics {
         uploads: upload_samples(&uploads),
@@ -48,7 +46,7 @@ pub async fn read(context: &Context, address: &str) -> Option<TieredMetrics> {
         segments_to_delete: counts(by_topic(&others, SEGMENTS_TO_DELETE)),
         state_loads: counts(by_topic(&others, STATE_LOADS)),
         state_errors: counts(by_topic(&others, STATE_ERRORS)),
-        active_segments: has_segments.then(|| counts(by_label(&segments, ACTIVE_SEGMENTS, "partition"))),
+        active_segments: counts(by_label(&segments, ACTIVE_SEGMENTS, "partition")),
     })
 }
 

@@ -130,7 +130,7 @@ fn growing_brokers(input: &ClusterInput) -> BTreeSet<i32> {
 fn with_grown_volumes(input: &ClusterInput, placement: &PlannerInput) -> Option<PlannerInput> {
     let mut reserves: BTreeMap<i32, u64> = BTreeMap::new();
     for volume in &input.snapshot.volumes.usage.as_ref()?.volumes {
-        let usable = crate::planner::cluster::disks::volume_growth::reserve(input, volume) / 100
+        let usable = crate::planner::cluster::disks::volume_growth::reserve(input.disks(), volume) / 100
             * input.cluster.max_fill_percent();
         let sum = reserves.entry(volume.node).or_default();
         *sum = sum.saturating_add(usable);
@@ -208,11 +208,11 @@ fn begin_next_batch(
         .blocked
         .extend(rejections.map(|rejected| rejected.message.clone()));
 
-    let tiered = &input.snapshot.tiered_storage;
+    let tiered = input.snapshot.tiered_storage.as_ref();
     let bucket_problem = |next: &Move| {
-        let is_tiered = tiered.is_tiered(&next.id.topic);
-        let mut added = next.adding().filter(|_| is_tiered);
-        added.find_map(|id| tiered.obstacle_for_new_replica(id).or_else(|| known_problem(input)))
+        let tiered = tiered.filter(|tiered| tiered.is_tiered(&next.id.topic))?;
+        next.adding()
+            .find_map(|id| tiered.obstacle_for_new_replica(id).or_else(|| known_problem(input)))
     };
     let problem = planned.moves.iter().find_map(bucket_problem);
     moves

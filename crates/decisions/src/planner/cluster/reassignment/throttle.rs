@@ -86,7 +86,7 @@ fn network(input: &ClusterInput) -> Option<u64> {
 
 fn slow_brokers(input: &ClusterInput) -> BTreeMap<i32, Latency> {
     let threshold = f64::from(input.cluster.thresholds.request_p99_milliseconds);
-    let slow = input.snapshot.broker_load.iter().filter_map(|(id, load)| {
+    let slow = input.snapshot.broker_loads().filter_map(|(id, load)| {
         let (previous, last) = load.previous.zip(load.last)?;
         let latency = Latency {
             read_at: last.at,

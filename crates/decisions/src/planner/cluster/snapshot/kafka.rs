@@ -1,7 +1,9 @@
 //! The state of Kafka: quorum, brokers, partitions and features.
 
+use crate::planner::capacity::Usage;
 use productionkafka_kafka_client::views::{ClusterView, FeaturesView, PartitionState, PartitionsView, QuorumView};
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 /// `controller.quorum.fetch.timeout.ms`. A replica that was caught up within this time counts as caught up.
 pub const FETCH_TIMEOUT_MS: i64 = 2_000;
@@ -13,6 +15,8 @@ pub struct KafkaSnapshot {
     pub quorum: Option<QuorumView>,
     pub brokers: Option<ClusterView>,
     pub partitions: Option<PartitionsView>,
+    /// `min.insync.replicas` of the topics that are missing a replica.
+    pub topic_minimums: Arc<BTreeMap<String, usize>>,
     pub features: Option<FeaturesView>,
     /// Log directories that a broker has taken offline, by broker. The list is empty if the broker doesn't report which
     /// ones.
@@ -28,6 +32,12 @@ impl KafkaSnapshot {
     pub fn all_serving(&self) -> impl Iterator<Item = i32> {
         let brokers = self.brokers.iter().flat_map(|view| &view.brokers);
         brokers.filter(|broker| !broker.fenced).map(|broker| broker.id)
+    }
+
+    /// The log directories that a broker has taken offline. One without established replicas only shows in the disk usage.
+    pub fn offline_dirs<'a>(kafka: Option<&'a Self>, usage: Option<&'a Usage>, broker: i32) -> Option<&'a Vec<String>> {
+        let with_replicas = kafka.and_then(|kafka| kafka.failed_dirs.get(&broker));
+        with_replicas.or_else(|| usage?.failed_dirs.get(&broker))
     }
 
     pub fn stale_brokers(&self) -> BTreeSet<i32> {
@@ -58,6 +68,7 @@ impl KafkaSnapshot {
             quorum: self.quorum.clone(),
             brokers: self.brokers.clone(),
             partitions: None,
+            topic_minimums: Arc::clone(&self.topic_minimums),
             features: self.features.clone(),
             failed_dirs: self.failed_dirs.clone(),
             leaderless: self.leaderless,

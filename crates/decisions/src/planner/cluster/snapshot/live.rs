@@ -44,7 +44,6 @@ pub struct LiveState {
     pub broker_settings: Option<BrokerSettings>,
     pub replicas: Option<Result<ReplicaSnapshot, String>>,
     pub acls_of_everyone: Option<BTreeSet<AclBinding>>,
-    #[doc(hidden)]
     pub quotas: Option<BTreeMap<QuotaEntity, QuotaValues>>,
     pub tiered_topics: Option<Result<TieredTopics, String>>,
     /// By broker.

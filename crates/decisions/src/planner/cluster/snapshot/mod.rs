@@ -33,8 +33,9 @@ use tiered_storage::TieredStorageSnapshot;
 use users::UsersReport;
 use watched_certificate::WatchedCertificate;
 
-/// What every reconciliation observes.
-#[derive(Clone, Default)]
+/// What every reconciliation observes. It has no `Default`, so the compiler asks for each field. What wasn't read is
+/// `None`: a dry run has neither the operator's earlier readings nor its other reconciliations.
+#[derive(Clone)]
 pub struct Snapshot {
     /// From the watch cache.
     pub pods: Vec<KafkaPod>,
@@ -42,41 +43,27 @@ pub struct Snapshot {
     pub kafka: Option<Arc<KafkaSnapshot>>,
     /// What the previous reconciliation has observed.
     pub kafka_before: Option<Arc<KafkaSnapshot>>,
-    /// `min.insync.replicas` of the topics that are missing a replica.
-    #[doc(hidden)]
-    pub topic_minimums: Arc<BTreeMap<String, usize>>,
     pub addresses: ObservedListeners,
     pub delays: StartupDelays,
     /// Only read while brokers share a Kubernetes node.
     pub eligible_nodes: Option<EligibleNodes>,
     /// How long DNS caches keep an address. Only measured while a pod has a new one.
     pub dns_cache_time: Duration,
-    /// Read while there is no active controller.
+    /// The controllers that have reported their log. They're asked while there is no active controller.
     pub log_ends: Vec<ControllerLogEnd>,
     pub certificates: CertificateSnapshot,
-    #[doc(hidden)]
-    pub certificate_checks: CertificateChecks,
     pub volumes: VolumeSnapshot,
-    /// The volumes that Kafka has taken offline because they are full, and when.
-    #[doc(hidden)]
-    pub offline_full_volumes: BTreeMap<VolumeId, Timestamp>,
-    pub users: UsersReport,
-    /// Only with `protectDisks`.
-    #[doc(hidden)]
-    pub writing_connectors: WritingConnectors,
+    pub users: Option<UsersReport>,
+    /// Only read with `protectDisks`.
+    pub writing_connectors: Option<WritingConnectors>,
     pub not_ready: Option<productionkafka_api::NotReadyStatus>,
-    /// Lag of consumer groups in records.
-    pub consumer_lag: Vec<(String, u64)>,
-    pub consumer_lag_problem: Option<String>,
-    /// A loss that the status doesn't have yet.
-    pub data_loss: Option<productionkafka_api::DataLossStatus>,
-    /// Brokers with a new PVC whose partitions were checked for a loss.
-    pub checked_brokers: BTreeSet<i32>,
-    #[doc(hidden)]
-    pub elections: ElectionCheck,
-    pub broker_load: BTreeMap<i32, BrokerLoad>,
+    pub consumer_lag: Option<GroupLags>,
+    pub losses: Option<LossCheck>,
+    /// By ready broker.
+    pub broker_load: Option<BTreeMap<i32, BrokerLoad>>,
+    /// They say themselves whether they're known.
     pub rates: Arc<PartitionRates>,
-    pub tiered_storage: TieredStorageSnapshot,
+    pub tiered_storage: Option<TieredStorageSnapshot>,
     /// Times of `kubectl rollout restart`, by name of the StatefulSet.
     pub restart_requests: BTreeMap<String, Timestamp>,
     /// Topics whose replication factor differs from their KafkaTopic, with the wanted factor.
@@ -100,14 +87,38 @@ pub struct Snapshot {
 
 impl Snapshot {
     /// `None` until the status has what was found: if the operator ends now, its next process must find it again.
-    #[doc(hidden)]
-    pub const fn elections_checked_until(&self) -> Option<i64> {
-        if self.data_loss.is_some() {
-            None
-        } else {
-            self.elections.next_offset
-        }
+    pub fn elections_checked_until(&self) -> Option<i64> {
+        let losses = self.losses.as_ref().filter(|losses| losses.unsaved.is_none())?;
+        losses.elections.next_offset
     }
+
+    /// The brokers whose load is measured.
+    pub fn broker_loads(&self) -> impl Iterator<Item = (&i32, &BrokerLoad)> {
+        self.broker_load.iter().flatten()
+    }
+
+    pub fn connector_that_would_drop_records(&self) -> Option<&String> {
+        self.writing_connectors.as_ref()?.would_drop_records.first()
+    }
+}
+
+/// The lag of consumer groups.
+#[derive(Clone)]
+pub struct GroupLags {
+    /// In records, the largest first.
+    pub groups: Vec<(String, u64)>,
+    /// Why `groups` is incomplete or old.
+    pub problem: Option<String>,
+}
+
+/// The result of the search for lost records.
+#[derive(Clone)]
+pub struct LossCheck {
+    /// A loss that the status doesn't have yet.
+    pub unsaved: Option<productionkafka_api::DataLossStatus>,
+    /// Brokers with a new PVC whose partitions were checked.
+    pub checked_brokers: BTreeSet<i32>,
+    pub elections: ElectionCheck,
 }
 
 /// The Kubernetes nodes on which brokers may run.
@@ -129,12 +140,32 @@ pub struct ElectionCheck {
     pub problem: Option<String>,
 }
 
-#[derive(Clone, Default)]
+#[derive(Clone)]
 pub struct CertificateSnapshot {
     pub nodes: NodeCertificates,
     /// What each client listener serves, by uid of the pod and port.
     pub served: ServedCertificates,
-    pub first_expiry: Option<Timestamp>,
+    /// Listeners whose clients trust the CAs of their system.
+    pub public_listeners: BTreeSet<String>,
+    pub checks: Option<CertificateChecks>,
+}
+
+impl CertificateSnapshot {
+    /// The certificates whose ends are known, the first to expire first.
+    pub fn watched(&self) -> &[WatchedCertificate] {
+        self.checks.as_ref().map_or(&[], |checks| &checks.watched)
+    }
+}
+
+/// What the status says about the CAs and certificates that the cluster depends on.
+#[derive(Clone)]
+pub struct CertificateChecks {
+    /// The first to expire first.
+    pub watched: Vec<WatchedCertificate>,
+    /// A message for each listener whose certificate is missing a host.
+    pub missing_names: Vec<String>,
+    /// Why a Secret with certificates couldn't be read.
+    pub problem: Option<String>,
     /// What CA rotations wait for.
     pub rotations: Vec<String>,
     pub ca_problems: Vec<String>,
@@ -143,19 +174,6 @@ pub struct CertificateSnapshot {
     pub expiring_cas: Vec<String>,
     /// One CA has signed the other, or they share a key.
     pub are_stacked: bool,
-    /// Listeners whose clients trust the CAs of their system.
-    pub public_listeners: BTreeSet<String>,
-}
-
-/// The ends and the names of the certificates that the cluster depends on.
-#[derive(Clone, Default)]
-pub struct CertificateChecks {
-    /// The first to expire first.
-    pub watched: Vec<WatchedCertificate>,
-    /// A message for each listener whose certificate is missing a host.
-    pub missing_names: Vec<String>,
-    /// Why a Secret with certificates couldn't be read.
-    pub problem: Option<String>,
 }
 
 pub type ServedCertificates = BTreeMap<(String, i32), ServedCertificate>;
@@ -175,8 +193,8 @@ pub struct ServedCertificate {
     pub reloaded: Option<Timestamp>,
 }
 
-/// All keys are names of PVCs.
-#[derive(Clone, Default)]
+/// All texts in keys are names of PVCs.
+#[derive(Clone)]
 pub struct VolumeSnapshot {
     /// The installation permits the operator to delete PVCs.
     pub may_delete: bool,
@@ -199,6 +217,15 @@ pub struct VolumeSnapshot {
     pub days_until_full: Option<i32>,
     /// `None` if the StorageClasses can't be read.
     pub encryption: Option<Vec<VolumeEncryption>>,
+    /// The volumes that Kafka has taken offline because they are full, and when.
+    pub offline_full: Option<BTreeMap<VolumeId, Timestamp>>,
+}
+
+impl VolumeSnapshot {
+    /// The brokers of which Kafka is known to have taken a full volume offline.
+    pub fn brokers_with_offline_full(&self) -> BTreeSet<i32> {
+        self.offline_full.iter().flatten().map(|(id, _)| id.node).collect()
+    }
 }
 
 /// The size of a PVC that has a volume.

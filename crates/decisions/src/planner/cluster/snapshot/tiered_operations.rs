@@ -120,7 +120,6 @@ impl PendingWork {
 }
 
 impl Progress {
-    #[doc(hidden)]
     pub fn standing_still(self, sample: WorkSample, now: Timestamp) -> Self {
         let state = if sample.errors > self.best.errors {
             State::Failing

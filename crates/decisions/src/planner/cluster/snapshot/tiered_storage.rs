@@ -42,18 +42,15 @@ pub struct BrokerTiering {
     pub read: Option<RemoteRead>,
     /// Checks in a row in which it couldn't read.
     failed_reads: u8,
-    /// By topic. They also cover delayed uploads, and brokers that don't report their segments.
+    /// By topic. Unlike `pending`, they also cover delayed uploads.
     uploads: BTreeMap<String, TopicUploads>,
     fetch_errors: BTreeMap<String, FetchErrors>,
-    #[doc(hidden)]
+    /// Which partitions the next reads try.
     pub turns: ReadTurns,
-    #[doc(hidden)]
+    /// Uploads, deletions and loads that are due.
     pub pending: PendingWork,
-    #[doc(hidden)]
+    /// `None` until the broker has reported its logs.
     pub uploaded: Option<UploadedSegments>,
-    /// Its pod was started by version 0.3.0, whose exporter doesn't report segments.
-    #[doc(hidden)]
-    pub has_old_exporter: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -123,7 +120,10 @@ impl TieredStorageSnapshot {
             .brokers
             .values()
             .any(|checks| checks.read == Some(RemoteRead::Succeeded));
-        own.or_else(|| self.brokers.iter().filter(|_| !is_proven).find_map(problem_of))
+        if own.is_some() || is_proven {
+            return own;
+        }
+        self.brokers.iter().find_map(problem_of)
     }
 }
 
@@ -154,7 +154,6 @@ impl BrokerTiering {
     }
 
     /// `counts`: Kafka's failed remote reads by topic, which include those of consumers.
-    #[doc(hidden)]
     pub fn record_fetch_errors(&mut self, counts: BTreeMap<String, i64>) {
         let before = std::mem::take(&mut self.fetch_errors);
         for (topic, count) in counts {
@@ -221,7 +220,10 @@ impl BrokerTiering {
             RemoteRead::Loading(_) => LOADING_CHECKS_TO_REPORT,
             _ => FAILED_READS_TO_REPORT,
         };
-        read.problem().filter(|_| self.failed_reads >= threshold)
+        if self.failed_reads < threshold {
+            return None;
+        }
+        read.problem()
     }
 
     fn topics_in(&self, state: UploadState) -> Vec<String> {

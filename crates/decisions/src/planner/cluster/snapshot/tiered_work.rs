@@ -16,9 +16,8 @@ pub struct TieredMetrics {
     pub segments_to_delete: Counts,
     pub state_loads: Counts,
     pub state_errors: Counts,
-    /// The first offset of the active segment of each partition that also has closed ones. `None` with the exporter of
-    /// version 0.3.0.
-    pub active_segments: Option<Counts>,
+    /// The first offset of the active segment of each partition that also has closed ones.
+    pub active_segments: Counts,
 }
 
 /// The broker's replicas of tiered partitions.
@@ -41,10 +40,7 @@ pub fn due_work(topics: &TieredTopics, replicas: &Replicas, metrics: &TieredMetr
     for log in &replicas.leaders {
         let name = log.partition.to_string();
         let topic = &log.partition.topic;
-        let closed_end = metrics
-            .active_segments
-            .as_ref()
-            .map_or(0, |offsets| count(offsets, &name));
+        let closed_end = count(&metrics.active_segments, &name);
 
         if log.uploaded_end.max(log.start) < closed_end && topics.get(topic) == Some(&Uploads::AtOnce) {
             add(

@@ -107,13 +107,9 @@ fn not_checked(answer: Option<&Result<RemoteReadCheck, String>>) -> String {
 pub fn known_problem(input: &ClusterInput) -> Option<String> {
     // The status keeps the problems while a new process of the operator repeats its checks.
     let reported = || input.status()?.tiered_storage.as_ref()?.problems.first().cloned();
-    input
-        .snapshot
-        .tiered_storage
-        .problems()
-        .into_iter()
-        .next()
-        .or_else(reported)
+    let tiered = input.snapshot.tiered_storage.as_ref();
+    let observed = tiered.and_then(|tiered| tiered.problems().into_iter().next());
+    observed.or_else(reported)
 }
 
 /// With empty volumes, a broker gets in sync only if it can read from the bucket.

@@ -22,7 +22,8 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
         plan.actions.push(Action::SaveState(StateChange::TieredStorage(state)));
     }
 
-    if let Some(topic) = &input.snapshot.tiered_storage.metadata_topic {
+    let tiered = input.snapshot.tiered_storage.as_ref();
+    if let Some(topic) = tiered.and_then(|tiered| tiered.metadata_topic.as_ref()) {
         let settings = missing_settings(input, topic);
         let acls = &denials() - &topic.acls_of_everyone;
         if !settings.is_empty() || !acls.is_empty() {
@@ -38,7 +39,8 @@ fn next_state(input: &ClusterInput) -> Option<TieredStorageState> {
     let has_started = |node: &Node<'_>| input.pod(node).is_some_and(|pod| pod.ready && pod.has_tiered_storage);
     let is_in_force = before.is_some() || input.nodes().iter().filter(|node| !node.leaving).all(has_started);
 
-    match &input.snapshot.tiered_storage.topics {
+    let tiered = input.snapshot.tiered_storage.as_ref();
+    match tiered.and_then(|tiered| tiered.topics.as_ref()) {
         Some(topics) if is_in_force => Some(TieredStorageState {
             topic: topics.keys().next().cloned(),
             uploaded: if topics.is_empty() {
@@ -52,7 +54,7 @@ fn next_state(input: &ClusterInput) -> Option<TieredStorageState> {
 }
 
 fn uploaded(input: &ClusterInput, before: Option<UploadedSegments>) -> Option<UploadedSegments> {
-    match input.snapshot.tiered_storage.uploaded() {
+    match input.snapshot.tiered_storage.as_ref()?.uploaded() {
         // A broker that has just started doesn't know its uploads yet.
         Some(UploadedSegments::Nothing) if before > Some(UploadedSegments::Nothing) => {
             Some(UploadedSegments::AlsoLocal)
