@@ -1,16 +1,21 @@
 //! Changes the dynamic configuration of running nodes.
 
 use super::executor::{Executor, first_error};
+use crate::controller::events::publish_event;
 use crate::error::{ReconcileError, in_kafka};
 use futures::future::join_all;
+use kube::runtime::events::EventType;
 use productionkafka_decisions::model::text::first_chars;
+use productionkafka_decisions::planner::cluster::action::LogLevelChange;
 use productionkafka_decisions::planner::cluster::settings::broker_config::result;
 use productionkafka_decisions::planner::cluster::snapshot::live::BrokerSettings;
-use productionkafka_decisions::planner::settings::broker_config::{key, validating_broker};
-use productionkafka_decisions::planner::settings::log_levels::Levels;
+use productionkafka_decisions::planner::settings::broker_config::{describe, key, validating_broker};
 use productionkafka_kafka_client::KafkaAdmin;
 use productionkafka_kafka_client::configs::{ConfigChange, ConfigOp, ConfigResource};
 use std::collections::{BTreeMap, BTreeSet};
+
+/// The reason of the events that say what the operator has changed in Kafka.
+const SETTING_CHANGED: &str = "SettingChanged";
 
 /// A key that the operator never sets in the dynamic configuration of a broker.
 const UNUSED_KEY: &str = "listener.name.replication.ssl.keystore.location";
@@ -24,12 +29,23 @@ pub async fn alter(executor: &mut Executor<'_>, edits: &[ConfigOp]) -> Result<()
     let keys: Vec<&str> = edits.iter().map(key).collect();
     tracing::info!(cluster = %input.cluster.names.cluster, keys = keys.join(", "), "changing dynamic configuration");
 
+    let defaults = settings.defaults.as_deref().unwrap_or_default();
+    let are_applied = edits.len() > 1 && send(&*admin, &settings, edits.to_vec()).await?.is_none();
+
     let mut refused = BTreeMap::new();
-    if edits.len() == 1 || send(&*admin, &settings, edits.to_vec()).await?.is_some() {
-        for edit in edits {
-            if let Some(message) = send(&*admin, &settings, vec![edit.clone()]).await? {
-                refused.insert(key(edit).to_owned(), first_chars(&message, 400));
-            }
+    for edit in edits {
+        if !are_applied && let Some(message) = send(&*admin, &settings, vec![edit.clone()]).await? {
+            refused.insert(key(edit).to_owned(), first_chars(&message, 400));
+        } else {
+            let note = describe(edit, defaults);
+            publish_event(
+                executor.context,
+                &input.resource,
+                EventType::Normal,
+                SETTING_CHANGED,
+                &note,
+            )
+            .await;
         }
     }
 
@@ -53,17 +69,30 @@ async fn send(
 }
 
 /// A node that fails is checked again later.
-pub async fn set_log_levels(executor: &mut Executor<'_>, levels: &BTreeMap<i32, Levels>) -> Result<(), ReconcileError> {
+pub async fn set_log_levels(
+    executor: &mut Executor<'_>,
+    changes: &BTreeMap<i32, LogLevelChange>,
+) -> Result<(), ReconcileError> {
     let admin = executor.admin()?;
     let input = &mut executor.input;
-    let set = |(id, levels): (&i32, &Levels)| admin.alter_loggers(input.target(*id), levels.clone());
-    let requests: Vec<_> = levels.iter().map(set).collect();
+    let set = |(id, change): (&i32, &LogLevelChange)| admin.alter_loggers(input.target(*id), change.levels.clone());
+    let requests: Vec<_> = changes.iter().map(set).collect();
 
-    for (node, answer) in levels.keys().zip(join_all(requests).await) {
+    for ((node, change), answer) in changes.iter().zip(join_all(requests).await) {
         let problem = match answer {
             Ok(outcomes) => first_error(outcomes),
             Err(error) => Some(error.explain()),
         };
+        if let (None, Some(note)) = (&problem, &change.put_back) {
+            publish_event(
+                executor.context,
+                &input.resource,
+                EventType::Normal,
+                SETTING_CHANGED,
+                note,
+            )
+            .await;
+        }
         if let (Some(problem), Some(report)) = (problem, &mut input.report.log_levels) {
             tracing::warn!(node, %problem, "can't set log levels");
             report.nodes.entry(*node).and_modify(|check| check.changes = None);

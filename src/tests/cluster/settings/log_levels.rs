@@ -1,5 +1,6 @@
 //! Log levels of the resource apply while Kafka runs, and again after each restart.
 
+use super::take_changes;
 use crate::tests::simulation::{CLUSTER, Simulation, clock, on_one_thread};
 use productionkafka_api::AUDIT_UNTIL;
 use productionkafka_decisions::model::settings::log_levels::AUTHORIZER;
@@ -79,6 +80,31 @@ fn the_authorizer_logs_allowed_requests_only_until_the_time_of_the_annotation() 
         simulation.settle().await.unwrap();
         simulation.stay_quiet().await.unwrap();
         assert_eq!(simulation.pod_uids(), pods);
+    });
+}
+
+#[test]
+fn only_a_level_that_is_put_back_gets_an_event() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        take_changes(&simulation);
+        want(&simulation, &json!({REQUESTS: "INFO"}));
+        simulation.settle().await.unwrap();
+        simulation.delete("pods", "orders-brokers-100-0");
+        simulation.settle().await.unwrap();
+        assert_eq!(take_changes(&simulation), Vec::<String>::new());
+
+        let by_hand = [(REQUESTS.to_owned(), "TRACE".to_owned())];
+        simulation.kafka.set_log_levels(101, by_hand.into()).unwrap();
+        Simulation::pass_time(300);
+        assert!(
+            simulation
+                .until(|simulation| levels(simulation, REQUESTS, &[101]) == ["INFO"])
+                .await
+        );
+
+        let expected = format!("log levels of node 101: changed {REQUESTS} from TRACE to INFO to match the resource");
+        assert_eq!(take_changes(&simulation), [expected]);
     });
 }
 

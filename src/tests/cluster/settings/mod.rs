@@ -158,6 +158,44 @@ fn a_broker_with_other_settings_is_named_and_corrected() {
     });
 }
 
+/// The notes of the events about changed settings, which it then forgets.
+fn take_changes(simulation: &Simulation) -> Vec<String> {
+    let events = std::mem::take(&mut simulation.api.state().events);
+    let changes = events.iter().filter(|event| event["reason"] == "SettingChanged");
+    changes
+        .map(|event| event["note"].as_str().unwrap().to_owned())
+        .collect()
+}
+
+#[test]
+fn an_undone_setting_gets_an_event_and_a_retention_that_was_raised_by_hand_stays() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        take_changes(&simulation);
+
+        let by_hand = [
+            ("log.retention.ms", "2592000000"),
+            ("max.connections", "77"),
+            ("min.insync.replicas", "3"),
+        ];
+        let by_hand = by_hand.map(|(key, value)| (key.to_owned(), value.to_owned()));
+        simulation.kafka.state().defaults.extend(by_hand);
+        simulation.kill();
+        simulation.settle().await.unwrap();
+
+        let changes = take_changes(&simulation);
+        assert_eq!(changes.len(), 2, "{changes:?}");
+        for expected in [
+            "min.insync.replicas: changed from 3 to 2",
+            "max.connections: changed from 77",
+        ] {
+            assert!(changes.concat().contains(expected), "{changes:?}");
+        }
+        assert_eq!(simulation.kafka.state().defaults["log.retention.ms"], "2592000000");
+        simulation.stay_quiet().await.unwrap();
+    });
+}
+
 #[test]
 fn kafkas_own_topics_get_the_minimum_of_the_cluster() {
     on_one_thread(async {

@@ -2,11 +2,12 @@
 //! `min.insync.replicas` again, even to the same value, deletes the eligible leader replicas (KIP-966). Pure.
 //!
 //! The resource determines the cluster-wide defaults of the brokers. An override that it doesn't name is removed,
-//! whether it was removed from the resource or set by hand. The configuration of a single broker isn't changed.
+//! unless that would delete records. The configuration of a single broker isn't changed.
 
 use crate::model::Cluster;
 use crate::model::settings::config_values::is_same;
 use crate::model::settings::dynamic_config;
+use crate::model::settings::retention::RETENTION_SETTINGS;
 use productionkafka_kafka_client::configs::{ConfigEntry, ConfigOp, ConfigSource};
 use std::collections::BTreeMap;
 
@@ -16,6 +17,9 @@ const THROTTLE_KEYS: [&str; 3] = [
     "leader.replication.throttled.rate",
     "replica.alter.log.dirs.io.max.bytes.per.second",
 ];
+
+/// An event has 1,024 bytes.
+const MAX_VALUE_CHARS: usize = 200;
 
 /// The configuration that each broker runs with, by id.
 pub type Brokers = BTreeMap<i32, Vec<ConfigEntry>>;
@@ -46,10 +50,42 @@ pub fn edits(cluster: &Cluster, current: &[ConfigEntry], brokers: &Brokers) -> V
 
     let left_over = overrides
         .iter()
-        .filter(|(name, _)| !wanted.contains_key(**name) && !THROTTLE_KEYS.contains(name));
+        .filter(|(name, _)| !wanted.contains_key(**name) && !THROTTLE_KEYS.contains(name))
+        .filter(|(name, value)| !keeps_more_than_default(name, **value));
     edits.extend(left_over.filter_map(|(name, value)| removed(name, *value, brokers)));
 
     edits
+}
+
+/// Kafka's default would delete what such an override keeps, and nobody has asked for that: validation rejects the removal
+/// of such a key from the resource, so somebody has set this one by hand.
+fn keeps_more_than_default(name: &str, value: Option<&str>) -> bool {
+    let setting = RETENTION_SETTINGS.iter().find(|setting| setting.broker_key == name);
+    setting.is_some_and(|setting| value.is_none_or(|value| setting.keeps_less(setting.default, value)))
+}
+
+/// What an edit does to the `current` cluster-wide configuration, for an event. It has no value of a secret.
+pub fn describe(edit: &ConfigOp, current: &[ConfigEntry]) -> String {
+    let key = key(edit);
+    let entry = current
+        .iter()
+        .find(|entry| entry.source == ConfigSource::DynamicDefaultBroker && entry.name == key);
+    let is_secret = entry.is_some_and(|entry| entry.sensitive);
+    let shown = |value: Option<&String>| match value {
+        Some(value) if !is_secret => format!("{value:.MAX_VALUE_CHARS$}"),
+        _ => "(hidden)".to_owned(),
+    };
+
+    let old = entry.map_or_else(|| "(not set)".to_owned(), |entry| shown(entry.value.as_ref()));
+    match edit {
+        ConfigOp::Set { value, .. } => {
+            let new = shown(Some(value));
+            format!("broker setting {key}: changed from {old} to {new} to match the resource")
+        }
+        ConfigOp::Delete { .. } => {
+            format!("broker setting {key}: changed from {old} to Kafka's default, because the resource doesn't have it")
+        }
+    }
 }
 
 /// The configuration that is set for all brokers.
@@ -216,6 +252,42 @@ pub mod tests {
             entry("num.io.threads", "8", ConfigSource::Default),
         ];
         assert_eq!(edits(&with(&[]), &held, &Brokers::new()), [delete("log.retention.ms")]);
+    }
+
+    #[test]
+    fn an_override_stays_if_its_removal_would_delete_records() {
+        for (key, value, stays) in [
+            ("log.retention.ms", "2592000000", true),
+            ("log.retention.ms", "-1", true),
+            ("log.retention.ms", "604800000", false),
+            ("log.retention.bytes", "1000000", false),
+            ("log.cleanup.policy", "compact", true),
+            ("log.cleanup.policy", "compact,delete", false),
+            ("log.cleaner.min.compaction.lag.ms", "1000", true),
+        ] {
+            let held = [
+                entry(MIN_ISR, "2", ConfigSource::DynamicDefaultBroker),
+                entry(key, value, ConfigSource::DynamicDefaultBroker),
+            ];
+            assert_eq!(
+                edits(&with(&[]), &held, &Brokers::new()).is_empty(),
+                stays,
+                "{key}={value}"
+            );
+        }
+    }
+
+    #[test]
+    fn the_description_of_an_edit_has_no_secret() {
+        let held = [ConfigEntry {
+            sensitive: true,
+            ..entry("a", "old-secret", ConfigSource::DynamicDefaultBroker)
+        }];
+
+        for edit in [set("a", "new-secret"), delete("a")] {
+            let note = describe(&edit, &held);
+            assert!(note.contains("from (hidden)") && !note.contains("-secret"), "{note}");
+        }
     }
 
     #[test]

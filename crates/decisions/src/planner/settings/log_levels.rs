@@ -35,6 +35,16 @@ impl DesiredLevels<'_> {
     }
 }
 
+/// Whether the level is that with which the logger starts.
+pub fn is_as_at_start(audit: Audit, logger: &str, level: &str) -> bool {
+    let of_file = DesiredLevels {
+        levels: &BTreeMap::new(),
+        audit,
+        managed: &[],
+    };
+    of_file.level(logger).as_str() == level
+}
+
 /// The levels to set on a node that has these `loggers`. A logger whose parent gets the same level is left out, because
 /// it probably inherits it. If not, the next check finds it.
 pub fn changes(wanted: &DesiredLevels<'_>, loggers: &Levels) -> Levels {

@@ -4,12 +4,13 @@
 
 use crate::model::Node;
 use crate::model::settings::log_levels::{AUTHORIZER, covers};
+use crate::model::text::short_list;
 use crate::model::time::age::is_recent;
-use crate::planner::cluster::action::{Action, Plan};
+use crate::planner::cluster::action::{Action, LogLevelChange, Plan};
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::report::{LogLevelCheck, LogLevels};
 use crate::planner::cluster::snapshot::live::Read;
-use crate::planner::settings::log_levels::{self, DesiredLevels};
+use crate::planner::settings::log_levels::{self, DesiredLevels, Levels};
 use jiff::{SignedDuration, Timestamp};
 use productionkafka_api::{AUDIT_UNTIL, LogLevel};
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,6 +20,8 @@ const CHECK_INTERVAL: SignedDuration = SignedDuration::from_mins(5);
 
 /// Interval of the checks while a node doesn't answer.
 const RETRY_INTERVAL: SignedDuration = SignedDuration::from_secs(30);
+
+const MAX_LISTED_LOGGERS: usize = 5;
 
 /// Reads nothing while the last result is valid, or if the resource never named a logger.
 pub fn plan(input: &ClusterInput, plan: &mut Plan) {
@@ -71,10 +74,18 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
         let has_logger = |name: &&String| loggers.into_iter().flatten().any(|(logger, _)| covers(name, logger));
         let known = cluster.log_levels.keys().filter(has_logger).cloned().collect();
         let changes = loggers.map(|loggers| log_levels::changes(&wanted, loggers));
-        if let Some(changes) = &changes
+        if let Some((changes, loggers)) = changes.as_ref().zip(loggers)
             && !changes.is_empty()
         {
-            changes_by_node.insert(id, changes.clone());
+            let is_put_back = |logger: &str, level: &str| match last_check(input, id, &process) {
+                Some((last, check)) => was_settled(last, check, input, is_audited),
+                None => !log_levels::is_as_at_start(wanted.audit, logger, level),
+            };
+            let change = LogLevelChange {
+                levels: changes.clone(),
+                put_back: describe_put_back(id, changes, loggers, is_put_back),
+            };
+            changes_by_node.insert(id, change);
         }
         nodes.insert(
             id,
@@ -112,6 +123,36 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     if !changes_by_node.is_empty() {
         plan.push(Action::SetLogLevels(changes_by_node));
     }
+}
+
+/// `None` for a new process, of the node or of the operator.
+fn last_check<'a>(input: &'a ClusterInput, node: i32, process: &str) -> Option<(&'a LogLevels, &'a LogLevelCheck)> {
+    let last = input.report.log_levels.as_ref()?;
+    let check = last.nodes.get(&node).filter(|check| check.process == process)?;
+    Some((last, check))
+}
+
+/// Whether the node had the levels that are still wanted.
+fn was_settled(last: &LogLevels, check: &LogLevelCheck, input: &ClusterInput, is_audited: bool) -> bool {
+    last.generation == input.cluster.generation
+        && last.is_audited == is_audited
+        && check.changes.as_ref().is_some_and(Levels::is_empty)
+}
+
+/// Levels are set after each start and edit, which needs no event. `is_put_back` gets a logger and its present level.
+fn describe_put_back(
+    node: i32,
+    changes: &Levels,
+    loggers: &Levels,
+    is_put_back: impl Fn(&str, &str) -> bool,
+) -> Option<String> {
+    let described = changes.iter().filter_map(|(logger, new)| {
+        let old = loggers.get(logger).filter(|old| is_put_back(logger, old))?;
+        Some(format!("{logger} from {old} to {new}"))
+    });
+    let described: Vec<String> = described.collect();
+    let described = short_list(described.into_iter(), MAX_LISTED_LOGGERS).join(", ");
+    (!described.is_empty()).then(|| format!("log levels of node {node}: changed {described} to match the resource"))
 }
 
 fn is_valid(last: &LogLevels, input: &ClusterInput, running: &BTreeMap<i32, String>) -> bool {
