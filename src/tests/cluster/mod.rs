@@ -7,6 +7,7 @@ mod convergence;
 mod deletion_protection;
 mod disks;
 mod dry_run;
+mod first_start;
 mod hibernation;
 mod kubernetes;
 mod listeners;

@@ -53,7 +53,8 @@ const fn change(name: &'static str, edits: &'static [Edit], findings: &'static [
 /// Facts about the valid cluster after its creation.
 fn existing() -> ValidationFacts {
     let cluster = valid_cluster();
-    let state = identity();
+    let mut state = identity();
+    state.volumes = (0..3).map(|id| (id, format!("uid-{id}"))).collect();
     let node = |node: productionkafka_decisions::model::Node<'_>| ExistingNode {
         id: node.id,
         pool: node.pool.name.clone(),

@@ -7,6 +7,7 @@ pub mod certificates;
 pub mod deletion_protection;
 pub mod disks;
 pub mod feature_levels;
+pub mod first_start;
 pub mod forecast;
 pub mod hibernation;
 pub mod input;

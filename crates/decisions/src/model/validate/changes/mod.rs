@@ -26,12 +26,18 @@ pub fn check(pools: &[Pool], names: &ClusterNames, facts: &ValidationFacts, find
                 format!("the pool's node ids start at {first} and can't be changed: restore it"),
             );
         }
-        roles(pool, facts, findings);
         volumes::check(pool, names, state, facts, findings);
     }
 
     static_quorum(pools, state, findings);
-    removed(pools, facts, findings);
+
+    // Otherwise no node has records, and the cluster starts over with these pools.
+    if !state.has_never_started() {
+        for pool in pools {
+            roles(pool, facts, findings);
+        }
+        removed(pools, facts, findings);
+    }
 }
 
 /// The voters of a static quorum can't change: a new controller that isn't in the list doesn't start, and a removed

@@ -8,7 +8,9 @@ use crate::model::{ClusterNames, ClusterState, Pool};
 use std::collections::BTreeMap;
 
 pub fn check(pools: &[Pool], names: &ClusterNames, facts: &ValidationFacts, findings: &mut Findings) {
-    let Some(state) = &facts.state else { return };
+    let Some(state) = facts.state.as_ref().filter(|state| !state.has_never_started()) else {
+        return;
+    };
     check_voter_pools(pools, state, facts, findings);
 
     let has_own_nodes = facts.existing.iter().any(|node| node.owned);

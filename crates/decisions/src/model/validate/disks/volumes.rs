@@ -21,8 +21,9 @@ pub fn check(
         for (index, disk) in known.unwrap_or_default().iter().enumerate() {
             let name = names.node(&pool.name, node.id).claim(index, disk.generation);
             let claim = facts.claims.iter().find(|claim| claim.name == name);
-            if claim.is_some_and(|claim| claim.volume.is_none()) {
-                // An empty PVC is replaced, and a restored one is used as it is.
+            if claim.map_or(!state.may_have_run(node.id), |claim| claim.volume.is_none()) {
+                // An empty PVC is replaced, as is one that Kubernetes has never accepted,
+                // and a restored one is used as it is.
                 continue;
             }
 

@@ -11,15 +11,22 @@ use crate::planner::cluster::cause::Cause;
 use crate::planner::cluster::disks::volume_reclaim;
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::snapshot::objects::{ObjectReads, Undecided, WatchedObjects};
+use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::planner::cluster::state::state_change::StateChange;
 use crate::render::ObjectKind;
 use kube::ResourceExt;
 use kube::core::DynamicObject;
 use std::collections::BTreeSet;
 
+const STARTS_OVER: &str = "Kafka has never started, so all nodes are created again as the resource describes them now";
+
 pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     let drained = &input.state.drained;
     plan.report.decommission = None;
+    if !drained.is_empty() && input.state.has_never_started() {
+        plan.report.decommission = Some(Cause::NodesLeaving.with(STARTS_OVER));
+        return plan.push(Action::RemoveNodes(drained.clone()));
+    }
     if drained.is_empty() || input.partitions().is_none() {
         return;
     }
@@ -70,9 +77,14 @@ pub fn plan_removal(
     watched: &WatchedObjects,
     live: &ObjectReads,
 ) -> Result<RemovalAction, Undecided> {
-    let (Some(pool), Some(kafka)) = (input.state.pool_of(id), &input.live.kafka) else {
+    let starts_over = input.state.has_never_started();
+    let kafka = input.live.kafka.as_ref();
+    let Some(pool) = input.state.pool_of(id) else {
         return Ok(RemovalAction::Wait);
     };
+    if kafka.is_none() && !starts_over {
+        return Ok(RemovalAction::Wait);
+    }
 
     let names = input.cluster.names.node(pool, id);
     let [set, secrets @ ..] = objects_of(&names);
@@ -91,7 +103,13 @@ pub fn plan_removal(
         return Ok(RemovalAction::Wait);
     }
 
-    let action = match kafka.brokers.get(&id) {
+    // A former broker that still runs would register with the new controllers.
+    let is_former = |pod: &KafkaPod| pod.node_id.is_some_and(|id| input.state.drained.contains(&id));
+    if starts_over && input.snapshot.pods.iter().any(is_former) {
+        return Ok(RemovalAction::Wait);
+    }
+
+    let action = match kafka.and_then(|kafka| kafka.brokers.get(&id)) {
         Some(broker) if broker.fenced => RemovalAction::UnregisterBroker,
         Some(_) => RemovalAction::Wait,
         None => deletion_action(secrets, is_owned, live)?,
@@ -100,7 +118,12 @@ pub fn plan_removal(
         return Ok(action);
     }
 
-    let claims = volume_reclaim::of_removed(input, id, &names);
+    // Kafka hasn't confirmed that these volumes are empty, and somebody may have restored one.
+    let claims = if starts_over {
+        Vec::new()
+    } else {
+        volume_reclaim::of_removed(input, id, &names)
+    };
     match plan_volume_deletion(input, id, &claims, live)? {
         // The node would count as an existing one, and be decommissioned again.
         RemovalAction::Finish if watched.has(ObjectKind::StatefulSet, &names.stateful_set) => Ok(RemovalAction::Wait),
@@ -155,11 +178,11 @@ fn deletion_action<'a>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::planner::cluster::snapshot::Snapshot;
     use crate::planner::rolling_update::{Broker, unseen};
     use crate::render::labels;
     use crate::test_support::objects::identity_of;
     use crate::test_support::resource::valid_cluster;
+    use crate::test_support::snapshot::input_of;
     use serde_json::json;
 
     /// The next step for broker 102, of which only these things are left.
@@ -169,8 +192,9 @@ mod tests {
         cluster.pools[1].reclaim = productionkafka_api::Reclaim::Delete;
         let resource = json!({"metadata": {}, "spec": {"version": "4.3.1", "nodePools": [], "listeners": []}});
         let resource = serde_json::from_value(resource).unwrap();
-        let state = identity_of(&cluster);
-        let mut input = ClusterInput::new(resource, cluster.into(), state, Snapshot::default(), now);
+        let mut state = identity_of(&cluster);
+        state.bootstrapped = true;
+        let mut input = input_of(resource, cluster.into(), state, now);
 
         let mut kafka = unseen(&[], None, now);
         if left.contains(&"registration") {

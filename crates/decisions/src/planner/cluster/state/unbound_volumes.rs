@@ -1,11 +1,11 @@
 //! Replaces PVCs that are known to be empty, because Kubernetes doesn't allow a change of an unbound PVC's StorageClass
-//! or size. The old PVC is left for a person to delete.
+//! or size, and drops those that the spec no longer has. The old PVC is left for a person to delete.
 //!
 //! An unbound PVC isn't always empty: one that is restored from a snapshot gets its volume only when a pod uses it.
 //! This module must replace only PVCs that the operator has created itself.
 
 use crate::model::validate::facts::Claim;
-use crate::model::{Cluster, ClusterState};
+use crate::model::{Cluster, ClusterState, VolumeClaim};
 use crate::planner::cluster::snapshot::objects::{ObjectReads, Undecided};
 use crate::render::labels::MANAGER;
 use crate::render::{ObjectKind, labels};
@@ -19,7 +19,8 @@ const SOURCES: [&str; 3] = ["/spec/dataSource", "/spec/dataSourceRef", "/spec/se
 struct OutdatedClaim {
     node: i32,
     index: usize,
-    class: Option<String>,
+    /// `None`: the spec no longer has this volume.
+    wanted: Option<VolumeClaim>,
     claim: String,
 }
 
@@ -38,9 +39,19 @@ pub fn replace(
             continue;
         }
 
-        if let Some(disks) = state.disks.get_mut(&volume.node) {
+        let Some(volumes) = state.disks.get_mut(&volume.node) else {
+            continue;
+        };
+        if let Some(wanted) = volume.wanted {
             notes.push(format!("PVC {} was never bound; creating another one", volume.claim));
-            disks.renew(volume.index, volume.class);
+            volumes.renew(volume.index, wanted.storage_class);
+        } else if volume.index + 1 == volumes.disks.len() {
+            // Volumes are identified by their position, so one stays as long as a later one does.
+            notes.push(format!(
+                "PVC {} was never bound; its node no longer uses it",
+                volume.claim
+            ));
+            volumes.disks.pop();
         }
     }
 
@@ -76,18 +87,21 @@ fn is_bound(claim: &DynamicObject) -> bool {
     volume.is_some_and(|name| !name.is_empty())
 }
 
+/// The volumes that differ from the spec, and that Kubernetes hasn't provided. A node's last one comes first.
 fn outdated(cluster: &Cluster, state: &ClusterState, claims: &[Claim]) -> Vec<OutdatedClaim> {
     let mut found = Vec::new();
     for node in cluster.nodes(state) {
-        for (index, (disk, wanted)) in node.disks.iter().zip(&node.pool.volumes).enumerate() {
-            let unbound = claims
-                .iter()
-                .find(|claim| claim.name == disk.claim && claim.volume.is_none());
-            if unbound.is_some_and(|claim| disk.size.as_ref() != Some(&claim.size)) {
+        for (index, disk) in node.disks.iter().enumerate().rev() {
+            let is_outdated = match claims.iter().find(|claim| claim.name == disk.claim) {
+                Some(claim) => claim.volume.is_none() && disk.size.as_ref() != Some(&claim.size),
+                // Kubernetes has rejected the PVC, for example because of a quota for its StorageClass.
+                None => disk.size.is_none() && !state.may_have_run(node.id),
+            };
+            if is_outdated {
                 found.push(OutdatedClaim {
                     node: node.id,
                     index,
-                    class: wanted.storage_class.clone(),
+                    wanted: node.pool.volumes.get(index).cloned(),
                     claim: disk.claim.clone(),
                 });
             }
