@@ -4,26 +4,26 @@
 use productionkafka_decisions::planner::cluster::snapshot::live::ReplicaSnapshot;
 use productionkafka_decisions::planner::reassignment::config_changes::{self, CORDONED};
 use productionkafka_decisions::planner::reassignment::{
-    Broker, BrokerState, LogDirSpace, OngoingReassignment, Partition, PlannerInput, Throttle, ThrottleTarget, Traffic,
+    Broker, BrokerState, LogDirSpace, OngoingReassignment, Partition, PartitionId, PlannerInput, Throttle,
+    ThrottleTarget, Traffic,
 };
 use productionkafka_kafka_client::configs::{ConfigEntry, ConfigQuery, ConfigResource, ConfigSource};
 use productionkafka_kafka_client::errors::{ErrorCode, KafkaError};
-use productionkafka_kafka_client::{
-    ClusterView, KafkaAdmin, LogDir, LogDirReplica, PartitionsView, Reassignment, TopicPartition,
-};
+use productionkafka_kafka_client::{KafkaAdmin, LogDir, LogDirReplica, PartitionsView, Reassignment, TopicPartition};
 use std::collections::{BTreeMap, BTreeSet};
-
-/// Brokers that get no further replicas.
-#[derive(Clone, Copy)]
-struct ExcludedBrokers<'a> {
-    cordoned: &'a BTreeSet<i32>,
-    leaving: &'a BTreeSet<i32>,
-}
 
 type LogDirs = BTreeMap<i32, Result<Vec<LogDir>, KafkaError>>;
 
-/// Reads everything. Brokers in `removed` aren't asked: they're being shut down. Moves may fill volumes up to
-/// `max_percent`.
+/// The settings of brokers and topics that reassignments use.
+#[derive(Default)]
+struct Settings {
+    entries: Vec<(ConfigResource, ConfigEntry)>,
+    /// Why some are missing.
+    problems: Vec<String>,
+}
+
+/// Reads where the replicas are, how large they are, and which moves, throttles and cordons exist. Brokers in `removed`
+/// aren't asked: they're being shut down. Moves may fill volumes up to `max_percent`.
 pub async fn observe(
     admin: &dyn KafkaAdmin,
     leaving: &BTreeSet<i32>,
@@ -40,60 +40,89 @@ pub async fn observe(
         .filter(|broker| !broker.fenced && !removed.contains(&broker.id))
         .map(|broker| broker.id)
         .collect();
-    let topics: BTreeSet<&String> = partitions.partitions.iter().map(|partition| &partition.topic).collect();
-    let brokers = up.iter().map(|id| ConfigResource::Broker(*id));
-    let resources = brokers.chain(topics.into_iter().map(|topic| ConfigResource::Topic(topic.clone())));
-    let query = ConfigQuery {
-        keys: Some(config_changes::KEYS.iter().map(|key| (*key).to_owned()).collect()),
-        synonyms: false,
-    };
-    let configs = admin.query_configs(resources.collect(), query);
     let dirs = admin.describe_log_dirs(up.iter().copied().collect());
-    let (configs, dirs) = futures::future::try_join(configs, dirs).await?;
+    let (settings, dirs) = futures::future::try_join(read_settings(admin, &up, &partitions), dirs).await?;
 
-    let mut settings = Vec::new();
-    let mut unknown = reasons_for_incomplete_view(&ongoing, &ongoing_after, &partitions, &dirs);
-    for (resource, entries) in configs {
-        match entries {
-            Ok(entries) => settings.extend(entries.into_iter().map(|entry| (resource.clone(), entry))),
-            // The topic was deleted a moment ago.
-            Err(error) if error.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => {}
-            Err(error) => unknown.push(format!("the configuration of {resource} can't be read: {error}")),
-        }
-    }
+    let unknown = reasons_for_incomplete_view(&ongoing, &ongoing_after, &partitions, &dirs);
+    let cordoned = cordoned(&settings.entries);
+    let log_dirs = open_log_dirs(&dirs, &settings.entries, &ongoing, max_percent);
 
-    let cordoned = cordoned(&settings);
-    let excluded = ExcludedBrokers {
-        cordoned: &cordoned,
-        leaving,
+    let brokers = cluster.brokers.iter().map(|broker| Broker {
+        id: broker.id,
+        rack: broker.rack.clone(),
+        state: broker_state(broker.id, broker.fenced, leaving, &cordoned),
+        capacity_bytes: capacity(broker.id, &dirs, &log_dirs),
+    });
+    let input = PlannerInput {
+        brokers: brokers.collect(),
+        partitions: sized(partitions, &sizes(&dirs)),
+        ongoing: ongoing_moves(&ongoing),
+        log_dirs,
+        ..PlannerInput::default()
     };
-    let mut input = reassignment_input(&cluster, partitions, &ongoing, &dirs, excluded);
-
-    for broker in &mut input.brokers {
-        let Some(Ok(dirs)) = dirs.get(&broker.id) else { continue };
-        let open = dirs
-            .iter()
-            .filter(|dir| dir.error.is_none() && !is_cordoned(&settings, broker.id, &dir.path));
-        let Some(spaces) = open
-            .map(|dir| log_dir_space(dir, dirs.len() > 1, &ongoing, max_percent))
-            .collect::<Option<Vec<_>>>()
-        else {
-            continue;
-        };
-
-        let free = spaces.iter().map(|space| space.free);
-        broker.capacity_bytes = Some(free.fold(stored_bytes(dirs), u64::saturating_add));
-        input.log_dirs.insert(broker.id, spaces);
-    }
 
     Ok(ReplicaSnapshot {
         left: replicas_on(&dirs, leaving),
         input,
-        throttle: throttle_of(&settings),
+        throttle: throttle_of(&settings.entries),
         up,
         cordoned,
-        unknown,
+        unknown: [unknown, settings.problems].concat(),
     })
+}
+
+async fn read_settings(
+    admin: &dyn KafkaAdmin,
+    brokers: &BTreeSet<i32>,
+    partitions: &PartitionsView,
+) -> Result<Settings, KafkaError> {
+    let topics: BTreeSet<&String> = partitions.partitions.iter().map(|partition| &partition.topic).collect();
+    let mut resources: Vec<ConfigResource> = brokers.iter().copied().map(ConfigResource::Broker).collect();
+    resources.extend(topics.into_iter().cloned().map(ConfigResource::Topic));
+    let query = ConfigQuery {
+        keys: Some(config_changes::KEYS.iter().map(|key| (*key).to_owned()).collect()),
+        synonyms: false,
+    };
+
+    let mut settings = Settings::default();
+    for (resource, answer) in admin.query_configs(resources, query).await? {
+        match answer {
+            Ok(entries) => settings
+                .entries
+                .extend(entries.into_iter().map(|entry| (resource.clone(), entry))),
+            // The topic was deleted a moment ago.
+            Err(error) if error.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => {}
+            Err(error) => settings
+                .problems
+                .push(format!("the configuration of {resource} can't be read: {error}")),
+        }
+    }
+    Ok(settings)
+}
+
+/// The directories that take new replicas, by broker. A broker that doesn't report the size of one is left out.
+fn open_log_dirs(
+    dirs: &LogDirs,
+    settings: &[(ConfigResource, ConfigEntry)],
+    ongoing: &BTreeMap<TopicPartition, Reassignment>,
+    max_percent: u64,
+) -> BTreeMap<i32, Vec<LogDirSpace>> {
+    let of_broker = dirs.iter().filter_map(|(id, answer)| {
+        let all = answer.as_ref().ok()?;
+        let open = all
+            .iter()
+            .filter(|dir| dir.error.is_none() && !is_cordoned(settings, *id, &dir.path));
+        let spaces = open.map(|dir| log_dir_space(dir, all.len() > 1, ongoing, max_percent));
+        Some((*id, spaces.collect::<Option<Vec<_>>>()?))
+    });
+    of_broker.collect()
+}
+
+/// What the broker stores, and what moves may add to its `open` directories.
+fn capacity(broker: i32, dirs: &LogDirs, open: &BTreeMap<i32, Vec<LogDirSpace>>) -> Option<u64> {
+    let stored = stored_bytes(dirs.get(&broker)?.as_ref().ok()?);
+    let free = open.get(&broker)?.iter().map(|space| space.free);
+    Some(free.fold(stored, u64::saturating_add))
 }
 
 fn reasons_for_incomplete_view(
@@ -150,40 +179,27 @@ fn replicas_on(dirs: &LogDirs, leaving: &BTreeSet<i32>) -> usize {
         .sum()
 }
 
-fn reassignment_input(
-    cluster: &ClusterView,
-    partitions: PartitionsView,
-    ongoing: &BTreeMap<TopicPartition, Reassignment>,
-    dirs: &LogDirs,
-    ExcludedBrokers { cordoned, leaving }: ExcludedBrokers<'_>,
-) -> PlannerInput {
-    let state = |id: i32, fenced: bool| match (fenced, leaving.contains(&id), cordoned.contains(&id)) {
-        (true, _, _) => BrokerState::Down,
-        (_, true, _) => BrokerState::Draining,
-        (_, _, true) => BrokerState::Cordoned,
-        _ => BrokerState::Serving,
-    };
+fn broker_state(id: i32, is_fenced: bool, leaving: &BTreeSet<i32>, cordoned: &BTreeSet<i32>) -> BrokerState {
+    if is_fenced {
+        BrokerState::Down
+    } else if leaving.contains(&id) {
+        BrokerState::Draining
+    } else if cordoned.contains(&id) {
+        BrokerState::Cordoned
+    } else {
+        BrokerState::Serving
+    }
+}
 
-    let brokers = cluster.brokers.iter().map(|broker| Broker {
-        id: broker.id,
-        rack: broker.rack.clone(),
-        state: state(broker.id, broker.fenced),
-        capacity_bytes: None,
-    });
-    let moving = ongoing.iter().map(|(id, reassignment)| {
+fn ongoing_moves(ongoing: &BTreeMap<TopicPartition, Reassignment>) -> BTreeMap<PartitionId, OngoingReassignment> {
+    let moves = ongoing.iter().map(|(id, reassignment)| {
         let ongoing = OngoingReassignment {
             adding: reassignment.adding.clone(),
             removing: reassignment.removing.clone(),
         };
         (id.clone().into(), ongoing)
     });
-
-    PlannerInput {
-        brokers: brokers.collect(),
-        partitions: sized(partitions, &sizes(dirs)),
-        ongoing: moving.collect(),
-        ..PlannerInput::default()
-    }
+    moves.collect()
 }
 
 /// Takes the names and lists over instead of copying them: this is the moment at which the operator needs most memory.

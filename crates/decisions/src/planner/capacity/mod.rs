@@ -5,7 +5,6 @@
 mod estimate;
 mod fill_history;
 pub mod forecast;
-mod linear_trend;
 mod moving_average;
 mod projection;
 pub mod rates;
@@ -20,7 +19,5 @@ mod usage;
 pub use estimate::{Estimate, Figure, Unit, estimate, expected_disk_percent};
 pub use fill_history::FillHistory;
 pub use forecast::Forecast;
-#[expect(deprecated, reason = "a released path")]
-pub use linear_trend::Trend;
 pub use supply::Supply;
 pub use usage::{TopicSize, Usage, Volume};

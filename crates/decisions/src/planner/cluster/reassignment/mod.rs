@@ -28,10 +28,12 @@ use super::state::state_change::StateChange;
 use crate::model::version::METADATA;
 use crate::planner::reassignment::adaptive_throttle::AdaptiveThrottle;
 use crate::planner::reassignment::cancellation::{self, CancellationPolicy};
+use crate::planner::reassignment::goal::RequestedGoal;
 use crate::planner::reassignment::log_dirs::{self, LogDirMove};
 use crate::planner::reassignment::status::{self, Step};
 use crate::planner::reassignment::{config_changes, goal};
 use productionkafka_api::{RebalanceGoal, RebalancePhase};
+use productionkafka_kafka_client::configs::ConfigChange;
 use productionkafka_kafka_client::topics::internal_topics::is_internal;
 use productionkafka_kafka_client::views::{PartitionState, PartitionsView};
 use std::collections::{BTreeMap, BTreeSet};
@@ -100,36 +102,25 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
         return;
     }
 
-    let mut moves = ReplicaMoves {
-        goal,
-        progress: Step {
-            partitions: own,
-            ..Step::default()
-        },
-        cancellations: Vec::new(),
-        log_dirs: BTreeMap::new(),
-        settings: Vec::new(),
-        batch: Vec::new(),
-        remaining: Vec::new(),
-        within_brokers: Vec::new(),
-        elections: Vec::new(),
+    let last_step = Step {
+        partitions: own,
+        leaving: last.iter().flat_map(|last| &last.leaving).copied().collect(),
+        ..Step::default()
     };
-    moves
-        .progress
-        .leaving
-        .extend(last.iter().flat_map(|last| &last.leaving));
-
-    match plan.read(Read::Replicas, input.live.replicas.as_ref()) {
+    let mut moves = match plan.read(Read::Replicas, input.live.replicas.as_ref()) {
         Some(Ok(replicas)) => {
-            cordon(input, replicas, &mut moves);
-            cancel_unwanted_moves(replicas, is_withdrawn, &mut moves);
+            let mut moves = corrections(input, replicas, goal, last_step, is_withdrawn);
             if !moves.has_requests() && moves.progress.blocked.is_empty() {
                 batch::choose(input, replicas, factors, &mut moves, plan);
             }
+            moves
         }
-        Some(Err(error)) => moves.progress.blocked.push(error.clone()),
+        Some(Err(error)) => {
+            let blocked = vec![error.clone()];
+            without_requests(goal, Step { blocked, ..last_step })
+        }
         None => return,
-    }
+    };
 
     if moves.progress.over && moves.goal.goal == Some(RebalanceGoal::Drain) {
         // It isn't finished until the cluster state says so, too. Otherwise it would start again.
@@ -182,51 +173,93 @@ fn staying(input: &ClusterInput) -> impl Iterator<Item = i32> {
     nodes.filter_map(|node| (node.roles.broker && !node.leaving).then_some(node.id))
 }
 
-/// Cordons the brokers that leave, if Kafka supports that, and uncordons those that stay after all.
-fn cordon(input: &ClusterInput, replicas: &ReplicaSnapshot, moves: &mut ReplicaMoves) {
-    let former = std::mem::replace(&mut moves.progress.leaving, moves.goal.leaving.clone());
-    let may_be_cordoned =
-        |id: &i32| former.contains(id) && (!replicas.up.contains(id) || replicas.cordoned.contains(id));
-    moves.progress.leaving.extend(staying(input).filter(may_be_cordoned));
-    moves.progress.moving = !replicas.input.ongoing.is_empty();
-    moves.progress.blocked.clone_from(&replicas.unknown);
-
-    let wanted = if input.level(METADATA) >= Some(config_changes::CORDON_SINCE) {
-        moves.goal.leaving.clone()
-    } else {
-        BTreeSet::new()
-    };
-    let changes = config_changes::cordons(&replicas.cordoned, &wanted, &former, &replicas.up);
-    if !changes.is_empty() {
-        moves.settings.push(changes);
+fn without_requests(goal: RequestedGoal, progress: Step) -> ReplicaMoves {
+    ReplicaMoves {
+        goal,
+        progress,
+        cancellations: Vec::new(),
+        log_dirs: BTreeMap::new(),
+        settings: Vec::new(),
+        batch: Vec::new(),
+        remaining: Vec::new(),
+        within_brokers: Vec::new(),
+        elections: Vec::new(),
     }
 }
 
-fn cancel_unwanted_moves(replicas: &ReplicaSnapshot, is_withdrawn: bool, moves: &mut ReplicaMoves) {
-    let within_brokers = log_dirs::ongoing(&replicas.input);
-    let ongoing = replicas
-        .input
-        .ongoing
-        .keys()
-        .chain(within_brokers.iter().map(|next| &next.id));
-    let ongoing: BTreeSet<String> = ongoing.map(ToString::to_string).collect();
-    moves.progress.partitions.retain(|name| ongoing.contains(name));
-
-    let is_unwanted = |next: &&LogDirMove| {
-        moves.progress.partitions.contains(&next.id.to_string()) && (is_withdrawn || next.lacks_room(&replicas.input))
+/// The cordons and cancellations that have to come before any new move. `is_withdrawn`: nobody asks for the operator's
+/// moves any more.
+fn corrections(
+    input: &ClusterInput,
+    replicas: &ReplicaSnapshot,
+    goal: RequestedGoal,
+    last_step: Step,
+    is_withdrawn: bool,
+) -> ReplicaMoves {
+    let cordons = cordon_changes(input, replicas, &goal.leaving, &last_step.leaving);
+    let progress = Step {
+        leaving: &goal.leaving | &to_uncordon(input, replicas, &last_step.leaving),
+        moving: !replicas.input.ongoing.is_empty(),
+        blocked: replicas.unknown.clone(),
+        partitions: still_moving(replicas, last_step.partitions),
+        ..Step::default()
     };
-    moves.within_brokers = within_brokers
+
+    let policy = CancellationPolicy {
+        leaving: &goal.leaving,
+        own: &progress.partitions,
+        is_withdrawn,
+    };
+    ReplicaMoves {
+        settings: if cordons.is_empty() { Vec::new() } else { vec![cordons] },
+        cancellations: cancellation::to_cancel(&replicas.input, &policy),
+        within_brokers: cancellations_within_brokers(replicas, &progress.partitions, is_withdrawn),
+        ..without_requests(goal, progress)
+    }
+}
+
+/// Cordons the brokers that leave, if Kafka supports that, and uncordons those that stay after all.
+fn cordon_changes(
+    input: &ClusterInput,
+    replicas: &ReplicaSnapshot,
+    leaving: &BTreeSet<i32>,
+    were_leaving: &BTreeSet<i32>,
+) -> Vec<ConfigChange> {
+    let wanted = if input.level(METADATA) >= Some(config_changes::CORDON_SINCE) {
+        leaving
+    } else {
+        &BTreeSet::new()
+    };
+    config_changes::cordons(&replicas.cordoned, wanted, were_leaving, &replicas.up)
+}
+
+/// The brokers that stay after all, and may still be cordoned. The status lists them as leaving until they aren't.
+fn to_uncordon(input: &ClusterInput, replicas: &ReplicaSnapshot, were_leaving: &BTreeSet<i32>) -> BTreeSet<i32> {
+    let may_be_cordoned = |id: &i32| !replicas.up.contains(id) || replicas.cordoned.contains(id);
+    staying(input)
+        .filter(|id| were_leaving.contains(id) && may_be_cordoned(id))
+        .collect()
+}
+
+/// Those of the partitions that Kafka is still copying, between brokers or within one.
+fn still_moving(replicas: &ReplicaSnapshot, partitions: Vec<String>) -> Vec<String> {
+    let within_brokers = log_dirs::ongoing(&replicas.input);
+    let between_brokers = replicas.input.ongoing.keys();
+    let ongoing = between_brokers.chain(within_brokers.iter().map(|copy| &copy.id));
+    let ongoing: BTreeSet<String> = ongoing.map(ToString::to_string).collect();
+    partitions.into_iter().filter(|name| ongoing.contains(name)).collect()
+}
+
+/// Cancels the operator's `own` copies between the directories of a broker if they are withdrawn or have no room.
+fn cancellations_within_brokers(replicas: &ReplicaSnapshot, own: &[String], is_withdrawn: bool) -> Vec<LogDirMove> {
+    let is_unwanted =
+        |copy: &&LogDirMove| own.contains(&copy.id.to_string()) && (is_withdrawn || copy.lacks_room(&replicas.input));
+    let ongoing = log_dirs::ongoing(&replicas.input);
+    ongoing
         .iter()
         .filter(is_unwanted)
         .map(LogDirMove::cancellation)
-        .collect();
-
-    let policy = CancellationPolicy {
-        leaving: &moves.goal.leaving,
-        own: &moves.progress.partitions,
-        is_withdrawn,
-    };
-    moves.cancellations = cancellation::to_cancel(&replicas.input, &policy);
+        .collect()
 }
 
 #[cfg(test)]
