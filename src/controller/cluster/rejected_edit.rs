@@ -51,6 +51,9 @@ impl RejectedEdit<'_> {
             return Ok(fallback);
         }
 
+        // This field can't be invalid and restarts nothing. The stored spec of version 0.5.0 has no `false` for it.
+        fallback.resource.spec.capacity.protect_disks = self.resource.spec.capacity.protect_disks;
+
         let has_maintenance = Box::pin(self.add_part(&mut fallback, parts::MAINTENANCE, state_cache)).await?;
         // A Secret that arrives within minutes would otherwise cause a second rolling restart.
         let may_restart = has_maintenance && !self.rejected.is_waiting(self.context.now());
