@@ -17,6 +17,7 @@ use serde::{Deserialize, Serialize};
     shortname = "pkb",
     category = "pkafka",
     namespaced,
+    selectable = ".spec.cluster",
     status = "KafkaBackupStatus",
     derive = "PartialEq",
     doc = "Saves the records, topic settings and committed offsets of a ProductionKafka to S3, Azure Blob Storage or Google Cloud Storage.",
@@ -148,7 +149,8 @@ pub struct ObjectStorage {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub service_account_name: Option<String>,
-    /// Id, ARN or alias of the AWS KMS key that encrypts new objects (SSE-KMS). Default: the encryption of the bucket.
+    /// Id, ARN or alias of the AWS KMS key that encrypts new objects (SSE-KMS). Default: the encryption of the bucket. Not
+    /// allowed in a KafkaRestore.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 2048), regex(pattern = r"^[-_:/a-zA-Z0-9]+$"))]
     pub kms_key_id: Option<String>,
@@ -184,9 +186,11 @@ pub struct KafkaBackupStatus {
     pub observed_generation: Option<i64>,
     /// Everything that was written before this time is in the bucket, except for what `problems` names.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("format" = "date-time"))]
     pub complete_until: Option<String>,
     /// The earliest `until` of a KafkaRestore.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("format" = "date-time"))]
     pub restorable_from: Option<String>,
     /// The retention that is in force.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -196,9 +200,11 @@ pub struct KafkaBackupStatus {
     pub bytes: Option<i64>,
     /// When every pod had last read samples of its objects back, and found them intact.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("format" = "date-time"))]
     pub verified_at: Option<String>,
     /// When records were last found to be missing, if that is within `retention`.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("format" = "date-time"))]
     pub last_loss_at: Option<String>,
     /// The first 100 topics that can be restored, beginning with those that were deleted.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -206,8 +212,12 @@ pub struct KafkaBackupStatus {
     /// What isn't saved, and what to do; at most ten. A loss is listed for as long as `retention`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub problems: Vec<String>,
+    /// The operator has created nothing for this resource yet, so `spec.cluster` can still be corrected.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub nothing_created: bool,
     /// Conditions: `Ready`, `Complete`, `Reconciling` and `Stalled`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"]))]
     pub conditions: Vec<Condition>,
     /// What happens next, or what you have to do.
     #[serde(skip_serializing_if = "Option::is_none")]

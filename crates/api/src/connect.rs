@@ -23,6 +23,7 @@ pub const MOST_WORKERS: i32 = 100;
     shortname = "pkc",
     category = "pkafka",
     namespaced,
+    selectable = ".spec.cluster",
     status = "KafkaConnectStatus",
     derive = "PartialEq",
     doc = "Kafka Connect workers for a ProductionKafka in the same namespace. They run KafkaConnectors.",
@@ -60,6 +61,11 @@ pub struct KafkaConnectSpec {
     )]
     #[x_kube(merge_strategy = kube::core::ListMerge::Set)]
     pub secrets: Vec<String>,
+    /// CAs that the workers trust besides the public ones of their image, for example that of a database. When one of these
+    /// Secrets changes, the workers restart one at a time.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 16))]
+    pub trusted_certificates: Vec<TrustedCertificates>,
     /// What connectors may do in Kafka, as in a KafkaUser. Groups and transactional ids that begin with `connect-NAME.` are
     /// always allowed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -91,6 +97,22 @@ pub struct KafkaConnectSpec {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("maxProperties" = 64))]
     pub loggers: BTreeMap<String, LogLevel>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct TrustedCertificates {
+    /// Secret in the same namespace.
+    #[schemars(length(min = 1, max = 253), regex(pattern = r"^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$"))]
+    pub secret_name: String,
+    /// Its key with one or more certificates as PEM. Only this key is mounted.
+    #[serde(default = "ca_key")]
+    #[schemars(length(min = 1, max = 253), regex(pattern = r"^[a-zA-Z0-9_][-._a-zA-Z0-9]*$"))]
+    pub key: String,
+}
+
+fn ca_key() -> String {
+    "ca.crt".to_owned()
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -157,8 +179,12 @@ pub struct KafkaConnectStatus {
     /// Connectors on the workers that no KafkaConnector has created, at most 20. The operator leaves them alone.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub other_connectors: Vec<String>,
+    /// The operator has created nothing for this resource yet, so `spec.cluster` can still be corrected.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub nothing_created: bool,
     /// Conditions: `Ready`, `Reconciling` and `Stalled`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"]))]
     pub conditions: Vec<Condition>,
     /// What happens next, or what you have to do.
     #[serde(skip_serializing_if = "Option::is_none")]

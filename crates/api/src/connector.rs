@@ -17,6 +17,7 @@ use std::collections::BTreeMap;
     shortname = "pkcr",
     category = "pkafka",
     namespaced,
+    selectable = ".spec.connect",
     status = "KafkaConnectorStatus",
     derive = "PartialEq",
     doc = "A source or sink connector on the workers of a KafkaConnect in the same namespace.",
@@ -82,7 +83,7 @@ pub struct KafkaConnectorStatus {
     /// At most 20 tasks, the failed ones first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tasks: Vec<TaskStatus>,
-    /// How often the operator has restarted failed tasks.
+    /// How often the operator has restarted failed tasks. Absent until the workers have the connector.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub restarts: Option<i64>,
     /// What the connector would do if Kafka denied its writes, by the settings that the workers last reported. Absent
@@ -94,6 +95,7 @@ pub struct KafkaConnectorStatus {
     pub suspended: bool,
     /// Conditions: `Ready`, `Reconciling` and `Stalled`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"]))]
     pub conditions: Vec<Condition>,
     /// What happens next, or what you have to do.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -3,11 +3,10 @@
 
 use kube::core::Rule;
 
-/// The operator has reported that the resource isn't ready. Before its first report, it may be applying the resource.
-const UNREADY: &str = "has(oldSelf.status) && has(oldSelf.status.conditions) && size(oldSelf.status.conditions) > 0 && \
-    oldSelf.status.conditions[0].type == 'Ready' && oldSelf.status.conditions[0].status == 'False'";
-const NO_CLUSTER: &str =
-    "has(oldSelf.status.nextAction) && oldSelf.status.nextAction.startsWith('there is no ProductionKafka')";
+/// Before its first report, the operator may be applying the resource. The schema's default of this field is -1.
+const IS_REPORTED: &str =
+    "has(oldSelf.status) && has(oldSelf.status.observedGeneration) && oldSelf.status.observedGeneration > 0";
+const NOTHING_CREATED: &str = "has(oldSelf.status.nothingCreated) && oldSelf.status.nothingCreated";
 
 #[derive(Clone, Copy)]
 pub(crate) enum OnceApplied {
@@ -26,18 +25,10 @@ impl OnceApplied {
         let evidence = match self {
             Self::Topic => vec![without("topicId"), without("appliedConfig")],
             Self::User => vec![without("applied"), without("secret")],
-            // What a mirror has done is in Kafka, so its status has nothing that another cluster would inherit.
-            Self::Mirror => vec![NO_CLUSTER.into()],
-            Self::Connect => vec![
-                NO_CLUSTER.into(),
-                without("plugins"),
-                "oldSelf.status.replicas == 0".into(),
-            ],
             Self::Connector => vec![without("restarts")],
-            Self::Backup => vec![NO_CLUSTER.into(), without("completeUntil")],
-            Self::Restore => vec![NO_CLUSTER.into(), without("phase")],
+            Self::Mirror | Self::Connect | Self::Backup | Self::Restore => vec![NOTHING_CREATED.into()],
         };
-        format!("{UNREADY} && {}", evidence.join(" && "))
+        format!("{IS_REPORTED} && {}", evidence.join(" && "))
     }
 
     pub(super) fn requires(self, field: &str, rule: &str, message: &str) -> Rule {

@@ -18,6 +18,7 @@ use std::collections::BTreeMap;
     shortname = "pkm",
     category = "pkafka",
     namespaced,
+    selectable = ".spec.cluster",
     status = "KafkaMirrorStatus",
     derive = "PartialEq",
     doc = "Copies topics, records and committed offsets of consumer groups from another Kafka cluster into a ProductionKafka, and can take over when the source cluster fails.",
@@ -30,10 +31,8 @@ use std::collections::BTreeMap;
     printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp"),
     validation = ("size(self.metadata.name) <= 20", "metadata.name can have at most 20 characters: it's part of the names of the mirror's pod and topic"),
     validation = ("!has(self.spec.mirrorMaker) || !self.metadata.name.contains('.')", "with mirrorMaker, metadata.name can have no dots: it's part of the workers' host names"),
-    validation = OnceApplied::Mirror.keeps("cluster", "create a KafkaMirror for the other cluster")
-)]
-#[x_kube(
-    validation = ("(has(self.topicPrefix) ? self.topicPrefix : '') == (has(oldSelf.topicPrefix) ? oldSelf.topicPrefix : '')", "topicPrefix can't be changed: create another KafkaMirror")
+    validation = OnceApplied::Mirror.keeps("cluster", "create a KafkaMirror for the other cluster"),
+    validation = OnceApplied::Mirror.keeps("topicPrefix", "create another KafkaMirror")
 )]
 #[serde(rename_all = "camelCase")]
 pub struct KafkaMirrorSpec {
@@ -292,12 +291,14 @@ pub struct KafkaMirrorStatus {
     pub writes: Option<MirrorWrites>,
     /// Everything that was written to the source cluster before this time is here.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("format" = "date-time"))]
     pub complete_until: Option<String>,
     /// What would happen if this cluster took over now. Updated when it changes by much; see the metrics for live numbers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub if_promoted_now: Option<PromotionEffect>,
     /// When the records of the source cluster were last counted. A failover also loses everything that was written later.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("format" = "date-time"))]
     pub counted_at: Option<String>,
     /// How many topics, partitions and consumer groups are copied.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -317,8 +318,15 @@ pub struct KafkaMirrorStatus {
     /// Counts the changes of the primary cluster.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub epoch: Option<i64>,
+    /// The operator has created nothing for this resource yet, so `spec.cluster` and `spec.topicPrefix` can still be corrected.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub nothing_created: bool,
+    /// The mirror takes over as soon as the source cluster rejects writes. Nothing else blocks it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub awaits_write_block: bool,
     /// Conditions: `Ready`, `CaughtUp`, `Complete`, `SwitchReady`, `Secure` and others.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"]))]
     pub conditions: Vec<Condition>,
     /// What happens next, or what you have to do.
     #[serde(skip_serializing_if = "Option::is_none")]

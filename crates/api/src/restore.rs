@@ -7,6 +7,15 @@ use kube::{CustomResource, KubeSchema};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+const KEEPS_SELECTION: &str = "oldSelf.spec.dryRun || (!self.spec.dryRun && \
+    self.spec.storage.url == oldSelf.spec.storage.url && \
+    self.spec.topics == oldSelf.spec.topics && self.spec.groups == oldSelf.spec.groups && \
+    (has(self.spec.until) ? has(oldSelf.spec.until) && self.spec.until == oldSelf.spec.until : !has(oldSelf.spec.until)) && \
+    (has(self.spec.prefix) ? self.spec.prefix : '') == (has(oldSelf.spec.prefix) ? oldSelf.spec.prefix : ''))";
+const KEEPS_END: &str = "oldSelf.spec.dryRun || (has(self.spec.endAtCheckpoint) ? \
+    has(oldSelf.spec.endAtCheckpoint) && self.spec.endAtCheckpoint == oldSelf.spec.endAtCheckpoint : \
+    !has(oldSelf.spec.endAtCheckpoint))";
+
 /// A restore. It only writes to topics that are missing or never had a record, and needs no KafkaBackup.
 #[derive(Clone, Debug, PartialEq, CustomResource, Serialize, Deserialize, KubeSchema)]
 #[kube(
@@ -17,6 +26,7 @@ use serde::{Deserialize, Serialize};
     shortname = "pkr",
     category = "pkafka",
     namespaced,
+    selectable = ".spec.cluster",
     status = "KafkaRestoreStatus",
     derive = "PartialEq",
     doc = "Restores topics and committed offsets from a backup into a ProductionKafka, as they were at one point in time.",
@@ -28,11 +38,12 @@ use serde::{Deserialize, Serialize};
     printcolumn(name = "Next action", type_ = "string", json_path = ".status.nextAction", priority = 1),
     printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp"),
     validation = ("size(self.metadata.name) <= 40 && !self.metadata.name.contains('.')", "metadata.name can have at most 40 characters and no dots: it's part of the names of pods"),
-    validation = OnceApplied::Restore.keeps("cluster", "create another KafkaRestore")
+    validation = OnceApplied::Restore.keeps("cluster", "create another KafkaRestore"),
+    validation = OnceApplied::Restore.requires("dryRun", KEEPS_SELECTION, "what is restored can only be changed in a dry run: create another KafkaRestore"),
+    validation = OnceApplied::Restore.requires("endAtCheckpoint", KEEPS_END, "endAtCheckpoint can only be changed in a dry run: create another KafkaRestore")
 )]
 #[x_kube(
-    validation = ("oldSelf.dryRun || (!self.dryRun && self.storage.url == oldSelf.storage.url && self.topics == oldSelf.topics && self.groups == oldSelf.groups && (has(self.until) ? has(oldSelf.until) && self.until == oldSelf.until : !has(oldSelf.until)) && (has(self.prefix) ? self.prefix : '') == (has(oldSelf.prefix) ? oldSelf.prefix : ''))", "what is restored can only be changed in a dry run: create another KafkaRestore"),
-    validation = ("oldSelf.dryRun || (has(self.endAtCheckpoint) ? has(oldSelf.endAtCheckpoint) && self.endAtCheckpoint == oldSelf.endAtCheckpoint : !has(oldSelf.endAtCheckpoint))", "endAtCheckpoint can only be changed in a dry run: create another KafkaRestore")
+    validation = ("!has(self.storage.kmsKeyId)", "storage.kmsKeyId only encrypts new objects, and a restore writes none: remove it")
 )]
 #[serde(rename_all = "camelCase")]
 pub struct KafkaRestoreSpec {
@@ -89,6 +100,7 @@ pub struct KafkaRestoreStatus {
     pub phase: Option<RestorePhase>,
     /// Time of the checkpoint from which the committed offsets come, and at which transactions end.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("format" = "date-time"))]
     pub checkpoint: Option<String>,
     /// At most 100 topics, beginning with those that are blocked or will differ from the backup.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -108,8 +120,12 @@ pub struct KafkaRestoreStatus {
     /// What else you should know, such as an earlier topic of the same name; at most ten.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub notes: Vec<String>,
+    /// The operator has created nothing for this resource yet, so every field can still be corrected.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub nothing_created: bool,
     /// Conditions: `Ready`, `Complete`, `Reconciling` and `Stalled`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"]))]
     pub conditions: Vec<Condition>,
     /// What happens next, or what you have to do.
     #[serde(skip_serializing_if = "Option::is_none")]
