@@ -1,20 +1,20 @@
-//! The status and the gauges of `KafkaConnector`s.
+//! The status of `KafkaConnector`s.
 
 use super::databases::Connection;
 use super::decide::{self, Action, History};
 use super::requests::Refusal;
 use crate::controller::context::Context;
 use crate::controller::events::publish_event_of;
-use crate::controller::resource::HIBERNATED;
-use crate::controller::workers::{Pods, Secrets};
+use crate::controller::gauges::readings::TaskCounts;
+use crate::controller::status::finish_status;
+use crate::controller::workload::{Pods, Secrets};
 use crate::error::ReconcileError;
-use crate::k8s::{bulk, resource_status};
+use crate::k8s::bulk;
 use http::StatusCode;
 use jiff::Timestamp;
+use kube::Resource;
 use kube::runtime::events::EventType;
-use kube::{Resource, ResourceExt};
-use productionkafka_api::{KafkaConnector, KafkaConnectorStatus, OnDeniedWrite, TaskState, TaskStatus};
-use productionkafka_decisions::model::names::ClusterKey;
+use productionkafka_api::{KafkaConnector, KafkaConnectorStatus, KafkaResource, OnDeniedWrite, TaskState, TaskStatus};
 use productionkafka_decisions::model::validate::findings::Findings;
 use productionkafka_decisions::planner::connect::access::{WorkerAccess, missing_acl};
 use productionkafka_decisions::planner::connect::hints::{self, Hints};
@@ -24,7 +24,6 @@ use productionkafka_decisions::planner::connect::writers;
 use productionkafka_decisions::planner::ready_state::ReadyState;
 use productionkafka_decisions::planner::reasons::ConnectorReason;
 use productionkafka_kafka_client::{AclOperation, AclResourceType};
-use productionkafka_runtime::metrics::{ConnectorGauges, ConnectorLabels};
 use productionkafka_transfer::connect::{Config, Connector, Failure, Instance, State, TargetState, cause};
 use std::sync::Arc;
 
@@ -36,13 +35,15 @@ const TASK_FAILED: &str = ConnectorReason::TaskFailed.into_str();
 /// The state after a request has failed.
 pub fn refused(refusal: &Refusal, action: &Action, secrets: &Secrets) -> ReadyState {
     let redacted = |text: &str| match action {
-        Action::Create(config, _) | Action::Configure(config) => secrets.redact(text, config),
+        Action::Create(config, _) | Action::Configure(config) | Action::SetTasks(config) => {
+            secrets.redact(text, config)
+        }
         Action::SetState(_) | Action::Restart | Action::Delete => text.to_owned(),
     };
     let no_settings = Settings::new();
     let hints = Hints {
         settings: match action {
-            Action::Create(config, _) | Action::Configure(config) => &config.0,
+            Action::Create(config, _) | Action::Configure(config) | Action::SetTasks(config) => &config.0,
             Action::SetState(_) | Action::Restart | Action::Delete => &no_settings,
         },
         access: &WorkerAccess::default(),
@@ -104,7 +105,8 @@ pub struct Report {
     tasks: Vec<TaskStatus>,
     on_denied_write: Option<OnDeniedWrite>,
     is_suspended: bool,
-    gauges: ConnectorGauges,
+    restarts: Option<i64>,
+    counts: Option<TaskCounts>,
 }
 
 impl Report {
@@ -117,10 +119,8 @@ impl Report {
             tasks: Vec::new(),
             on_denied_write: last.on_denied_write,
             is_suspended: last.suspended,
-            gauges: ConnectorGauges {
-                restarts: last.restarts,
-                ..ConnectorGauges::default()
-            },
+            restarts: last.restarts,
+            counts: None,
         }
     }
 
@@ -144,6 +144,11 @@ impl ObservedConnector<'_> {
                 .count()
         };
 
+        // Until then, the schema lets `spec.connect` be corrected.
+        let was_created = self.live.is_some()
+            || self.history.changed.is_some()
+            || resource.status.as_ref().is_some_and(|status| status.restarts.is_some());
+
         Report {
             ready: self
                 .check_readiness(decide::target(resource.spec.state))
@@ -157,12 +162,11 @@ impl ObservedConnector<'_> {
                 .live
                 .and_then(|live| writers::on_denied_write(live.is_sink, &live.config.0)),
             is_suspended: self.suspension.is_some(),
-            gauges: ConnectorGauges {
-                ready: None,
-                running_tasks: self.live.map_or(0, running).try_into().ok(),
-                failed_tasks: self.live.map_or(0, failed).try_into().ok(),
-                restarts: Some(self.history.restarts),
-            },
+            restarts: was_created.then_some(self.history.restarts),
+            counts: Some(TaskCounts {
+                running: self.live.map_or(0, running),
+                failed: self.live.map_or(0, failed),
+            }),
             resource,
         }
     }
@@ -347,82 +351,41 @@ impl ObservedConnector<'_> {
     }
 }
 
-fn labels(key: &ClusterKey, connector: String) -> ConnectorLabels {
-    ConnectorLabels {
-        namespace: key.namespace.clone(),
-        connect: key.name.clone(),
-        connector,
-    }
-}
-
-pub fn remove_gauges(context: &Context, key: &ClusterKey, connector: String) {
-    context
-        .metrics
-        .connectors
-        .set(&labels(key, connector), &ConnectorGauges::default());
-}
-
 /// Writes the statuses that have changed. Each is tried; returns the first error.
-pub async fn write(context: &Context, key: &ClusterKey, reports: Vec<Report>) -> Result<(), ReconcileError> {
-    let mut writes = Vec::new();
-    for Report {
-        resource,
-        ready,
-        state,
-        tasks,
-        on_denied_write,
-        is_suspended,
-        mut gauges,
-    } in reports
-    {
-        gauges.ready = (ready.reason() != HIBERNATED).then_some(ready.is_ready().into());
-        context
-            .metrics
-            .connectors
-            .set(&labels(key, resource.name_any()), &gauges);
-
-        let old = resource.status.clone().unwrap_or_default();
-        let generation = resource.metadata.generation;
-        let new = KafkaConnectorStatus {
-            observed_generation: generation,
-            state,
-            tasks,
-            restarts: gauges.restarts,
-            on_denied_write,
-            suspended: is_suspended,
-            conditions: ready.conditions(&old.conditions, generation, context.now()),
-            next_action: Some(ready.message().to_owned()),
-        };
-        if new != old {
-            writes.push(async move { Box::pin(write_one(context, &resource, &new, &ready)).await });
-        }
-    }
-
+pub async fn write(context: &Context, reports: Vec<Report>) -> Result<(), ReconcileError> {
+    let writes: Vec<_> = reports
+        .into_iter()
+        .map(|report| async move { Box::pin(write_one(context, report)).await })
+        .collect();
     bulk::send(writes).await.into_iter().collect()
 }
 
 /// A failure is also an event, so that its cause can still be found after a restart has helped.
-async fn write_one(
-    context: &Context,
-    resource: &KafkaConnector,
-    status: &KafkaConnectorStatus,
-    ready: &ReadyState,
-) -> Result<(), ReconcileError> {
-    match resource_status::write_status(context, resource, status).await {
-        Err(deleted) if deleted.is_unknown_kind() => return Ok(()),
-        written => written?,
-    }
+async fn write_one(context: &Context, report: Report) -> Result<(), ReconcileError> {
+    let resource = report.resource.as_ref();
+    let ready = &report.ready;
+    context.stores.readings.connectors.note(resource, report.counts);
 
-    let mut before = resource.status.iter().flat_map(|old| &old.conditions);
-    if ready.reason() == TASK_FAILED && before.all(|old| old.reason != TASK_FAILED) {
-        publish_event_of(
-            context,
-            &resource.object_ref(&()),
-            EventType::Warning,
-            TASK_FAILED,
-            ready.message(),
-        )
-        .await;
+    let old = resource.conditions();
+    let generation = resource.metadata.generation;
+    let status = KafkaConnectorStatus {
+        observed_generation: generation,
+        state: report.state,
+        tasks: report.tasks,
+        restarts: report.restarts,
+        on_denied_write: report.on_denied_write,
+        suspended: report.is_suspended,
+        conditions: ready.conditions(old, generation, context.now()),
+        next_action: Some(ready.message().to_owned()),
+    };
+    let is_written = match finish_status(context, resource, status).await {
+        Err(deleted) if deleted.is_unknown_kind() => return Ok(()),
+        finished => finished?.is_written,
+    };
+
+    if is_written && ready.has_reason(ConnectorReason::TaskFailed) && old.iter().all(|old| old.reason != TASK_FAILED) {
+        let reference = resource.object_ref(&());
+        publish_event_of(context, &reference, EventType::Warning, TASK_FAILED, ready.message()).await;
     }
     Ok(())
 }

@@ -5,13 +5,13 @@
 
 use super::cache::ConnectCache;
 use super::connector_status::{self as status, ObservedConnector, Report};
-use super::decide::{self, Action, History};
+use super::decide::{self, Action, Desired, History};
 use super::orphans;
 use super::requests::Outcome;
 use super::suspension::Suspension;
 use crate::controller::context::Context;
 use crate::controller::queue::requeue::{PENDING_REQUEST_INTERVAL, Requeue};
-use crate::controller::workers::{Pods, Secrets};
+use crate::controller::workload::{Pods, Secrets};
 use crate::error::ReconcileError;
 use kube::ResourceExt;
 use productionkafka_api::{InstalledPlugin, KafkaConnect, KafkaConnector};
@@ -80,7 +80,6 @@ fn sync_connector_histories(context: &Context, key: &ClusterKey, cache: &mut Con
 
     for name in before.into_keys() {
         cache.requests.cancel(&names.connector(&name));
-        status::remove_gauges(context, key, name);
     }
 
     all
@@ -96,7 +95,7 @@ pub async fn report_unknown(
     let reports = sync_connector_histories(context, key, cache)
         .into_iter()
         .map(|resource| Report::unknown(resource, why.clone()));
-    status::write(context, key, reports.collect()).await
+    status::write(context, reports.collect()).await
 }
 
 pub fn note_outcomes(context: &Context, key: &ClusterKey, cache: &mut ConnectCache) {
@@ -106,7 +105,7 @@ pub fn note_outcomes(context: &Context, key: &ClusterKey, cache: &mut ConnectCac
         result,
     } in cache.requests.take_finished()
     {
-        let result = result.map_err(|refusal| status::refused(&refusal, &action, &cache.workers.secrets));
+        let result = result.map_err(|refusal| status::refused(&refusal, &action, &cache.workers.workload.secrets));
         let history = ConnectNames(&key.name)
             .resource(&connector)
             .and_then(|name| cache.connectors.get_mut(name));
@@ -137,7 +136,7 @@ pub async fn reconcile(
     for resource in sync_connector_histories(context, key, cache) {
         let name = ConnectNames(&key.name).connector(&resource.name_any());
         let live = observation.connectors.get(&name);
-        let secrets = &cache.workers.secrets;
+        let secrets = &cache.workers.workload.secrets;
         let config = observation.checked_config(&name, &resource, secrets);
         let history = cache.connectors.entry(resource.name_any()).or_default();
         history.observe(live, workers, now);
@@ -146,12 +145,19 @@ pub async fn reconcile(
             || observation.are_writes_throttled && drops_delayed_records(&resource, observation.connect);
         let suspension = Suspension::of(&resource, live, must_stop);
         history.set_suspended(suspension == Some(Suspension::Lasts));
-        let action = match suspension {
-            None => history.next(config.as_ref().ok(), decide::target(resource.spec.state), live, now),
-            Some(Suspension::Lasts) => history.next(config.as_ref().ok(), TargetState::Stopped, live, now),
-            Some(Suspension::Ends) => history.next(live.map(|live| &live.config), TargetState::Running, live, now),
+        let mut desired = Desired {
+            settings: config.as_ref(),
+            tasks: ready_state::of_stub(&*resource)
+                .is_none()
+                .then_some(resource.spec.tasks),
+            state: decide::target(resource.spec.state),
         };
-        if let Some(action) = action
+        match (suspension, live) {
+            (Some(Suspension::Lasts), _) => desired.state = TargetState::Stopped,
+            (Some(Suspension::Ends), Some(live)) => desired.settings = Ok(&live.config),
+            _ => {}
+        }
+        if let Some(action) = history.next(desired, live, now)
             && context.leads()
             && cache.requests.has_room_for(&name, now)
         {
@@ -185,7 +191,7 @@ pub async fn reconcile(
         requeue.sooner(REQUEST_POLL_INTERVAL);
     }
 
-    status::write(context, key, reports).await
+    status::write(context, reports).await
 }
 
 /// Deletes the connectors whose resource is gone, according to the API server itself.
