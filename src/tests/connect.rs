@@ -76,19 +76,35 @@ fn two_hundred_connectors_start_beside_hanging_validations_and_then_cause_no_wri
 }
 
 #[test]
-fn a_connector_with_rejected_settings_can_be_stopped_but_is_not_resumed() {
+fn the_state_and_the_tasks_of_a_connector_with_rejected_settings_follow_its_spec() {
     with_connector(async |simulation| {
-        let config = json!({"invalid": "hunter2 is wrong", "password": "${secret:db:password}"});
-        for state in ["Stopped", "Running"] {
-            put(simulation, "one", state, &config);
-            let message = says(simulation, CONNECTORS, "one", "InvalidConfig").await;
-            assert!(
-                message.ends_with("spec.config[invalid]: ${secret:db:password} is wrong"),
-                "{message}"
-            );
-        }
+        let by_plugin = json!({"invalid": "hunter2 is wrong", "password": "${secret:db:password}"});
+        let by_operator = json!({"name": "another"});
 
-        assert_eq!(changes(simulation), ["PUT /connectors/pipes.one/stop"]);
+        for (config, tasks, reason, words) in [
+            (
+                by_plugin,
+                2,
+                "InvalidConfig",
+                "spec.config[invalid]: ${secret:db:password} is wrong",
+            ),
+            (by_operator, 3, "InvalidSpec", "comes from metadata.name"),
+        ] {
+            for state in ["Stopped", "Running"] {
+                let spec =
+                    json!({"connect": "pipes", "class": "Sink", "state": state, "tasks": tasks, "config": config});
+                simulation.put_spec("KafkaConnector", "one", &spec);
+                let message = says(simulation, CONNECTORS, "one", reason).await;
+                assert!(message.contains(words), "{message}");
+
+                let kept = json!({"name": "pipes.one", "connector.class": "Sink", "tasks.max": tasks.to_string()});
+                let follows = |simulation: &Simulation| {
+                    let live = simulation.kafka.state().connect.all["pipes.one"].clone();
+                    live.state == state.to_uppercase() && live.config == kept
+                };
+                assert!(simulation.until(follows).await, "{reason} {state}");
+            }
+        }
     });
 }
 
@@ -253,13 +269,52 @@ fn egress_acls_and_replicas_follow_a_spec_with_a_mistake() {
 }
 
 #[test]
-fn workers_that_mount_the_key_of_a_ca_already_are_rejected_too() {
+fn the_key_of_a_ca_leaves_the_workers_that_mount_it_already() {
     with_connector(async |simulation| {
+        let mounts_it = |simulation: &Simulation| {
+            let set = simulation.get("statefulsets", "connect-pipes").unwrap();
+            let volumes = set["spec"]["template"]["spec"]["volumes"].as_array().unwrap();
+            volumes.iter().any(|volume| volume["secret"]["secretName"] == "db")
+        };
+        assert!(mounts_it(simulation));
+
         simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
             cluster["spec"]["security"]["tls"]["clientsAuthority"] = json!({"secretName": "db"});
         });
         let message = says(simulation, "kafkaconnects", "pipes", "InvalidSpec").await;
         assert!(message.contains("Secret db has keys of the operator"), "{message}");
+        assert!(!mounts_it(simulation));
+    });
+}
+
+#[test]
+fn trusted_certificates_that_are_no_pem_restart_no_worker() {
+    with_connector(async |simulation| {
+        let before = simulation.get("statefulsets", "connect-pipes");
+
+        for (key, words) in [("ca.crt", "has no key ca.crt"), ("password", "no intact certificates")] {
+            let trusted = json!([{"secretName": "db", "key": key}]);
+            let spec = json!({"cluster": "orders", "secrets": ["db"], "trustedCertificates": trusted});
+            simulation.put_spec("KafkaConnect", "pipes", &spec);
+            let message = says(simulation, "kafkaconnects", "pipes", "InvalidSpec").await;
+            assert!(message.contains(words), "{message}");
+        }
+        assert_eq!(simulation.get("statefulsets", "connect-pipes"), before);
+    });
+}
+
+#[test]
+fn a_connector_that_was_never_created_has_no_restarts() {
+    with_connector(async |simulation| {
+        simulation.put_spec(
+            "KafkaConnector",
+            "typo",
+            &json!({"connect": "pipes", "class": "Missing"}),
+        );
+        says(simulation, CONNECTORS, "typo", "UnknownClass").await;
+
+        let restarts = |name| simulation.get(CONNECTORS, name).unwrap()["status"]["restarts"].take();
+        assert_eq!((restarts("typo"), restarts("one")), (Value::Null, json!(0)));
     });
 }
 

@@ -1,42 +1,27 @@
-//! The status and the gauges of a `KafkaBackup`. Without a report, the times stay as they are, and so grow old.
+//! The status of a `KafkaBackup`. Without a report, the times stay as they are, and so grow old.
 
 use super::workload::{Observation, Workload};
 use crate::controller::context::Context;
-use crate::controller::resource::HIBERNATED;
+use crate::controller::status::finish_status;
 use crate::error::ReconcileError;
-use crate::k8s::resource_status::write_status;
 use jiff::{SignedDuration, Timestamp};
 use productionkafka_api::conditions::{condition, merge};
 use productionkafka_api::{ConditionStatus, ConditionType, KafkaBackup, KafkaBackupStatus};
-use productionkafka_decisions::model::names::ClusterKey;
 use productionkafka_decisions::model::{principals, quantities};
-use productionkafka_decisions::planner::pod_eviction;
 use productionkafka_decisions::planner::ready_state::ReadyState;
 use productionkafka_decisions::planner::reasons::BackupReason;
-use productionkafka_runtime::metrics::{BackupGauges, BackupLabels};
 use productionkafka_transfer::backup::report::{BackupReport, listed};
 use std::collections::BTreeSet;
 
 /// A backup is behind after two intervals and these seconds: the next round may take a whole interval.
 const BEHIND_MARGIN_SECONDS: i64 = 60;
-const FAILED: &str = BackupReason::BackupFailed.into_str();
-const BEHIND: &str = BackupReason::Behind.into_str();
-
-pub fn set_gauges(context: &Context, cluster: &ClusterKey, backup: &str, gauges: &BackupGauges) {
-    let labels = BackupLabels {
-        namespace: cluster.namespace.clone(),
-        name: cluster.name.clone(),
-        backup: backup.to_owned(),
-    };
-    context.metrics.backups.set(&labels, gauges);
-}
 
 pub async fn write(
     context: &Context,
-    cluster: &ClusterKey,
     backup: &KafkaBackup,
     workload: &Workload<'_>,
     observation: Observation<BackupReport>,
+    is_created: bool,
 ) -> Result<ReadyState, ReconcileError> {
     let now = context.now();
     let old = backup.status.clone().unwrap_or_default();
@@ -64,15 +49,16 @@ pub async fn write(
             .as_ref()
             .map(|_| "status.problems names records that are missing"),
     };
-    let (is_complete, reason, message) = match (loss, state.reason()) {
-        (Some(loss), _) => (ConditionStatus::False, BackupReason::RecordsLost.into_str(), loss),
-        _ if state.is_ready() => (
+    let is_incomplete = state.has_reason(BackupReason::BackupFailed) || state.has_reason(BackupReason::Behind);
+    let (is_complete, reason, message) = match loss {
+        Some(loss) => (ConditionStatus::False, BackupReason::RecordsLost.into_str(), loss),
+        None if state.is_ready() => (
             ConditionStatus::True,
             BackupReason::Complete.into_str(),
             "everything before completeUntil is in the bucket",
         ),
-        (None, FAILED | BEHIND) => (ConditionStatus::False, state.reason(), state.message()),
-        (None, reason) => (ConditionStatus::Unknown, reason, state.message()),
+        None if is_incomplete => (ConditionStatus::False, state.reason(), state.message()),
+        None => (ConditionStatus::Unknown, state.reason(), state.message()),
     };
     let complete = merge(
         Some(&old.conditions),
@@ -86,35 +72,17 @@ pub async fn write(
         now,
     );
 
-    let mut new = KafkaBackupStatus {
+    let new = KafkaBackupStatus {
         observed_generation: generation,
         conditions: [state.conditions(&old.conditions, generation, now), complete].concat(),
         next_action: Some(state.message().to_owned()),
+        nothing_created: !is_created && figures.complete_until.is_none(),
         ..figures
     };
-    let evicted = context.stores.eviction_condition(backup, &old.conditions, now);
-    pod_eviction::add(evicted, &mut new.conditions, &mut new.next_action);
 
-    let seconds = |time: &Option<String>| time.as_ref()?.parse().ok().map(Timestamp::as_second);
     let last_complete_until = reports.first().and_then(|report| report.last_complete_until);
-    let gauges = if state.reason() == HIBERNATED {
-        BackupGauges::default()
-    } else {
-        BackupGauges {
-            ready: Some(state.is_ready().into()),
-            complete_until: seconds(&new.complete_until).or(last_complete_until.map(Timestamp::as_second)),
-            restorable_from: seconds(&new.restorable_from),
-            verified: seconds(&new.verified_at),
-            last_loss: seconds(&new.last_loss_at),
-            bytes: new.bytes,
-            interval,
-        }
-    };
-    set_gauges(context, cluster, &workload.settings.name, &gauges);
-
-    if new != old {
-        write_status(context, backup, &new).await?;
-    }
+    context.stores.readings.backups.note(backup, last_complete_until);
+    finish_status(context, backup, new).await?;
     Ok(state)
 }
 

@@ -7,6 +7,6 @@ mod partial_spec;
 mod permissions;
 pub(super) mod reconcile;
 mod restore_status;
-mod workload;
+pub(super) mod workload;
 
 pub use reconcile::{BackupsCache, reconcile};

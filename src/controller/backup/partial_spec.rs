@@ -1,8 +1,9 @@
-//! Applies the other fields of a `KafkaBackup` while some are rejected. The status goes on naming those.
+//! Applies the other fields of a `KafkaBackup` while some, or its new pod, are rejected. The status goes on naming those.
 
-use super::workload::{Workload, WorkloadCache};
+use super::workload::Workload;
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
+use crate::controller::workload::{self, WorkloadCache};
 use crate::error::ReconcileError;
 use crate::k8s::apply::applied_cache::ObjectKey;
 use crate::k8s::request;
@@ -10,35 +11,52 @@ use kube::ResourceExt as _;
 use productionkafka_api::{KafkaBackup, KafkaBackupSpec};
 use productionkafka_decisions::model::validate::{backup as validate, backup_fallback};
 use productionkafka_decisions::planner::ready_state::ReadyState;
+use productionkafka_decisions::planner::reasons::CommonReason;
 use productionkafka_decisions::render::ObjectKind;
 use productionkafka_decisions::render::backup::APPLIED_SPEC;
-use productionkafka_decisions::render::workers::Group;
+use productionkafka_decisions::render::pods::workload::Group;
 
-/// Does nothing if no field is rejected, or if the backup has never had pods.
+/// `why`: the state of the backup. Does nothing if nothing is rejected, or if the backup has never had pods.
 pub async fn apply(
     context: &Context,
     handle: &ClusterHandle,
     backup: &KafkaBackup,
-    group: &Group,
+    why: &ReadyState,
     cache: &mut WorkloadCache,
 ) -> Result<(), ReadyState> {
+    let group = &Workload::of_backup(backup).group;
     let wanted = &backup.spec;
     let secrets = validate::secrets(&wanted.storage, &wanted.pods).collect();
-    cache.secrets.refresh(context, group, secrets).await?;
-    if backup_fallback::findings(wanted, &cache.secrets.facts).0.is_empty() {
+    workload::read_secrets(context, group, secrets, &mut cache.secrets).await?;
+
+    let is_valid = backup_fallback::findings(wanted, &cache.secrets.facts).0.is_empty();
+    if is_valid && !why.has_reason(CommonReason::Rejected) {
         return Ok(());
     }
-
     let Some(applied) = applied_spec(context, group).await? else {
         return Ok(());
     };
-    let applicable = KafkaBackup {
+
+    let mut applicable = KafkaBackup {
         spec: backup_fallback::applicable(wanted, &applied, &cache.secrets.facts),
         ..backup.clone()
     };
-    Workload::of_backup(&applicable)
-        .apply_objects(context, handle, cache)
-        .await
+    if !is_valid {
+        let workload = Workload::of_backup(&applicable);
+        match Box::pin(workload.apply_objects(context, handle, cache)).await {
+            Err(state) if state.has_reason(CommonReason::Rejected) => {}
+            result => return result.map(drop),
+        }
+    }
+
+    // Kubernetes rejects the new pod. Those that run are restarted only if another field has changed, too.
+    applicable.spec.pods.resources.clone_from(&applied.pods.resources);
+    applicable.spec.pods.template.clone_from(&applied.pods.template);
+    if applicable.spec == applied {
+        return Ok(());
+    }
+    let workload = Workload::of_backup(&applicable);
+    Box::pin(workload.apply_objects(context, handle, cache)).await.map(drop)
 }
 
 async fn applied_spec(context: &Context, group: &Group) -> Result<Option<KafkaBackupSpec>, ReconcileError> {

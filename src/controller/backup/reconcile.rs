@@ -1,22 +1,23 @@
 //! Reconciles all backups and restores of a cluster. A failure of one doesn't affect the others.
 
-use super::workload::{Observation, Workload, WorkloadCache};
+use super::workload::{Observation, Workload};
 use super::{backup_status, finished_restores, partial_spec, permissions, restore_status};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::controller::internal_acls::{Grant, GrantCache};
 use crate::controller::queue::requeue::{RECHECK_INTERVAL, Requeue};
-use crate::controller::resource::{Absence, ClusterMissing, HIBERNATED};
-use crate::controller::workers;
+use crate::controller::resource::{Absence, ClusterMissing};
+use crate::controller::workload::{WorkloadCache, delete, exists, hibernate};
 use crate::error::{ReconcileError, in_kafka};
 use crate::k8s::resource_cache::Completeness;
 use kube::ResourceExt;
-use productionkafka_api::{KafkaBackup, KafkaRestore, RestorePhase};
+use productionkafka_api::{KafkaBackup, KafkaRestore, KafkaRestoreStatus, RestorePhase};
 use productionkafka_decisions::model::names::ClusterKey;
 use productionkafka_decisions::model::principals::{BACKUP, RESTORE};
 use productionkafka_decisions::planner::ready_state::ReadyState;
+use productionkafka_decisions::planner::reasons::CommonReason;
+use productionkafka_decisions::render::pods::workload::Group;
 use productionkafka_kafka_client::{ErrorCode, TopicId};
-use productionkafka_runtime::metrics::BackupGauges;
 use productionkafka_transfer::backup::settings::{BACKUP_PREFIX, RESTORE_PREFIX};
 use serde::de::DeserializeOwned;
 use std::collections::{BTreeSet, HashMap};
@@ -31,11 +32,16 @@ const IDLE_INTERVAL: Duration = Duration::from_secs(10);
 pub struct BackupsCache {
     /// By uid of the resource.
     workloads: HashMap<String, WorkloadCache>,
-    /// Names of the backups that have gauges.
-    names: BTreeSet<String>,
     granted: GrantCache,
     deleted_topics: BTreeSet<TopicId>,
     cluster_missing: ClusterMissing,
+}
+
+impl BackupsCache {
+    fn is_created(&self, context: &Context, group: &Group) -> bool {
+        let cached = self.workloads.get(&group.owner.uid);
+        exists(context, group) || cached.is_some_and(|cached| cached.is_applied)
+    }
 }
 
 struct Resources {
@@ -58,13 +64,6 @@ pub async fn reconcile(
     let active = resources.active();
     let is_empty = resources.backups.is_empty() && resources.restores.is_empty();
 
-    let former = std::mem::replace(
-        &mut cache.names,
-        resources.backups.iter().map(|backup| backup.name_any()).collect(),
-    );
-    for name in former.difference(&cache.names) {
-        backup_status::set_gauges(context, key, name, &BackupGauges::default());
-    }
     cache
         .workloads
         .retain(|uid, _| active.iter().any(|workload| workload.settings.uid == *uid));
@@ -81,7 +80,7 @@ pub async fn reconcile(
         }
         return Some(match cache.cluster_missing.note(context, key, &mut requeue) {
             Some(absence) => resources
-                .reconcile_each(context, key, &Err(absence.waiting(key)), cache)
+                .reconcile_each(context, &Err(absence.waiting(key)), cache)
                 .await
                 .map(|_| requeue),
             None => Ok(requeue),
@@ -96,7 +95,6 @@ pub async fn reconcile(
     let written = resources
         .reconcile_each(
             context,
-            key,
             &granted.as_ref().map(|()| handle).map_err(ReadyState::from),
             cache,
         )
@@ -173,7 +171,6 @@ impl Resources {
     async fn reconcile_each(
         &self,
         context: &Context,
-        key: &ClusterKey,
         cluster: &Result<&ClusterHandle, ReadyState>,
         cache: &mut BackupsCache,
     ) -> Result<Requeue, ReconcileError> {
@@ -182,14 +179,15 @@ impl Resources {
             let workload = Workload::of_backup(backup);
             let observation = reconcile_workload(context, cluster, &workload, cache).await;
 
-            if let (Err(_), Ok(handle)) = (&observation.running, cluster) {
+            if let (Err(why), Ok(handle)) = (&observation.running, cluster) {
                 let cache = cache.workloads.entry(workload.settings.uid.clone()).or_default();
-                if let Err(state) = partial_spec::apply(context, handle, backup, &workload.group, cache).await {
+                if let Err(state) = partial_spec::apply(context, handle, backup, why, cache).await {
                     let why = state.message();
                     tracing::warn!(backup = backup.name_any(), "can't apply the valid fields: {why}");
                 }
             }
-            states.push(backup_status::write(context, key, backup, &workload, observation).await);
+            let is_created = cache.is_created(context, &workload.group);
+            states.push(backup_status::write(context, backup, &workload, observation, is_created).await);
         }
 
         for restore in &self.restores {
@@ -222,13 +220,20 @@ async fn reconcile_restore(
 
     let observation = match finished {
         Ok(Some(status)) => {
-            let deleted = workers::delete(context, &workload.group, &[workload.group.client_secret()]).await;
+            let deleted = delete(context, &workload.group, &[workload.group.client_secret()]).await;
             return deleted.and(restore_status::keep(context, restore, status).await);
         }
         Ok(None) => reconcile_workload(context, cluster, &workload, cache).await,
         Err(error) => ReadyState::from(error).into(),
     };
-    restore_status::write(context, handle, restore, &workload, observation).await
+    let (status, state) = restore_status::of_observation(context, handle, restore, &workload, observation).await;
+
+    // A report proves that a pod has run, also if somebody has deleted the StatefulSet since.
+    let status = KafkaRestoreStatus {
+        nothing_created: !cache.is_created(context, &workload.group) && status.checkpoint.is_none(),
+        ..status
+    };
+    restore_status::write(context, restore, status, state).await
 }
 
 async fn reconcile_workload<R: DeserializeOwned>(
@@ -248,8 +253,8 @@ async fn reconcile_workload<R: DeserializeOwned>(
                 )
                 .await
         }
-        Err(state) if state.reason() == HIBERNATED => {
-            let stopped = workers::hibernate(context, &group.namespace, &group.name, &group.owner.uid).await;
+        Err(state) if state.has_reason(CommonReason::ClusterHibernated) => {
+            let stopped = hibernate(context, group).await;
             stopped.map_or_else(ReadyState::from, |()| state.clone()).into()
         }
         Err(state) => state.clone().into(),

@@ -4,22 +4,22 @@ use super::finished_restores;
 use super::workload::{Observation, Workload};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
+use crate::controller::status::finish_status;
 use crate::error::ReconcileError;
-use crate::k8s::resource_status::write_status;
 use productionkafka_api::conditions::{condition, merge};
 use productionkafka_api::{ConditionStatus, ConditionType, KafkaRestore, KafkaRestoreStatus, RestorePhase};
-use productionkafka_decisions::planner::pod_eviction;
 use productionkafka_decisions::planner::ready_state::ReadyState;
 use productionkafka_decisions::planner::reasons::RestoreReason;
 use productionkafka_transfer::backup::report::{RestoreReport, listed};
 
-pub async fn write(
+/// The status without its conditions, and the state for those.
+pub async fn of_observation(
     context: &Context,
     cluster: Option<&ClusterHandle>,
     restore: &KafkaRestore,
     workload: &Workload<'_>,
     mut observation: Observation<RestoreReport>,
-) -> Result<ReadyState, ReconcileError> {
+) -> (KafkaRestoreStatus, ReadyState) {
     let waits_for = observation
         .reports
         .last()
@@ -66,7 +66,7 @@ pub async fn write(
         ),
     };
 
-    write_with_conditions(context, restore, status, state).await
+    (status, state)
 }
 
 /// For a restore that has succeeded.
@@ -76,7 +76,7 @@ pub async fn keep(
     status: KafkaRestoreStatus,
 ) -> Result<ReadyState, ReconcileError> {
     let state = succeeded(&status);
-    write_with_conditions(context, restore, status, state).await
+    write(context, restore, status, state).await
 }
 
 fn succeeded(status: &KafkaRestoreStatus) -> ReadyState {
@@ -110,7 +110,7 @@ fn of(report: RestoreReport) -> KafkaRestoreStatus {
     }
 }
 
-async fn write_with_conditions(
+pub async fn write(
     context: &Context,
     restore: &KafkaRestore,
     status: KafkaRestoreStatus,
@@ -143,17 +143,12 @@ async fn write_with_conditions(
         now,
     );
 
-    let mut new = KafkaRestoreStatus {
+    let new = KafkaRestoreStatus {
         observed_generation: generation,
         conditions: [state.conditions(&old.conditions, generation, now), complete].concat(),
         next_action: Some(state.message().to_owned()),
         ..status
     };
-    let evicted = context.stores.eviction_condition(restore, &old.conditions, now);
-    pod_eviction::add(evicted, &mut new.conditions, &mut new.next_action);
-
-    if new != old {
-        write_status(context, restore, &new).await?;
-    }
+    finish_status(context, restore, new).await?;
     Ok(state)
 }

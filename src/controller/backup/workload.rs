@@ -1,34 +1,22 @@
 //! The pods of one backup or restore: validates them, applies them, and reads their reports.
 
-use crate::controller::cluster::certificates;
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
-use crate::controller::resource::is_older;
-use crate::controller::workers::{Pods, Secrets};
-use crate::k8s::apply::{self, HashedObject};
-use crate::k8s::pods::eviction;
-use crate::k8s::secrets;
-use jiff::Timestamp;
-use k8s_openapi::api::core::v1::ObjectReference;
-use kube::{Resource, ResourceExt};
+use crate::controller::workload::{self, Applied, Pods, WorkloadCache};
+use kube::ResourceExt;
 use productionkafka_api::{BackupPods, KafkaBackup, KafkaRestore};
 use productionkafka_decisions::model::principals::{self, Names};
-use productionkafka_decisions::model::stars;
 use productionkafka_decisions::model::validate::backup as validate;
 use productionkafka_decisions::model::validate::findings::Findings;
+use productionkafka_decisions::model::{Cluster, ClusterState, stars};
 use productionkafka_decisions::planner::cluster::certificates::desired::of_helper;
-use productionkafka_decisions::planner::cluster::certificates::keys::StoredLeaf;
 use productionkafka_decisions::planner::ready_state::{self, ReadyState};
 use productionkafka_decisions::planner::reasons::CommonReason;
 use productionkafka_decisions::render::backup as render;
 use productionkafka_decisions::render::backup::BackupInput;
-use productionkafka_decisions::render::workers::Group;
+use productionkafka_decisions::render::pods::workload::{Group, WorkloadObjects};
 use productionkafka_transfer::backup::settings::{Request, Schedule, Settings, Task};
 use serde::de::DeserializeOwned;
-use std::time::Duration;
-
-/// A StatefulSet replaces a pod within this time, unless Kubernetes rejects the new one.
-const POD_CREATION_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub struct Workload<'a> {
     pub group: Group,
@@ -39,17 +27,8 @@ pub struct Workload<'a> {
     spec: Option<String>,
     replicas: i32,
     pods: &'a BackupPods,
-    reference: ObjectReference,
     /// Pods that exist run on as they are while the spec is rejected.
     accepted: Result<(), ReadyState>,
-}
-
-#[derive(Default)]
-pub struct WorkloadCache {
-    certificate: Option<StoredLeaf>,
-    pub secrets: Secrets,
-    /// Since when a pod has been missing.
-    missing_since: Option<Timestamp>,
 }
 
 /// What is known of the pods.
@@ -110,7 +89,6 @@ impl<'a> Workload<'a> {
             spec: serde_json::to_string(spec).ok(),
             replicas: spec.replicas,
             pods: &spec.pods,
-            reference: backup.object_ref(&()),
             accepted: accepted(backup, &findings),
         }
     }
@@ -148,7 +126,6 @@ impl<'a> Workload<'a> {
             spec: None,
             replicas: 1,
             pods: &spec.pods,
-            reference: restore.object_ref(&()),
             accepted: accepted(restore, &findings),
         }
     }
@@ -159,13 +136,7 @@ impl<'a> Workload<'a> {
         handle: &ClusterHandle,
         cache: &mut WorkloadCache,
     ) -> Observation<R> {
-        let mut running = self.apply_objects(context, handle, cache).await;
-        if let Some(failure) = Pods::observe(context, &self.group, &self.reference).await.failure() {
-            running = running.and(Err(ReadyState::waiting(CommonReason::PodFailed, &failure)));
-        }
-        if running.is_ok() {
-            running = self.check_pods_exist(context, cache).await;
-        }
+        let mut running = self.apply_and_check(context, handle, cache).await;
         // A backup with such a pattern goes on saving what its other patterns match.
         let stars = stars::of_selection(&self.settings.topics, &self.settings.groups);
         running = running.and(ReadyState::check_stars(&stars));
@@ -196,26 +167,21 @@ impl<'a> Workload<'a> {
         report.map_err(|error| format!("{:.200}; a newer version may have written it", error.to_string()))
     }
 
-    /// The last report of a pod stays in Kafka after the pod is gone, so it doesn't prove that anything runs.
-    async fn check_pods_exist(&self, context: &Context, cache: &mut WorkloadCache) -> Result<(), ReadyState> {
-        let Group { namespace, name, .. } = &self.group;
-        let mut pods = (0..self.replicas).map(|number| self.group.pod(number));
-        let Some(pod) = pods.find(|pod| context.stores.pod(namespace, pod).is_none()) else {
-            cache.missing_since = None;
-            return Ok(());
-        };
+    async fn apply_and_check(
+        &self,
+        context: &Context,
+        handle: &ClusterHandle,
+        cache: &mut WorkloadCache,
+    ) -> Result<(), ReadyState> {
+        let applied = Box::pin(self.apply_objects(context, handle, cache)).await;
+        let pods = Pods::observe(context, &self.group).await;
+        let applied = applied?;
 
-        let since = *cache.missing_since.get_or_insert(context.now());
-        if is_older(Some(since), POD_CREATION_TIMEOUT, context.now())
-            && let Some(refusal) = eviction::dry_run_replacement(context, namespace, name, None, None).await?
-        {
-            let message = format!("Kubernetes doesn't create pod {pod}: {refusal}; correct that, or spec.resources");
-            return Err(ReadyState::waiting(CommonReason::PodFailed, &message));
+        if let Some(failure) = pods.failure() {
+            return Err(ReadyState::waiting(CommonReason::PodFailed, &failure));
         }
-
-        let message =
-            format!("wait: Kubernetes hasn't created pod {pod}; if this lasts, see the events of StatefulSet {name}");
-        Err(ReadyState::waiting(CommonReason::Starting, &message))
+        // The last report of a pod stays in Kafka after the pod is gone, so it doesn't prove that anything runs.
+        workload::check_created(context, &self.group, &applied, cache).await
     }
 
     pub async fn apply_objects(
@@ -223,57 +189,54 @@ impl<'a> Workload<'a> {
         context: &Context,
         handle: &ClusterHandle,
         cache: &mut WorkloadCache,
-    ) -> Result<(), ReadyState> {
+    ) -> Result<Applied, ReadyState> {
         let group = &self.group;
-        let cluster = &*handle.cluster;
         let storage = &self.settings.storage;
 
         self.accepted.clone()?;
-        cache
-            .secrets
-            .refresh(context, group, validate::secrets(storage, self.pods).collect())
-            .await?;
+        let secrets = validate::secrets(storage, self.pods).collect();
+        workload::read_secrets(context, group, secrets, &mut cache.secrets).await?;
         ReadyState::check(&validate::pods(storage, self.pods, &cache.secrets.facts))?;
 
-        let name = group.client_secret();
-        let wanted = of_helper(cluster, self.principal.common_name(), &name);
-        let leaf =
-            certificates::helper_leaf(context, cluster, &handle.certs, &wanted, cache.certificate.take()).await?;
-        let leaf = leaf.ok_or_else(|| {
-            ReadyState::waiting(
-                CommonReason::Starting,
-                "wait: the certificate of the pods isn't issued yet",
-            )
-        })?;
-        let files = leaf
-            .data
-            .0
-            .iter()
-            .map(|(key, text)| (key.clone(), text.clone().into_bytes()));
-        secrets::keep(context, &cluster.names, &group.secret(&name, files).into()).await?;
+        let wanted = of_helper(&handle.cluster, self.principal.common_name(), &group.client_secret());
+        let serial = workload::client_certificate(context, handle, group, &wanted, cache).await?;
 
+        let objects = self.objects(
+            &handle.cluster,
+            &handle.state,
+            &context.settings.operator_image,
+            &serial,
+        );
+        workload::apply(context, group, objects, cache).await
+    }
+
+    /// `certificate`: its serial number.
+    pub fn objects(
+        &self,
+        cluster: &Cluster,
+        state: &ClusterState,
+        operator_image: &str,
+        certificate: &str,
+    ) -> WorkloadObjects {
         let settings = Settings {
             cluster_uid: cluster.uid.clone(),
-            bootstrap: cluster.internal_bootstrap(&handle.state),
-            has_tiered_storage: matches!(self.settings.task, Task::Restore(_))
-                && cluster.has_tiered_storage(&handle.state),
+            bootstrap: cluster.internal_bootstrap(state),
+            has_tiered_storage: matches!(self.settings.task, Task::Restore(_)) && cluster.has_tiered_storage(state),
             ..self.settings.clone()
         };
-        let input = BackupInput {
-            group,
+
+        render::objects(&BackupInput {
+            group: &self.group,
             cluster,
-            storage,
+            state,
+            storage: &self.settings.storage,
             pods: self.pods,
             replicas: self.replicas,
-            operator_image: &context.settings.operator_image,
+            operator_image,
             settings: serde_json::to_string(&settings).unwrap_or_default(),
             spec: self.spec.as_deref(),
-            certificate: &cache.certificate.insert(leaf).serial,
-        };
-
-        let objects: Vec<HashedObject> = render::objects(&input).into_iter().map(HashedObject::from).collect();
-        apply::all(context, &group.namespace, &objects).await?;
-        Ok(())
+            certificate,
+        })
     }
 
     /// The state while a pod hasn't reported on the current spec.

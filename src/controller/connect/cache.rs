@@ -6,10 +6,9 @@ use super::offline_pause::OfflinePause;
 use super::requests::Requests;
 use super::standstills::Standstills;
 use crate::controller::resource::ClusterMissing;
-use crate::controller::workers::{Certificate, Secrets};
+use crate::controller::workload::WorkloadCache;
 use productionkafka_api::InstalledPlugin;
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 #[derive(Default)]
 pub struct ConnectCache {
@@ -29,8 +28,7 @@ pub struct WorkersCache {
     /// Of the resource.
     pub uid: Option<String>,
     pub cluster_missing: ClusterMissing,
-    pub certificate: Option<Arc<Certificate>>,
-    pub secrets: Secrets,
+    pub workload: WorkloadCache,
     /// Uid of the `KafkaUser` that was found to be the workers' own.
     pub user: Option<String>,
     pub plugins: Vec<InstalledPlugin>,

@@ -3,7 +3,7 @@
 
 use crate::controller::context::Context;
 use crate::controller::resource::is_older;
-use crate::controller::workers::Pods;
+use crate::controller::workload::Pods;
 use futures::future::join_all;
 use jiff::Timestamp;
 use productionkafka_decisions::model::Cluster;

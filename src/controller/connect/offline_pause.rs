@@ -6,7 +6,7 @@
 
 use super::orphans;
 use crate::controller::context::Context;
-use crate::controller::workers::Pods;
+use crate::controller::workload::Pods;
 use crate::error::{ReconcileError, in_kafka};
 use bytes::Bytes;
 use kube::ResourceExt as _;

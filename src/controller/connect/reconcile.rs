@@ -8,11 +8,12 @@ use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::controller::queue::requeue::{PENDING_REQUEST_INTERVAL, Requeue};
 use crate::controller::resource::Absence;
-use crate::controller::workers::{self, Pods};
+use crate::controller::status::finish_status;
+use crate::controller::workload::{self, Pods, Secrets};
 use crate::error::ReconcileError;
-use kube::{Resource, ResourceExt};
-use productionkafka_api::KafkaConnect;
-use productionkafka_decisions::model::Cluster;
+use crate::k8s::apply;
+use kube::ResourceExt;
+use productionkafka_api::{KafkaConnect, KafkaConnectStatus};
 use productionkafka_decisions::model::listeners::ports;
 use productionkafka_decisions::model::names::{self, ClusterKey};
 use productionkafka_decisions::model::validate::workers as validate;
@@ -20,8 +21,9 @@ use productionkafka_decisions::planner::connect::access::WorkerAccess;
 use productionkafka_decisions::planner::connect::settings::KafkaFacts;
 use productionkafka_decisions::planner::ready_state::{self, ReadyState};
 use productionkafka_decisions::planner::reasons::{ConnectReason, ConnectorReason};
-use productionkafka_decisions::render::workers::{Group, Workers, connect as render};
-use productionkafka_transfer::connect::{Config, ConnectError, Worker};
+use productionkafka_decisions::render::pods::workload::Group;
+use productionkafka_decisions::render::workers::{self, Workers, connect as render};
+use productionkafka_transfer::connect::{ConnectError, Worker};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -41,7 +43,6 @@ pub async fn reconcile(
     let mut requeue = Requeue::after(IDLE_INTERVAL);
     let connect = context.stores.connects.get(&key.namespace, &key.name);
     let Some(connect) = connect.filter(|connect| connect.metadata.deletion_timestamp.is_none()) else {
-        worker_status::remove_gauges(context, key);
         let state = ReadyState::waiting(
             ConnectorReason::ConnectNotReady,
             &format!("there is no KafkaConnect {} in this namespace", key.name),
@@ -58,7 +59,7 @@ pub async fn reconcile(
     }
 
     let group = render::group(&connect);
-    let pods = Pods::observe(context, &group, &connect.object_ref(&())).await;
+    let pods = Pods::observe(context, &group).await;
     let reconciliation = Reconciliation {
         context,
         key,
@@ -100,7 +101,7 @@ impl Reconciliation<'_> {
         let context = self.context;
         let group = &self.group;
         if Absence::of(context, cluster) == Absence::Hibernated {
-            workers::hibernate(context, &group.namespace, &group.name, &group.owner.uid).await?;
+            workload::hibernate(context, group).await?;
         }
 
         let Some(absence) = cache.workers.cluster_missing.note(context, cluster, requeue) else {
@@ -109,9 +110,7 @@ impl Reconciliation<'_> {
 
         let state = absence.waiting(cluster);
         let written = connectors::report_unknown(context, self.key, &state, cache).await;
-        worker_status::write(context, self.connect, &self.pods, None, &state)
-            .await
-            .and(written)
+        self.write_status(None, &state, &cache.workers).await.and(written)
     }
 
     async fn reconcile_workers_and_connectors(
@@ -126,7 +125,7 @@ impl Reconciliation<'_> {
         // Before the workers are applied, because that may start them.
         let admin = handle.admin.as_ref();
         let paused = cache.offline_pause.apply(context, self.key, admin, &self.pods).await;
-        let applied = self.apply_workers(&handle.cluster, &mut cache.workers).await;
+        let applied = Box::pin(self.run_workers(handle, &mut cache.workers)).await;
 
         // What has ended by now shows in the observation that follows.
         connectors::note_outcomes(context, self.key, cache);
@@ -160,43 +159,51 @@ impl Reconciliation<'_> {
             requeue.wait(PENDING_REQUEST_INTERVAL * 2);
         }
 
-        worker_status::write(context, self.connect, &self.pods, observation.as_ref().ok(), &state)
+        self.write_status(observation.as_ref().ok(), &state, &cache.workers)
             .await
             .and(written)
     }
 
-    /// Succeeds if all workers run as the spec says.
-    async fn apply_workers(&self, cluster: &Cluster, cache: &mut WorkersCache) -> Result<(), ReadyState> {
+    async fn write_status(
+        &self,
+        observation: Option<&Observation<'_>>,
+        state: &ReadyState,
+        cache: &WorkersCache,
+    ) -> Result<(), ReconcileError> {
         let context = self.context;
-        let spec = &self.connect.spec;
         let group = &self.group;
 
+        // The `KafkaUser` comes first, and belongs to one cluster.
+        let has_user = cache.user.is_some() || context.stores.users.get(&group.namespace, &group.name).is_some();
+        let is_created = has_user || workload::exists(context, group);
+
+        let status = worker_status::of(self.connect, &self.pods, observation, state, context.now());
+        let status = KafkaConnectStatus {
+            nothing_created: !is_created,
+            ..status
+        };
+        finish_status(context, self.connect, status).await.map(drop)
+    }
+
+    /// Succeeds if all workers run as the spec says.
+    async fn run_workers(&self, handle: &ClusterHandle, cache: &mut WorkersCache) -> Result<(), ReadyState> {
+        let context = self.context;
+        let group = &self.group;
+        let cluster = &*handle.cluster;
+
         let credentials = names::credentials(&group.name);
-        let mounted = spec
-            .secrets
-            .iter()
-            .chain(validate::template_secrets(spec.pods.template.as_ref()))
-            .chain([&credentials])
-            .collect();
-        let secrets_read = cache.secrets.refresh(context, group, mounted).await;
-
-        let variables = spec.pods.template.iter().flat_map(|template| &template.env);
-        let references = variables.filter_map(|variable| {
-            let source = &variable.value_from.as_ref()?.secret_key_ref;
-            Some(format!("${{secret:{}:{}}}", source.name, source.key))
-        });
-        cache.secrets.of_workers = spec.config.values().cloned().chain(references).collect();
-
-        let certificate = workers::certificate(context, cluster, group, &mut cache.certificate).await?;
+        let checked = self
+            .read_and_check_spec(&credentials, &mut cache.workload.secrets)
+            .await;
+        let certificate = workload::certificate(context, cluster, group, &mut cache.workload.rest_certificate).await?;
         if let Some(state) = ready_state::of_stub(self.connect) {
             return Err(state);
         }
+
         let user = user::apply(context, self.connect, cluster, group, &mut cache.user).await?;
-        let checked = secrets_read
-            .map_err(ReadyState::from)
-            .and_then(|()| ReadyState::check(&validate::connect(spec, &cache.secrets.facts)));
+        let secrets = &cache.workload.secrets;
         if let Err(state) = checked {
-            self.apply_beside_template(cluster, cache).await?;
+            self.apply_beside_template(handle, secrets).await?;
             return Err(state);
         }
 
@@ -205,61 +212,79 @@ impl Reconciliation<'_> {
             return Err(user);
         }
 
-        let has_credentials = cache
-            .secrets
-            .facts
-            .secrets
-            .as_ref()
-            .is_some_and(|secrets| secrets.contains_key(&credentials));
-        if !has_credentials {
+        let existing = secrets.facts.secrets.as_ref();
+        if !existing.is_some_and(|existing| existing.contains_key(&credentials)) {
             return Err(ReadyState::waiting(
                 ConnectReason::UserNotReady,
                 &format!("wait: Secret {credentials} doesn't exist yet"),
             ));
         }
 
-        let desired = self.desired_workers(cluster);
-        let revision = workers::apply(context, &desired, &certificate, &cache.secrets.hash).await?;
+        let image = &context.settings.operator_image;
+        let wanted = workers::objects(
+            &self.desired_workers(handle),
+            image,
+            &certificate.credentials(&secrets.hash),
+        );
+        let applied = workload::apply(context, group, wanted, &mut cache.workload).await?;
         if !user.is_ready() {
             return Err(user);
         }
-
-        let redacted = |state: ReadyState| {
-            ReadyState::waiting(
-                state.reason(),
-                &cache.secrets.redact(state.message(), &Config([].into())),
-            )
-        };
-        self.pods.check(group, desired.replicas, &revision).map_err(redacted)
+        workload::check_workers(context, group, &self.pods, &applied, &mut cache.workload).await
     }
 
-    fn desired_workers<'w>(&'w self, cluster: &'w Cluster) -> Workers<'w> {
+    /// Reads the Secrets that the workers mount, including `credentials`, and validates the spec against them.
+    async fn read_and_check_spec(&self, credentials: &str, secrets: &mut Secrets) -> Result<(), ReadyState> {
+        let spec = &self.connect.spec;
+
+        let credentials = credentials.to_owned();
+        let mounted = spec
+            .secrets
+            .iter()
+            .chain(spec.trusted_certificates.iter().map(|trusted| &trusted.secret_name))
+            .chain(validate::template_secrets(spec.pods.template.as_ref()))
+            .chain([&credentials])
+            .collect();
+        let read = workload::read_secrets(self.context, &self.group, mounted, secrets).await;
+
+        let variables = spec.pods.template.iter().flat_map(|template| &template.env);
+        let references = variables.filter_map(|variable| {
+            let source = &variable.value_from.as_ref()?.secret_key_ref;
+            Some(format!("${{secret:{}:{}}}", source.name, source.key))
+        });
+        secrets.of_workers = spec.config.values().cloned().chain(references).collect();
+
+        read?;
+        ReadyState::check(&validate::connect(spec, &secrets.facts))?;
+        ReadyState::check(&secrets.check_certificates(&spec.trusted_certificates))
+    }
+
+    fn desired_workers<'w>(&'w self, handle: &'w ClusterHandle) -> Workers<'w> {
         let settings = &self.context.settings;
         render::workers(
             self.connect,
-            cluster,
+            &handle.cluster,
+            &handle.state,
             settings.operator_namespace.as_deref(),
             &settings.metrics_from,
         )
     }
 
     /// Applies those fields of a rejected spec that aren't part of the pod template, if the workers exist.
-    async fn apply_beside_template(&self, cluster: &Cluster, cache: &WorkersCache) -> Result<(), ReconcileError> {
+    async fn apply_beside_template(&self, handle: &ClusterHandle, secrets: &Secrets) -> Result<(), ReconcileError> {
         let context = self.context;
-        if !workers::exists(context, &self.group) {
+        let group = &self.group;
+        if !workload::exists(context, group) {
             return Ok(());
         }
 
-        let desired = self.desired_workers(cluster);
-        if validate::egress(&self.connect.spec).0.is_empty() {
-            workers::apply_network_policy(context, &desired).await?;
-        }
+        let desired = self.desired_workers(handle);
+        workload::keep_template(context, group, Some(desired.replicas), secrets).await?;
 
-        // The present template may mount a Secret that workers must not have. It gets no further pods.
-        let count = i32::try_from(self.pods.all.len()).unwrap_or(i32::MAX);
-        let may_grow = cache.secrets.facts.own_secrets.is_empty();
-        if desired.replicas < count || (desired.replicas > count && may_grow) {
-            workers::scale(context, &self.group.namespace, &self.group.name, desired.replicas).await?;
+        if validate::egress(&self.connect.spec).0.is_empty()
+            && let Some(policy) = workers::network_policy(&desired)
+        {
+            apply::all(context, &group.namespace, &[policy.into()]).await?;
         }
         Ok(())
     }
@@ -292,8 +317,11 @@ impl Reconciliation<'_> {
 
         for pod in ready.into_iter().rev().take(MAX_WORKERS_TRIED) {
             // Without the Secrets, their values couldn't be removed from errors.
-            let (Some(ip), Some(certificate), Some(_)) = (pod.host(), &cache.certificate, &cache.secrets.facts.secrets)
-            else {
+            let (Some(ip), Some(certificate), Some(_)) = (
+                pod.host(),
+                &cache.workload.rest_certificate,
+                &cache.workload.secrets.facts.secrets,
+            ) else {
                 continue;
             };
 
@@ -319,8 +347,8 @@ impl Reconciliation<'_> {
                         connect: self.connect,
                         pods: &self.pods,
                         is_settled,
-                        are_writes_denied: handle.state.observed.stops_connectors(),
-                        are_writes_throttled: handle.state.observed.throttled_writes.is_some(),
+                        are_writes_denied: handle.state.observed.writes.stops_connectors(),
+                        are_writes_throttled: handle.state.observed.writes.throttled().is_some(),
                         kafka: self.kafka_facts(handle),
                         plugins: cache.plugins.clone(),
                         connectors,

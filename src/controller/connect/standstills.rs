@@ -2,7 +2,7 @@
 
 use crate::controller::context::Context;
 use crate::controller::resource::is_older;
-use crate::controller::workers::Pods;
+use crate::controller::workload::Pods;
 use crate::error::ReconcileError;
 use crate::k8s::bulk;
 use crate::k8s::request::bounded;

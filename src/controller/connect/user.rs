@@ -1,17 +1,16 @@
 //! The `KafkaUser` with which workers log in. So they get credentials, ACLs and new addresses like any application.
 
 use crate::controller::context::Context;
-use crate::controller::resource::is_ready;
 use crate::error::ReconcileError;
 use crate::k8s::request::bounded;
 use kube::api::{Api, Patch, PatchParams};
 use kube::{Resource, ResourceExt};
-use productionkafka_api::{ConditionType, KafkaConnect, KafkaUser, UserAuthenticationType};
+use productionkafka_api::{ConditionType, KafkaConnect, KafkaResource, KafkaUser, UserAuthenticationType};
 use productionkafka_decisions::model::{ClientAuth, Cluster};
 use productionkafka_decisions::planner::ready_state::ReadyState;
 use productionkafka_decisions::planner::reasons::ConnectReason;
 use productionkafka_decisions::render::labels::CONNECT;
-use productionkafka_decisions::render::workers::Group;
+use productionkafka_decisions::render::pods::workload::Group;
 use productionkafka_decisions::render::workers::connect::acls;
 use productionkafka_runtime::metrics::Verb;
 use serde_json::json;
@@ -130,9 +129,7 @@ pub(crate) fn authentication(cluster: &Cluster) -> Result<UserAuthenticationType
 fn user_ready_state(user: &KafkaUser) -> ReadyState {
     let status = user.status.clone().unwrap_or_default();
     let generation = user.metadata.generation;
-    if is_ready(status.observed_generation, generation, &status.conditions)
-        && user.metadata.deletion_timestamp.is_none()
-    {
+    if user.is_ready() && user.metadata.deletion_timestamp.is_none() {
         return ReadyState::ready("");
     }
 

@@ -1,10 +1,8 @@
 //! What is remembered of a cluster's mirrors between reconciliations. All of it can be lost.
 
 use crate::controller::internal_acls::GrantCache;
-use crate::controller::workers::{Certificate, Secrets};
-use productionkafka_decisions::planner::cluster::certificates::keys::StoredLeaf;
+use crate::controller::workload::WorkloadCache;
 use std::collections::{BTreeMap, HashMap};
-use std::sync::Arc;
 
 #[derive(Default)]
 pub struct MirrorsCache {
@@ -18,10 +16,8 @@ pub struct MirrorsCache {
 
 #[derive(Default)]
 pub(super) struct MirrorCache {
-    pub certificate: Option<StoredLeaf>,
-    /// Of its MirrorMaker workers.
-    pub rest_certificate: Option<Arc<Certificate>>,
-    pub mounted: Secrets,
+    pub pod: WorkloadCache,
+    pub mirror_maker: WorkloadCache,
     /// When the numbers in the status were last written.
     pub numbers: Option<jiff::Timestamp>,
 }

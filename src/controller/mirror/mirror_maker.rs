@@ -2,21 +2,20 @@
 
 use super::cache::MirrorCache;
 use crate::controller::context::Context;
-use crate::controller::workers::{self, Pods};
+use crate::controller::workload::{self, Pods, WorkloadCache};
 use crate::error::ReconcileError;
-use crate::k8s::apply::applied_cache::ObjectKey;
 use crate::k8s::secrets;
-use kube::{Resource, ResourceExt};
+use kube::ResourceExt;
 use productionkafka_api::{KafkaMirror, MirrorMaker};
-use productionkafka_decisions::model::Cluster;
 use productionkafka_decisions::model::listeners::ports;
 use productionkafka_decisions::model::validate::workers as validate;
+use productionkafka_decisions::model::{Cluster, ClusterState};
 use productionkafka_decisions::planner::ready_state::ReadyState;
 use productionkafka_decisions::planner::reasons::MirrorReason;
-use productionkafka_decisions::render::ObjectKind;
 use productionkafka_decisions::render::mirror::WORKERS;
+use productionkafka_decisions::render::pods::workload::Group;
 use productionkafka_decisions::render::workers::mirror_maker::Logins;
-use productionkafka_decisions::render::workers::{Group, mirror_maker as render};
+use productionkafka_decisions::render::workers::{mirror_maker as render, objects};
 use productionkafka_kafka_client::secret::SecretData;
 use productionkafka_transfer::connect::Worker;
 use productionkafka_transfer::mirror::settings::{self, WorkerSettings};
@@ -24,6 +23,7 @@ use productionkafka_transfer::mirror::settings::{self, WorkerSettings};
 pub struct Input<'a> {
     pub mirror: &'a KafkaMirror,
     pub cluster: &'a Cluster,
+    pub state: &'a ClusterState,
     pub bootstrap: &'a [String],
     /// The credentials for the other cluster.
     pub source: &'a SecretData,
@@ -47,16 +47,18 @@ pub async fn apply(
     cached: &mut MirrorCache,
 ) -> Result<Option<AppliedWorkers>, ReconcileError> {
     let mirror = input.mirror;
-    let group = render::group(mirror, input.cluster);
+    let group = render::group(mirror);
+    let cache = &mut cached.mirror_maker;
     let Some(spec) = &mirror.spec.mirror_maker else {
-        cached.rest_certificate = None;
-        workers::delete(context, &group, &[group.tls_secret(), render::logins_secret(&group)]).await?;
+        *cache = WorkloadCache::default();
+        workload::delete(context, &group, &[group.tls_secret(), render::logins_secret(&group)]).await?;
         return Ok(None);
     };
 
-    workers::certificate(context, input.cluster, &group, &mut cached.rest_certificate).await?;
+    workload::certificate(context, input.cluster, &group, &mut cache.rest_certificate).await?;
     let certificate_files = cached
-        .certificate
+        .pod
+        .client_certificate
         .as_ref()
         .map(|leaf| leaf.data.0.clone())
         .unwrap_or_default();
@@ -67,7 +69,7 @@ pub async fn apply(
         &certificate_files,
     );
     let problem = match &logins {
-        Ok(logins) => apply_workers(context, input, spec, logins, cached).await.err(),
+        Ok(logins) => Box::pin(apply_workers(context, input, spec, logins, cache)).await.err(),
         Err(key) => Some(ReadyState::refused(
             MirrorReason::SecretIncomplete,
             &format!("the Secret in spec.source.authentication has no key {key}: add it"),
@@ -79,10 +81,7 @@ pub async fn apply(
         tls: WORKERS.into(),
         logins: logins.map(|logins| logins.references(&group)).unwrap_or_default(),
     };
-    let workers_exist =
-        context
-            .objects
-            .has_child(&ObjectKey::new(ObjectKind::StatefulSet, &group.namespace, &group.name));
+    let workers_exist = workload::exists(context, &group);
     let is_rejected = problem.as_ref().is_some_and(ReadyState::is_refused);
 
     Ok(Some(AppliedWorkers {
@@ -105,12 +104,13 @@ async fn apply_workers(
     input: &Input<'_>,
     spec: &MirrorMaker,
     logins: &Logins,
-    cached: &mut MirrorCache,
+    cache: &mut WorkloadCache,
 ) -> Result<(), ReadyState> {
     let mut desired = render::workers(
         input.mirror,
         spec,
         input.cluster,
+        input.state,
         settings::workers_prefix(&input.mirror.name_any()),
     );
     if input.is_idle {
@@ -118,31 +118,29 @@ async fn apply_workers(
     }
 
     let group = &desired.group;
-    cached
-        .mounted
-        .refresh(
-            context,
-            group,
-            validate::template_secrets(spec.pods.template.as_ref()).collect(),
-        )
-        .await?;
-    ReadyState::check(&validate::pods(
-        &spec.version,
-        &spec.pods,
-        "spec.mirrorMaker",
-        &cached.mounted.facts,
-    ))?;
+    let names = validate::template_secrets(spec.pods.template.as_ref()).collect();
+    workload::read_secrets(context, group, names, &mut cache.secrets).await?;
+    let findings = validate::pods(&spec.version, &spec.pods, "spec.mirrorMaker", &cache.secrets.facts);
+    if let Err(state) = ReadyState::check(&findings) {
+        workload::keep_template(context, group, Some(desired.replicas), &cache.secrets).await?;
+        return Err(state);
+    }
 
     let secret = logins.secret(group);
-    let mounted = format!("{} {}", cached.mounted.hash, secret.body);
+    let mounted = format!("{} {}", cache.secrets.hash, secret.body);
     secrets::keep(context, &input.cluster.names, &secret.into()).await?;
-    let certificate = workers::certificate(context, input.cluster, group, &mut cached.rest_certificate).await?;
-    let revision = workers::apply(context, &desired, &certificate, &mounted).await?;
+    let certificate = workload::certificate(context, input.cluster, group, &mut cache.rest_certificate).await?;
+    let wanted = objects(
+        &desired,
+        &context.settings.operator_image,
+        &certificate.credentials(&mounted),
+    );
+    let applied = workload::apply(context, group, wanted, cache).await;
 
-    let pods = Pods::observe(context, group, &input.mirror.object_ref(&())).await;
+    let pods = Pods::observe(context, group).await;
+    let applied = applied?;
     if input.is_idle {
-        Ok(())
-    } else {
-        pods.check(group, desired.replicas, &revision)
+        return Ok(());
     }
+    workload::check_workers(context, group, &pods, &applied, cache).await
 }

@@ -4,13 +4,12 @@
 //! reports from a topic of the cluster that gets the copies.
 
 pub(crate) mod cache;
-mod certificate;
 mod conditions;
 mod gauges;
 mod mirror_maker;
 pub(crate) mod ownership;
 mod permissions;
-mod pod_settings;
+pub(super) mod pod_settings;
 pub(crate) mod read_only_topics;
 pub(crate) mod reconcile;
 mod reports;

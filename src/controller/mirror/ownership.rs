@@ -3,6 +3,8 @@
 
 use kube::ResourceExt;
 use productionkafka_api::{KafkaMirror, Pattern, PatternType};
+use productionkafka_decisions::model::Finding;
+use productionkafka_decisions::stored::mirror_topics;
 use std::sync::Arc;
 
 /// A mirror and its topics.
@@ -11,7 +13,7 @@ pub struct Ownership {
     /// All its copies; or, if `spec.topics` is rejected, those that it had before.
     pub topics: Vec<Pattern>,
     /// Why `spec.topics` is rejected.
-    pub rejection: Option<String>,
+    pub rejection: Option<Finding>,
 }
 
 impl Ownership {
@@ -60,22 +62,14 @@ fn each_with_others(all: &mut Vec<Ownership>, change: fn(&mut Ownership, &[Owner
 
 /// What the mirror has owned so far, without topics that it no longer asks for.
 fn owned_before(mirror: &KafkaMirror) -> Vec<Pattern> {
-    let Some(status) = mirror.status.as_ref().filter(|status| status.phase.is_some()) else {
-        return Vec::new();
-    };
-
     let copies = mirror.spec.copies();
-    if let Some(owned) = &status.owned_topics {
-        let is_wanted = |topic: &&Pattern| copies.iter().any(|copy| copy.overlaps(topic));
-        return owned.iter().filter(is_wanted).cloned().collect();
-    }
-
-    // Version 0.2.0 didn't list them at first.
-    copies
+    let mut owned = mirror_topics::owned(mirror);
+    owned.retain(|topic| copies.iter().any(|copy| copy.overlaps(topic)));
+    owned
 }
 
-/// Earlier releases let mirrors overlap, which copies records twice. The narrower pattern yields, so that each topic
-/// is still copied.
+/// Stored statuses may list overlapping topics, which would copy records twice. The narrower pattern yields, so that
+/// each topic is still copied.
 fn give_up_shared(owner: &mut Ownership, others: &[Ownership]) {
     let taken = || others.iter().flat_map(|other| &other.topics);
     owner.topics.retain(|topic| !taken().any(|wider| wider.covers(topic)));
@@ -85,7 +79,10 @@ fn claim(owner: &mut Ownership, others: &[Ownership]) {
     let copies = owner.mirror.spec.copies();
     let new = copies.iter().filter(|topic| !owner.topics.contains(topic));
     match overlap(new, others) {
-        Some(text) => owner.rejection = Some(format!("spec.topics: {text}: remove it from one of them")),
+        Some(text) => {
+            let message = format!("{text}: remove it from one of them");
+            owner.rejection = Some(Finding::error("spec.topics", message));
+        }
         None => owner.topics = copies,
     }
 }

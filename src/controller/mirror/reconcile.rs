@@ -4,30 +4,30 @@ use super::cache::{LastReport, MirrorCache, MirrorsCache};
 use super::ownership::{self, Ownership};
 use super::snapshot::MirrorSnapshot;
 use super::write_access::{still_denied, writers};
-use super::{certificate, gauges, mirror_maker, permissions, pod_settings, read_only_topics, reports, status};
+use super::{gauges, mirror_maker, permissions, pod_settings, read_only_topics, reports, status};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::controller::internal_acls::{self, Grant, GrantCache};
-use crate::controller::lost_pod;
 use crate::controller::queue::requeue::Requeue;
 use crate::controller::resource::Absence;
+use crate::controller::workload::{self, Applied, Pods};
 use crate::error::ReconcileError;
 use crate::k8s::apply::applied_cache::ObjectKey;
-use crate::k8s::apply::{self, HashedObject};
 use crate::k8s::request;
 use crate::k8s::resource_cache::Completeness;
-use kube::{Resource, ResourceExt};
+use kube::ResourceExt;
 use productionkafka_api::{CREDENTIALS_OF, KafkaMirror, MirrorRole, MirrorWrites, PromotionLoss};
 use productionkafka_decisions::model::names::ClusterKey;
 use productionkafka_decisions::model::principals::MIRROR;
 use productionkafka_decisions::model::stars;
+use productionkafka_decisions::planner::cluster::certificates::desired::of_helper;
 use productionkafka_decisions::planner::ready_state::ReadyState;
 use productionkafka_decisions::planner::reasons::{CommonReason, MirrorReason};
 use productionkafka_decisions::planner::topics::name_of;
 use productionkafka_decisions::render::mirror::MirrorInput;
-use productionkafka_decisions::render::{ObjectKind, mirror as render};
+use productionkafka_decisions::render::{ObjectKind, mirror as render, workers};
 use productionkafka_kafka_client::secret::SecretData;
-use productionkafka_runtime::metrics::{MirrorGauges, Outcome};
+use productionkafka_runtime::metrics::Outcome;
 use productionkafka_transfer::mirror::report::Report;
 use productionkafka_transfer::mirror::roles::State;
 use std::collections::{BTreeMap, BTreeSet};
@@ -46,7 +46,7 @@ pub async fn reconcile(
     cache: &mut MirrorsCache,
 ) -> Option<Result<Requeue, ReconcileError>> {
     let mirrors = ownership::of(&context.stores.mirrors_of(key));
-    note_changes(context, key, &mirrors, cache);
+    note_changes(&mirrors, cache);
 
     let may_have_deleted = match cluster {
         Some(handle) => reports::find_deleted(context, handle, cache),
@@ -72,11 +72,9 @@ fn exists(context: &Context, cluster: &ClusterKey) -> bool {
 }
 
 /// Notes which mirrors are new, and which were deleted.
-fn note_changes(context: &Context, key: &ClusterKey, mirrors: &[Ownership], cache: &mut MirrorsCache) {
+fn note_changes(mirrors: &[Ownership], cache: &mut MirrorsCache) {
     let names: BTreeSet<String> = mirrors.iter().map(|owner| owner.mirror.name_any()).collect();
     for (name, _) in cache.mirrors.extract_if(|name, _| !names.contains(name)) {
-        let labels = gauges::labels(key, &name);
-        context.metrics.set_mirror(&labels, &MirrorGauges::default());
         cache.deleted.insert(name, LastReport::Unchecked);
     }
 
@@ -112,18 +110,24 @@ async fn reconcile_mirrors(
     for owner in mirrors {
         let mirror = owner.mirror.as_ref();
         let cached = cache.mirrors.entry(mirror.name_any()).or_default();
-        let stuck = lost_pod::replace(context, &mirror.object_ref(&()), &render::pod_name(&mirror.name_any())).await;
+        let group = render::group(mirror);
+        let stuck = Pods::observe(context, &group).await.stuck;
         let mut seen = observe(context, key, cluster, owner, cached).await;
-        seen.problems = [stuck, owner.rejection.clone(), without_acls.clone()]
-            .into_iter()
-            .flatten()
-            .collect();
+        seen.problems = [
+            stuck,
+            owner.rejection.as_ref().map(ToString::to_string),
+            without_acls.clone(),
+        ]
+        .into_iter()
+        .flatten()
+        .collect();
 
         if seen.is_changing(mirror) {
             requeue.wait(ROLE_CHANGE_INTERVAL);
         }
-        gauges::set(context, key, mirror, &seen);
-        written = written.and(status::write(context, owner, &seen, cached).await);
+        gauges::note(context, mirror, &seen);
+        let is_created = cached.pod.is_applied || workload::exists(context, &group);
+        written = written.and(status::write(context, owner, &seen, is_created, cached).await);
     }
 
     if let (Some(handle), Ok(())) = (cluster, &granted) {
@@ -168,7 +172,13 @@ async fn observe(
     owner: &Ownership,
     cached: &mut MirrorCache,
 ) -> MirrorSnapshot {
-    let taken = |message: &String| ReadyState::refused(MirrorReason::TopicTaken, message);
+    if context.stores.is_hibernated(key)
+        && let Err(error) = hibernate(context, &owner.mirror).await
+    {
+        return MirrorSnapshot::waiting(failed(&error));
+    }
+
+    let taken = |finding| ReadyState::invalid(MirrorReason::TopicTaken, finding);
     let rejection = owner.rejection.as_ref().map(taken);
 
     // A mirror without topics has no ACLs, so a pod that it still has copies nothing.
@@ -186,10 +196,17 @@ async fn observe(
     };
 
     let of_stars = ReadyState::check_stars(&stars::of_mirror(&owner.mirror.spec)).err();
-    if let Some(mistake) = rejection.or(of_stars).filter(|_| !seen.state.is_refused()) {
+    if !seen.state.is_refused()
+        && let Some(mistake) = rejection.or(of_stars)
+    {
         seen.state = mistake;
     }
     seen
+}
+
+async fn hibernate(context: &Context, mirror: &KafkaMirror) -> Result<(), ReconcileError> {
+    workload::hibernate(context, &render::group(mirror)).await?;
+    workload::hibernate(context, &workers::mirror_maker::group(mirror)).await
 }
 
 fn failed(error: &ReconcileError) -> ReadyState {
@@ -217,24 +234,30 @@ async fn reconcile_mirror(
     }
 
     let is_idle = leads && !hands_over;
-    let problem = match apply_objects(context, handle, mirror, is_idle, cached).await {
+    let (applied, problem) = match Box::pin(apply_objects(context, handle, mirror, is_idle, cached)).await {
+        Ok((applied, of_workers)) if mirror.spec.role == MirrorRole::Standby => (Some(applied), of_workers),
         // A problem of the workers must not block a takeover, so only a standby reports it.
-        Ok(of_workers) => of_workers.filter(|_| mirror.spec.role == MirrorRole::Standby),
+        Ok((applied, _)) => (Some(applied), None),
         Err(problem) => {
             let Some(report) = &report else {
                 return Ok(MirrorSnapshot::waiting(problem));
             };
             if changes_role_alone(mirror, report) {
                 // If this fails too, the first problem still says why.
-                let _also_failed = apply_objects(context, handle, &role_only(mirror), is_idle, cached).await;
+                let _also_failed = Box::pin(apply_objects(context, handle, &role_only(mirror), is_idle, cached)).await;
             }
-            Some(problem)
+            (None, Some(problem))
         }
     };
 
     let mut seen = with_writes(context, handle, mirror, report, hands_over).await?;
     if let Some(problem) = problem {
         seen.state = problem;
+    } else if let Some(applied) = applied
+        && seen.state.has_reason(MirrorReason::PodNotRunning)
+        && let Err(state) = workload::check_created(context, &render::group(mirror), &applied, &mut cached.pod).await
+    {
+        seen.state = state;
     }
     Ok(seen)
 }
@@ -258,7 +281,7 @@ fn role_only(mirror: &KafkaMirror) -> KafkaMirror {
     mirror
 }
 
-/// Applies the pod and its workers. Returns the problem of the workers, if they have one. `is_idle`: there's nothing
+/// Applies the pod and its workers. Also returns the problem of the workers, if they have one. `is_idle`: there's nothing
 /// to copy.
 async fn apply_objects(
     context: &Context,
@@ -266,19 +289,18 @@ async fn apply_objects(
     mirror: &KafkaMirror,
     is_idle: bool,
     cached: &mut MirrorCache,
-) -> Result<Option<ReadyState>, ReadyState> {
+) -> Result<(Applied, Option<ReadyState>), ReadyState> {
     let source = source_secret(context, mirror).await?;
 
-    let serial = certificate::ensure(context, handle, mirror, cached).await;
-    let serial = serial.map_err(|error| failed(&error))?.ok_or_else(|| {
-        let text = "the certificate of the mirror's pod isn't issued yet";
-        ReadyState::waiting(MirrorReason::Preparing, text)
-    })?;
+    let group = render::group(mirror);
+    let wanted = of_helper(&handle.cluster, MIRROR.common_name(), &group.name);
+    let serial = workload::client_certificate(context, handle, &group, &wanted, &mut cached.pod).await?;
 
     let mut settings = pod_settings::of(mirror, &handle.cluster, &handle.state);
     let input = mirror_maker::Input {
         mirror,
         cluster: &handle.cluster,
+        state: &handle.state,
         bootstrap: &settings.bootstrap,
         source: &source,
         is_idle,
@@ -290,16 +312,15 @@ async fn apply_objects(
     let input = MirrorInput {
         mirror,
         cluster: &handle.cluster,
+        state: &handle.state,
         operator_image: &context.settings.operator_image,
         settings: serde_json::to_string(&settings).unwrap_or_default(),
         certificate: &serial,
         workers: workers.as_ref().map(|workers| workers.tls_secret.clone()),
     };
-    let objects: Vec<HashedObject> = render::objects(&input).into_iter().map(HashedObject::from).collect();
-    let applied = apply::all(context, &handle.key.namespace, &objects).await;
-    applied.map_err(|error| failed(&error))?;
+    let applied = workload::apply(context, &group, render::objects(&input), &mut cached.pod).await?;
 
-    Ok(workers.and_then(|workers| workers.problem))
+    Ok((applied, workers.and_then(|workers| workers.problem)))
 }
 
 /// Adds to the report whether applications may write. `hands_over`: Kafka is known to reject their writes.
@@ -320,9 +341,7 @@ async fn with_writes(
         }
     }
 
-    let pod = context
-        .stores
-        .pod(&handle.key.namespace, &render::pod_name(&mirror.name_any()));
+    let pod = context.stores.pod(&handle.key.namespace, &render::group(mirror).pod(0));
     let mut writes = read_only_topics::writes(mirror, report.as_ref().map(|report| report.open));
     // If the ACLs can't be read, the status must still say `Closing`: that is what creates the denials.
     let is_denied = async || {

@@ -7,7 +7,7 @@ use crate::controller::context::Context;
 use crate::error::{ReconcileError, in_kafka};
 use crate::k8s::resource_cache::Completeness;
 use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
-use productionkafka_decisions::render::mirror::pod_name;
+use productionkafka_decisions::render::mirror::name_of;
 use productionkafka_transfer::mirror::ReportError;
 use productionkafka_transfer::mirror::report::Report;
 use productionkafka_transfer::mirror::settings::{PREFIX, own_name};
@@ -60,7 +60,7 @@ fn pod_of_deleted(context: &Context, handle: &ClusterHandle, name: &str) -> Opti
         return None;
     }
 
-    context.stores.pod(namespace, &pod_name(name))
+    context.stores.pod(namespace, &format!("{}-0", name_of(name)))
 }
 
 /// Retires the reports of deleted mirrors. Their pods must have lost their ACLs. Failures are tried again next time.

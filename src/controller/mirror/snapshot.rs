@@ -82,8 +82,7 @@ impl MirrorSnapshot {
             MirrorRole::Primary => phase == MirrorPhase::Primary,
         };
 
-        // The pod of an earlier release doesn't say which spec it has.
-        let is_outdated = |report: &Report| !report.revision.uid.is_empty() && report.revision != revision(mirror);
+        let is_outdated = |report: &Report| report.revision != revision(mirror);
         let state = match phase {
             _ if is_settled && report.as_ref().is_some_and(is_outdated) => {
                 ReadyState::waiting(MirrorReason::Restarting, RESTARTING_MESSAGE)

@@ -7,11 +7,10 @@ use super::snapshot::MirrorSnapshot;
 use super::{conditions, read_only_topics};
 use crate::controller::context::Context;
 use crate::controller::resource::is_older;
+use crate::controller::status::finish_status;
 use crate::error::ReconcileError;
-use crate::k8s::resource_status;
 use jiff::Timestamp;
-use productionkafka_api::{Condition, KafkaMirrorStatus, MirrorPhase};
-use productionkafka_decisions::planner::pod_eviction;
+use productionkafka_api::{KafkaMirrorStatus, MirrorPhase};
 use productionkafka_transfer::mirror::report::LISTED;
 use std::time::Duration;
 
@@ -22,30 +21,23 @@ pub(super) async fn write(
     context: &Context,
     owner: &Ownership,
     seen: &MirrorSnapshot,
+    is_created: bool,
     cached: &mut MirrorCache,
 ) -> Result<(), ReconcileError> {
-    let mirror = owner.mirror.as_ref();
-    let now = context.now();
-    let old = mirror.status.as_ref().map_or(&[][..], |old| &old.conditions);
-    let evicted = context.stores.eviction_condition(mirror, old, now);
-
-    let Some(new) = changed(owner, seen, evicted, cached, now) else {
-        return Ok(());
-    };
-    resource_status::write_status(context, mirror, &new).await
+    let new = next(owner, seen, is_created, cached, context.now());
+    finish_status(context, owner.mirror.as_ref(), new).await.map(drop)
 }
 
-/// The status to write, if there is one.
-pub(super) fn changed(
+/// The status that the mirror should have now. `is_created`: it has a StatefulSet.
+pub(super) fn next(
     owner: &Ownership,
     seen: &MirrorSnapshot,
-    evicted: Option<Condition>,
+    is_created: bool,
     cached: &mut MirrorCache,
     now: Timestamp,
-) -> Option<KafkaMirrorStatus> {
+) -> KafkaMirrorStatus {
     let old = owner.mirror.status.clone().unwrap_or_default();
-    let mut new = mirror_status(owner, &old, seen, now);
-    pod_eviction::add(evicted, &mut new.conditions, &mut new.next_action);
+    let new = mirror_status(owner, &old, seen, is_created, now);
 
     let with_old_numbers = KafkaMirrorStatus {
         complete_until: old.complete_until.clone(),
@@ -56,18 +48,20 @@ pub(super) fn changed(
     };
     let is_withdrawn = old.complete_until.is_some() && new.complete_until.is_none();
     if new.phase == old.phase && !is_withdrawn && !is_older(cached.numbers, NUMBERS_INTERVAL, now) {
-        new = with_old_numbers;
-    } else if new != with_old_numbers {
-        cached.numbers = Some(now);
+        return with_old_numbers;
     }
 
-    (new != old).then_some(new)
+    if new != with_old_numbers {
+        cached.numbers = Some(now);
+    }
+    new
 }
 
 fn mirror_status(
     owner: &Ownership,
     old: &KafkaMirrorStatus,
     seen: &MirrorSnapshot,
+    is_created: bool,
     now: Timestamp,
 ) -> KafkaMirrorStatus {
     let mirror = owner.mirror.as_ref();
@@ -95,6 +89,9 @@ fn mirror_status(
             .map(|report| report.source_id.clone())
             .filter(|id| !id.is_empty()),
         epoch: report.map(|report| report.mark.epoch),
+        awaits_write_block: seen.phase.is_none()
+            && seen.current(mirror, now).is_ok_and(|report| report.awaits_write_block),
+        nothing_created: !is_created && report.is_none(),
         conditions: conditions::of(mirror, &old.conditions, seen, now),
         next_action: Some(seen.state.message().to_owned()),
     }

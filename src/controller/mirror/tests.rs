@@ -7,6 +7,7 @@ use super::{gauges, permissions, pod_settings, read_only_topics, status};
 use jiff::Timestamp;
 use productionkafka_api::{CopiedCounts, KafkaMirror, KafkaMirrorStatus, MirrorPhase, MirrorRole, Pattern};
 use productionkafka_decisions::planner::ready_state::ReadyState;
+use productionkafka_decisions::planner::reasons::CommonReason;
 use productionkafka_kafka_client::{AclBinding, AclPermission};
 use productionkafka_transfer::mirror::report::Report;
 use productionkafka_transfer::mirror::roles::Mark;
@@ -67,7 +68,7 @@ fn the_newer_of_two_overlapping_mirrors_is_rejected_and_closes_nothing() {
     assert_eq!(all[0].rejection, None);
     let expected =
         "spec.topics: KafkaMirror a already copies pay*, which overlaps with payments: remove it from one of them";
-    assert_eq!(all[1].rejection.as_deref(), Some(expected));
+    assert_eq!(all[1].rejection.as_ref().unwrap().to_string(), expected);
     assert_eq!(
         permissions::bindings(&all, &[], "User:m"),
         permissions::bindings(&all[..1], &[], "User:m")
@@ -94,7 +95,13 @@ fn of_overlapping_mirrors_of_an_earlier_release_the_narrower_one_is_rejected() {
         let [wide, narrow] = all;
         assert_eq!((wide.rejection, wide.topics), (None, patterns(&["pay*"])));
         assert_eq!(narrow.effective().spec.topics, patterns(&["orders"]));
-        assert!(narrow.rejection.unwrap().contains("KafkaMirror m already copies pay*"));
+        assert!(
+            narrow
+                .rejection
+                .unwrap()
+                .message
+                .contains("KafkaMirror m already copies pay*")
+        );
     }
 }
 
@@ -221,7 +228,7 @@ fn seen(mirror: &KafkaMirror, change: impl FnOnce(&mut Report)) -> MirrorSnapsho
 
 fn status_of(mirror: &KafkaMirror, seen: &MirrorSnapshot) -> KafkaMirrorStatus {
     let [owner] = owners([mirror.clone()]);
-    status::changed(&owner, seen, None, &mut MirrorCache::default(), at(NOW)).unwrap()
+    status::next(&owner, seen, true, &mut MirrorCache::default(), at(NOW))
 }
 
 /// The status of `Ready`, `CaughtUp`, `Complete` and `SwitchReady`.
@@ -243,7 +250,7 @@ fn conditions_are_true_only_if_a_current_report_proves_them() {
         (|report| report.checked = false, "True True Unknown Unknown"),
         (|report| report.at = Some(at(NOW - 60)), "False Unknown Unknown Unknown"),
         (|report| report.revision.generation = 2, "False Unknown Unknown Unknown"),
-        (|report| report.revision.uid.clear(), "True Unknown Unknown Unknown"),
+        (|report| report.revision.uid.clear(), "False Unknown Unknown Unknown"),
         (|report| report.lost = vec!["gone".into()], "True True False True"),
         (|report| report.more_lost = 1, "True True False True"),
         (
@@ -263,7 +270,7 @@ fn conditions_are_true_only_if_a_current_report_proves_them() {
 
 #[test]
 fn a_standby_without_a_report_is_unknown_and_keeps_the_metric_for_its_alert() {
-    let seen = MirrorSnapshot::waiting(ReadyState::waiting("Failed", "no answer"));
+    let seen = MirrorSnapshot::waiting(ReadyState::waiting(CommonReason::Failed, "no answer"));
     assert_eq!(verdicts(&east(), &seen), "False Unknown Unknown Unknown");
     let gauges = gauges::of(&east(), &seen, at(NOW));
     assert_eq!((gauges.tolerated_delay, gauges.complete_until), (Some(30), None));
@@ -334,7 +341,10 @@ fn live_numbers_are_written_once_a_minute_and_only_while_something_is_wrong() {
         });
         let [owner] = owners([mirror.clone()]);
         seen.report.as_mut().unwrap().at = time;
-        let new = status::changed(&owner, &seen, None, &mut cached, at(NOW + second))?;
+        let new = status::next(&owner, &seen, true, &mut cached, at(NOW + second));
+        if mirror.status.as_ref() == Some(&new) {
+            return None;
+        }
         assert!(new.copied.is_some());
         let has = (new.counted_at.is_some(), new.complete_until.is_some());
         mirror.status = Some(new);

@@ -6,7 +6,8 @@ use crate::error::{ReconcileError, in_kafka};
 use productionkafka_api::{KafkaMirror, KafkaUser};
 use productionkafka_decisions::model::principals::ANONYMOUS;
 use productionkafka_decisions::planner::users::acl::bindings::bindings;
-use productionkafka_decisions::planner::users::acl::{declared_topics, fence};
+use productionkafka_decisions::planner::users::acl::fence;
+use productionkafka_decisions::planner::users::acl::neighbours::Reach;
 use productionkafka_decisions::planner::users::principals::name_of;
 use productionkafka_kafka_client::{AclBinding, AclFilter, AclResourceType};
 use std::collections::{BTreeSet, HashMap};
@@ -37,12 +38,16 @@ pub async fn still_denied(
 
     acls.retain(|acl| {
         let is_unwanted = |user: &KafkaUser| {
-            !bindings(&user.spec, &acl.principal).contains(acl) && !declared_topics::is_denial(&user.spec, acl)
+            !bindings(&user.spec, &acl.principal).contains(acl)
+                && !Reach::of_spec(&user.spec, &acl.principal).may_deny(acl)
         };
         let is_anonymous = acl.principal == ANONYMOUS
-            && handle.cluster.security.anonymous.as_ref().is_some_and(|access| {
-                !declared_topics::of_roles(ANONYMOUS, &access.roles, &[acl.resource_name.clone()].into()).contains(acl)
-            });
+            && handle
+                .cluster
+                .security
+                .anonymous
+                .as_ref()
+                .is_some_and(|access| !Reach::of_roles(&access.roles, ANONYMOUS).may_deny(acl));
         fence::is_denial(acl, &copies) && (is_anonymous || users.get(&acl.principal).is_some_and(is_unwanted))
     });
     Ok(acls.into_iter().map(|acl| acl.principal).collect())

@@ -324,6 +324,7 @@ async fn diagnose_start(context: &Context, job: &DynamicObject) -> Result<Option
             block_owner_deletion: None,
         },
         labels: Vec::new(),
+        workload: None,
     };
     pod_dry_run::refusal(context, creator, template, None).await
 }

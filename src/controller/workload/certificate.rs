@@ -14,7 +14,9 @@ use productionkafka_decisions::pki::{
     self, AuthorityRequest, CertificateAuthority, ExistingLeaf, LeafDecision, LeafRequest, PkiError, Renewal, Usages,
 };
 use productionkafka_decisions::planner::cluster::certificates::keys::algorithm;
-use productionkafka_decisions::render::workers::{Group, STORE, STORE_PASSWORD};
+use productionkafka_decisions::render::hash_of;
+use productionkafka_decisions::render::pods::workload::Group;
+use productionkafka_decisions::render::workers::{STORE, STORE_PASSWORD};
 use productionkafka_kafka_client::ClientIdentity;
 use productionkafka_kafka_client::secret::{Secret, SecretData, SecretPem};
 use std::collections::BTreeMap;
@@ -26,8 +28,16 @@ const CA_LIFETIME: Duration = Duration::from_hours(30 * 365 * 24);
 
 pub struct Certificate {
     pub tls: Arc<rustls::ClientConfig>,
-    pub(super) key: Secret,
+    key: Secret,
     read: Timestamp,
+}
+
+impl Certificate {
+    /// A mark that changes with the certificate, and with `secrets`. With the private key in it, it doesn't help to guess
+    /// a password.
+    pub fn credentials(&self, secrets: &str) -> String {
+        hash_of(&[self.key.expose(), secrets.as_bytes()].concat())
+    }
 }
 
 /// The stored certificate, or a new one.

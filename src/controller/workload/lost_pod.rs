@@ -1,8 +1,8 @@
-//! Replaces the pod of a mirror or worker whose Kubernetes node is lost. Kubernetes marks it for deletion, and waits
+//! Replaces the pod of a workload whose Kubernetes node is lost. Kubernetes marks it for deletion, and waits
 //! for a kubelet that doesn't answer. Deleting it by force is safe: if the old process still runs, Kafka fences it.
 
-use super::context::Context;
-use super::events::publish_event_of;
+use crate::controller::context::Context;
+use crate::controller::events::publish_event_of;
 use crate::error::ReconcileError;
 use crate::k8s::pods::eviction::{self, Removal, RemovalMethod};
 use crate::k8s::request::bounded;
@@ -11,7 +11,9 @@ use k8s_openapi::api::core::v1::{ObjectReference, Pod};
 use kube::ResourceExt;
 use kube::api::Api;
 use kube::runtime::events::EventType;
+use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
 use productionkafka_decisions::render::labels::{CLUSTER, INSTANCE};
+use productionkafka_decisions::render::pods::workload::Group;
 
 /// A kubelet that works has removed a pod this long after the end of its grace period.
 const OVERDUE_AFTER: SignedDuration = SignedDuration::from_secs(15);
@@ -20,14 +22,22 @@ fn is_overdue(ends: Option<Timestamp>, now: Timestamp) -> bool {
     ends.is_some_and(|ends| now.duration_since(ends) >= OVERDUE_AFTER)
 }
 
-/// Deletes a pod of this resource by force if it's overdue. Returns a problem for the status if that fails.
-pub async fn replace(context: &Context, owner: &ObjectReference, name: &str) -> Option<String> {
-    let namespace = owner.namespace.as_deref()?;
-    if !is_overdue(context.stores.pod(namespace, name)?.ends, context.now()) {
+/// Deletes a pod of this workload by force if it's overdue. Returns a problem for the status if that fails.
+pub async fn replace(context: &Context, group: &Group, pod: &KafkaPod) -> Option<String> {
+    if !is_overdue(pod.ends, context.now()) {
         return None;
     }
 
-    let why = match force_delete_pod(context, owner, namespace, name).await {
+    let KafkaPod { namespace, name, .. } = pod;
+    let owner = ObjectReference {
+        api_version: Some(group.owner.api_version.clone()),
+        kind: Some(group.owner.kind.clone()),
+        namespace: Some(namespace.clone()),
+        name: Some(group.owner.name.clone()),
+        uid: Some(group.owner.uid.clone()),
+        ..ObjectReference::default()
+    };
+    let why = match force_delete_pod(context, &owner, namespace, name).await {
         Ok(removal) => removal.refusal()?,
         Err(error) => error.chain(),
     };

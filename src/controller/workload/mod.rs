@@ -1,12 +1,22 @@
-//! What the workers of a `KafkaConnect` and of a `KafkaMirror` have in common. The pods of backups and restores use
-//! some of it.
+//! The one path for the pods of mirrors, backups, restores and workers: their certificates and Secrets, their settings
+//! and StatefulSet, hibernation, and pods that are missing, rejected or lost.
 
+mod apply;
+mod cache;
 pub(super) mod certificate;
+mod client_certificate;
+mod kept_template;
+mod lost_pod;
 mod objects;
 mod pods;
+mod rehearsal;
 mod secrets;
 
-pub use certificate::{Certificate, certificate};
-pub use objects::{apply, apply_network_policy, delete, exists, hibernate, scale};
-pub use pods::Pods;
+pub use apply::{Applied, apply};
+pub use cache::WorkloadCache;
+pub use certificate::certificate;
+pub use client_certificate::client_certificate;
+pub use kept_template::{keep_template, read_secrets};
+pub use objects::{delete, exists, hibernate};
+pub use pods::{Pods, check_created, check_workers};
 pub use secrets::Secrets;

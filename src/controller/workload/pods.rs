@@ -1,31 +1,40 @@
-//! The pods of a group of workers, as the watch has delivered them.
+//! The pods of a workload, as the watch has delivered them, and why one is missing.
 
+use super::apply::Applied;
+use super::cache::WorkloadCache;
+use super::lost_pod;
+use super::objects::live_set;
+use super::rehearsal::{Purpose, Trial};
 use crate::controller::context::Context;
-use crate::controller::lost_pod;
-use k8s_openapi::api::core::v1::ObjectReference;
+use crate::controller::resource::is_older;
 use productionkafka_api::MOST_WORKERS;
 use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
 use productionkafka_decisions::planner::ready_state::ReadyState;
-use productionkafka_decisions::planner::reasons::CommonReason;
-use productionkafka_decisions::render::workers::Group;
+use productionkafka_decisions::planner::reasons::{CommonReason, MirrorReason, Reason};
+use productionkafka_decisions::render::pods::workload::{Group, WorkloadKind};
+use productionkafka_transfer::connect::Config;
+use std::time::Duration;
+
+/// A StatefulSet replaces a pod within this time, unless Kubernetes rejects the new one.
+const POD_CREATION_TIMEOUT: Duration = Duration::from_secs(10);
 
 #[derive(Default)]
 pub struct Pods {
     pub all: Vec<KafkaPod>,
     /// Why a pod on a lost Kubernetes node can't be replaced.
-    stuck: Option<String>,
+    pub stuck: Option<String>,
 }
 
 impl Pods {
     /// Also replaces pods whose Kubernetes node is lost.
-    pub async fn observe(context: &Context, group: &Group, owner: &ObjectReference) -> Self {
+    pub async fn observe(context: &Context, group: &Group) -> Self {
         let all: Vec<KafkaPod> = (0..MOST_WORKERS)
             .filter_map(|number| context.stores.pod(&group.namespace, &group.pod(number)))
             .collect();
 
         let mut stuck = None;
         for pod in &all {
-            stuck = stuck.or(lost_pod::replace(context, owner, &pod.name).await);
+            stuck = stuck.or(lost_pod::replace(context, group, pod).await);
         }
 
         Self { all, stuck }
@@ -45,41 +54,89 @@ impl Pods {
         };
         self.stuck.clone().or_else(|| self.all.iter().find_map(failure))
     }
+}
 
-    /// Succeeds if exactly this many workers are ready with this revision.
-    pub fn check(&self, group: &Group, replicas: i32, revision: &str) -> Result<(), ReadyState> {
-        let waiting = |reason: CommonReason, message: String| Err(ReadyState::waiting(reason, &message));
-        if let Some(failure) = self.failure() {
-            return waiting(CommonReason::WorkerFailed, failure);
+/// Succeeds if all pods exist. If one is missing for long, a dry run shows whether Kubernetes rejects it.
+pub async fn check_created(
+    context: &Context,
+    group: &Group,
+    applied: &Applied,
+    cache: &mut WorkloadCache,
+) -> Result<(), ReadyState> {
+    let mut pods = (0..applied.replicas).map(|number| group.pod(number));
+    let Some(pod) = pods.find(|pod| context.stores.pod(&group.namespace, pod).is_none()) else {
+        cache.missing_since = None;
+        return Ok(());
+    };
+
+    let (failed, starting): (Reason, Reason) = match applied.fields.kind {
+        WorkloadKind::Mirror => (MirrorReason::PodNotRunning.into(), MirrorReason::PodNotRunning.into()),
+        WorkloadKind::Backup => (CommonReason::PodFailed.into(), CommonReason::Starting.into()),
+        WorkloadKind::Connect | WorkloadKind::MirrorMaker => {
+            (CommonReason::WorkerFailed.into(), CommonReason::WorkersNotReady.into())
         }
+    };
 
-        let wanted: Vec<String> = (0..replicas).map(|number| group.pod(number)).collect();
-        if let Some(name) = wanted.iter().find(|name| self.all.iter().all(|pod| pod.name != **name)) {
-            let set = &group.name;
-            return waiting(
-                CommonReason::WorkersNotReady,
-                format!(
-                    "wait: Kubernetes hasn't created pod {name}; if this lasts, see the events of StatefulSet {set}"
-                ),
-            );
-        }
-
-        if let Some(KafkaPod { name, .. }) = self.all.iter().find(|pod| !pod.ready && !pod.terminating) {
-            return waiting(
-                CommonReason::WorkersNotReady,
-                format!("wait: worker {name} isn't ready; if this lasts, see its log"),
-            );
-        }
-
-        let is_outdated = |pod: &&KafkaPod| {
-            pod.terminating || pod.revision.as_deref() != Some(revision) || !wanted.contains(&pod.name)
+    let since = *cache.missing_since.get_or_insert(context.now());
+    if is_older(Some(since), POD_CREATION_TIMEOUT, context.now())
+        && let Some(live) = live_set(context, group).await?
+    {
+        let trial = Trial {
+            group,
+            live: &live,
+            tried: &live.data,
+            fields: applied.fields,
+            purpose: Purpose::MissingPod,
         };
-        match self.all.iter().rfind(is_outdated) {
-            Some(KafkaPod { name, .. }) => waiting(
-                CommonReason::Updating,
-                format!("wait: worker {name} is being restarted or removed"),
-            ),
-            None => Ok(()),
+        if let Some(refusal) = cache.rehearsals.obstacle(context, trial).await? {
+            let message = format!("Kubernetes doesn't create pod {pod}: {refusal}");
+            return Err(ReadyState::waiting(failed, &message));
         }
+    }
+
+    let set = &group.name;
+    let message =
+        format!("wait: Kubernetes hasn't created pod {pod}; if this lasts, see the events of StatefulSet {set}");
+    Err(ReadyState::waiting(starting, &message))
+}
+
+/// Succeeds if exactly the applied number of workers is ready, with the applied revision.
+pub async fn check_workers(
+    context: &Context,
+    group: &Group,
+    pods: &Pods,
+    applied: &Applied,
+    cache: &mut WorkloadCache,
+) -> Result<(), ReadyState> {
+    let waiting = |reason: CommonReason, message: String| Err(ReadyState::waiting(reason, &message));
+    if let Some(failure) = pods.failure() {
+        // It ends with the worker's log, which may quote a Secret.
+        let failure = cache.secrets.redact(&failure, &Config([].into()));
+        return waiting(CommonReason::WorkerFailed, failure);
+    }
+    check_created(context, group, applied, cache).await?;
+
+    let wanted: Vec<String> = (0..applied.replicas).map(|number| group.pod(number)).collect();
+    let is_ready = |name: &&String| {
+        pods.all
+            .iter()
+            .any(|pod| pod.name == **name && (pod.ready || pod.terminating))
+    };
+    if let Some(name) = wanted.iter().find(|name| !is_ready(name)) {
+        return waiting(
+            CommonReason::WorkersNotReady,
+            format!("wait: worker {name} isn't ready; if this lasts, see its log"),
+        );
+    }
+
+    let is_outdated = |pod: &&KafkaPod| {
+        pod.terminating || pod.revision.as_ref() != Some(&applied.revision) || !wanted.contains(&pod.name)
+    };
+    match pods.all.iter().rfind(is_outdated) {
+        Some(KafkaPod { name, .. }) => waiting(
+            CommonReason::Updating,
+            format!("wait: worker {name} is being restarted or removed"),
+        ),
+        None => Ok(()),
     }
 }

@@ -1,4 +1,4 @@
-//! What is remembered of the Secrets that workers mount.
+//! What is remembered of the Secrets that the pods of a workload mount.
 
 use crate::controller::context::Context;
 use crate::controller::resource::is_older;
@@ -8,12 +8,14 @@ use crate::k8s::secrets::secret_key;
 use jiff::Timestamp;
 use kube::ResourceExt;
 use kube::core::DynamicObject;
-use productionkafka_api::ProductionKafka;
+use productionkafka_api::{ProductionKafka, TrustedCertificates};
 use productionkafka_decisions::model::connect::{SECRETS, SecretReference};
 use productionkafka_decisions::model::validate::facts::ValidationFacts;
+use productionkafka_decisions::model::validate::findings::Findings;
+use productionkafka_decisions::pki::check_trusted_file;
 use productionkafka_decisions::render::hash_of;
 use productionkafka_decisions::render::labels::{COMPONENT, Component, MANAGED_BY, OPERATOR};
-use productionkafka_decisions::render::workers::Group;
+use productionkafka_decisions::render::pods::workload::Group;
 use productionkafka_kafka_client::secret::{Redacted, SecretData};
 use productionkafka_transfer::connect::Config;
 use std::collections::{BTreeMap, BTreeSet};
@@ -41,13 +43,15 @@ pub struct Secrets {
     former: Values,
     /// The settings of the workers themselves.
     pub of_workers: Vec<String>,
+    /// The Secrets and keys whose values are certificates as PEM.
+    certificates: BTreeSet<(String, String)>,
     bytes: usize,
     read: Option<Timestamp>,
 }
 
 impl Secrets {
     /// Reads the Secrets if the last time is a while ago, or one was missing then.
-    pub async fn refresh(
+    pub(super) async fn refresh(
         &mut self,
         context: &Context,
         group: &Group,
@@ -108,11 +112,29 @@ impl Secrets {
             .get_or_insert_default()
             .insert(secret.name_any(), data.keys().cloned().collect());
 
+        let with_certificates = data.iter().filter(|(_, value)| check_trusted_file(value).is_ok());
+        self.certificates
+            .extend(with_certificates.map(|(key, _)| (secret.name_any(), key.clone())));
+
         let values = data
             .into_iter()
             .map(|(key, value)| (key, Redacted::new(format!("{:.BEGINNING$}", value.trim()))));
         self.values.insert(secret.name_any(), values.collect());
         Ok(())
+    }
+
+    /// A worker wouldn't start with a file that it can't add to its trust store.
+    pub fn check_certificates(&self, all: &[TrustedCertificates]) -> Findings {
+        let mut findings = Findings::default();
+        for TrustedCertificates { secret_name, key } in all {
+            if !self.certificates.contains(&(secret_name.clone(), key.clone())) {
+                findings.add(
+                    format!("spec.trustedCertificates[{secret_name}]"),
+                    format!("key {key} of Secret {secret_name} has no intact certificates as PEM: correct it"),
+                );
+            }
+        }
+        findings
     }
 
     /// Replaces the values that `config` refers to by their references. Plugins quote settings in their errors, and a
@@ -146,7 +168,7 @@ impl Secrets {
 }
 
 /// Whether a cluster has the key of its CA in this Secret. With it, a connector could sign any certificate.
-fn is_of_ca(context: &Context, group: &Group, name: &str) -> bool {
+pub fn is_of_ca(context: &Context, group: &Group, name: &str) -> bool {
     let has_ca = |cluster: &ProductionKafka| cluster.spec.security.tls.has_ca_in(name);
     !context
         .stores

@@ -9,8 +9,7 @@ use crate::k8s::request::bounded;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{Pod, PodTemplateSpec};
 use k8s_openapi::api::policy::v1::Eviction;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::{DeleteOptions, ObjectMeta, OwnerReference, Preconditions};
-use kube::Resource;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{DeleteOptions, ObjectMeta, Preconditions};
 use kube::api::{Api, DeleteParams, PostParams};
 use productionkafka_api::json;
 use productionkafka_decisions::model::text::first_chars;
@@ -36,29 +35,15 @@ pub async fn dry_run_replacement(
         )));
     }
 
-    let owner = live.controller_owner_ref(&()).map(|owner| OwnerReference {
-        // `blockOwnerDeletion` would need permission to update the finalizers of the StatefulSet.
-        block_owner_deletion: None,
-        ..owner
-    });
+    let creator = Creator::of_stateful_set(namespace, set, live.metadata.uid.unwrap_or_default());
     let wanted = wanted.and_then(template);
-    let template = wanted.or_else(|| live.spec.map(|spec| spec.template));
-    let (Some(template), Some(owner)) = (template, owner) else {
+    let Some(template) = wanted.or_else(|| live.spec.map(|spec| spec.template)) else {
         return Ok(None);
     };
 
-    if let Some(missing) = mounts::missing(kubernetes, namespace, &template).await? {
+    if let Some(missing) = mounts::missing(kubernetes, namespace, &template, None).await? {
         return Ok(Some(missing));
     }
-
-    let creator = Creator {
-        namespace,
-        owner,
-        labels: vec![
-            ("statefulset.kubernetes.io/pod-name", format!("{set}-0")),
-            ("apps.kubernetes.io/pod-index", "0".to_owned()),
-        ],
-    };
     pod_dry_run::refusal(kubernetes, creator, template, pod).await
 }
 

@@ -48,13 +48,19 @@ impl<'a> MountedObject<'a> {
 }
 
 /// Reads the objects that a pod of this template mounts, and describes the first one that is missing, for the status.
+/// `pending`: a ConfigMap that is written before the pod is created.
 pub async fn missing(
     kubernetes: &Kubernetes,
     namespace: &str,
     template: &PodTemplateSpec,
+    pending: Option<&str>,
 ) -> Result<Option<String>, ReconcileError> {
     let volumes = template.spec.iter().flat_map(|spec| spec.volumes.iter().flatten());
     for needed in volumes.flat_map(required_objects) {
+        if needed.kind == ObjectKind::ConfigMap && pending == Some(needed.name) {
+            continue;
+        }
+
         let live = request::get(kubernetes, &ObjectKey::new(needed.kind, namespace, needed.name)).await?;
         if let Some(missing) = needed.missing(live.as_ref()) {
             return Ok(Some(missing));

@@ -1,7 +1,8 @@
 //! Checks with a dry run whether Kubernetes would admit a pod. Admission policies also judge names, labels and owners,
 //! so the trial pod is built like the controller of its owner would build it.
 
-use super::{pod_rejection, quota};
+use super::pod_rejection::{self, PodSource, WorkloadFields};
+use super::quota;
 use crate::error::ReconcileError;
 use crate::k8s::access::Kubernetes;
 use crate::k8s::request::bounded;
@@ -20,6 +21,30 @@ pub struct Creator<'a> {
     pub owner: OwnerReference,
     /// Labels that the controller adds.
     pub labels: Vec<(&'a str, String)>,
+    /// `None` for a Kafka node or an ACL Job.
+    pub workload: Option<WorkloadFields>,
+}
+
+impl<'a> Creator<'a> {
+    pub fn of_stateful_set(namespace: &'a str, name: &str, uid: String) -> Self {
+        Self {
+            namespace,
+            owner: OwnerReference {
+                api_version: "apps/v1".to_owned(),
+                kind: "StatefulSet".to_owned(),
+                name: name.to_owned(),
+                uid,
+                controller: Some(true),
+                // It would need permission to update the finalizers of the StatefulSet.
+                block_owner_deletion: None,
+            },
+            labels: vec![
+                ("statefulset.kubernetes.io/pod-name", format!("{name}-0")),
+                ("apps.kubernetes.io/pod-index", "0".to_owned()),
+            ],
+            workload: None,
+        }
+    }
 }
 
 /// Why the pod would be rejected, in the words of the API server or an admission policy. `old_pod`: a pod that ends
@@ -32,6 +57,7 @@ pub async fn refusal(
 ) -> Result<Option<String>, ReconcileError> {
     let namespace = creator.namespace;
     let name = creator.owner.name.clone();
+    let workload = creator.workload;
     let pod = trial_pod(creator, template);
 
     let pods: Api<Pod> = Api::namespaced(kubernetes.client.clone(), namespace);
@@ -47,10 +73,14 @@ pub async fn refusal(
     match answer(&error) {
         Some((403, message)) if old_pod.is_some_and(|old_pod| quota::suffices_without(old_pod, &message)) => Ok(None),
         Some((code, message)) if is_rejection(code, &message) => {
-            let pool = pod.labels().get(labels::POOL).map(String::as_str);
+            let source = match (workload, pod.labels().get(labels::POOL)) {
+                (Some(fields), _) => PodSource::Workload(fields),
+                (None, Some(pool)) => PodSource::Pool(pool),
+                (None, None) => PodSource::AclJob,
+            };
             Ok(Some(pod_rejection::explained(
                 reason(&message, &pod),
-                pool,
+                source,
                 MAX_REJECTION_CHARS,
             )))
         }
@@ -131,6 +161,7 @@ mod tests {
                 ..OwnerReference::default()
             },
             labels: vec![("apps.kubernetes.io/pod-index", "0".into())],
+            workload: None,
         };
 
         let pod = trial_pod(creator, serde_json::from_value(template).unwrap());

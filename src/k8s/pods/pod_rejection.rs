@@ -1,51 +1,105 @@
 //! Explains why Kubernetes rejects a pod, and names the field of the resource that can change that. Pure.
 
 use productionkafka_decisions::model::text::first_chars;
+use productionkafka_decisions::render::pods::workload::{WorkloadKind, WorkloadObjects};
 
-/// Text in the API server's message, and the field of the node pool that it concerns.
-const POOL_FIELDS: [(&str, &str); 6] = [
-    ("priorityclass", "template.priorityClassName"),
-    ("exceeded quota", "resources"),
-    ("failed quota", "resources"),
+/// What the pod is rendered from.
+#[derive(Clone, Copy)]
+pub enum PodSource<'a> {
+    Pool(&'a str),
+    Workload(WorkloadFields),
+    AclJob,
+}
+
+/// Which fields of a workload's pod its own resource has.
+#[derive(Clone, Copy)]
+pub struct WorkloadFields {
+    pub kind: WorkloadKind,
+    has_template: bool,
+}
+
+impl WorkloadFields {
+    pub const fn of(objects: &WorkloadObjects) -> Self {
+        Self {
+            kind: objects.kind,
+            has_template: objects.has_template,
+        }
+    }
+}
+
+#[derive(Clone, Copy)]
+enum Subject {
+    RunAsUser,
+    Image,
+    Resources,
+    /// A field of the pod template.
+    Template(&'static str),
+}
+
+/// Text in the API server's message, and what it concerns. The first row that matches counts.
+const SUBJECTS: [(&str, Subject); 9] = [
+    ("runasuser", Subject::RunAsUser),
+    ("security context constraint", Subject::RunAsUser),
+    ("image", Subject::Image),
+    ("priorityclass", Subject::Template("priorityClassName")),
+    ("exceeded quota", Subject::Resources),
+    ("failed quota", Subject::Resources),
     // A LimitRange: "maximum memory usage per Container is 1Gi, but limit is 2Gi".
-    (" usage per ", "resources"),
-    (" ratio per ", "resources"),
-    ("label", "template.labels"),
-];
-/// Text in the message, and the field of `spec` that it concerns.
-const CLUSTER_FIELDS: [(&str, &str); 3] = [
-    ("runasuser", "security.runAsUser"),
-    ("security context constraint", "security.runAsUser"),
-    ("image", "image"),
+    (" usage per ", Subject::Resources),
+    (" ratio per ", Subject::Resources),
+    ("label", Subject::Template("labels")),
 ];
 /// Text in the message while the namespace is being deleted.
 const NAMESPACE_TERMINATING: &str = "because it is being terminated";
 
-/// The cause of a rejection, at most `longest` characters of it, and the field to check. `pool`: the node pool of the
-/// pod; `None` for pods that aren't Kafka nodes.
-pub fn explained(message: &str, pool: Option<&str>, longest: usize) -> String {
+/// The cause of a rejection, at most `longest` characters of it, and the field to check.
+pub fn explained(message: &str, source: PodSource<'_>, longest: usize) -> String {
     if message.contains(NAMESPACE_TERMINATING) {
         return "the namespace is being deleted".to_owned();
     }
 
     let cause = first_chars(message, longest);
-    let Some(field) = field(message, pool) else {
+    let Some(field) = field(message, source) else {
         return cause;
     };
     format!("{}; see {field}", cause.trim_end_matches('.'))
 }
 
-fn field(message: &str, pool: Option<&str>) -> Option<String> {
+fn field(message: &str, source: PodSource<'_>) -> Option<String> {
     let message = message.to_lowercase();
-    let look_up = |table: &[(&str, &'static str)]| {
-        let mut rows = table.iter();
-        rows.find(|(words, _)| message.contains(words)).map(|(_, field)| *field)
+    let (_, subject) = SUBJECTS.into_iter().find(|(words, _)| message.contains(words))?;
+
+    match (source, subject) {
+        (PodSource::Pool(_), Subject::RunAsUser) => Some("spec.security.runAsUser".to_owned()),
+        (PodSource::Pool(_), Subject::Image) => Some("spec.image".to_owned()),
+        (PodSource::Pool(pool), Subject::Resources) => Some(format!("spec.nodePools[{pool}].resources")),
+        (PodSource::Pool(pool), Subject::Template(field)) => Some(format!("spec.nodePools[{pool}].template.{field}")),
+        (PodSource::Workload(fields), _) => own_field(fields, subject).or_else(|| inherited_field(subject)),
+        (PodSource::AclJob, _) => inherited_field(subject),
+    }
+}
+
+fn own_field(fields: WorkloadFields, subject: Subject) -> Option<String> {
+    let (spec, has_image) = match fields.kind {
+        WorkloadKind::Mirror | WorkloadKind::Backup => ("spec", false),
+        WorkloadKind::Connect => ("spec", true),
+        WorkloadKind::MirrorMaker => ("spec.mirrorMaker", true),
     };
 
-    if let Some(field) = look_up(&CLUSTER_FIELDS) {
-        return Some(format!("spec.{field}"));
+    match subject {
+        Subject::Resources => Some(format!("{spec}.resources")),
+        Subject::Image if has_image => Some(format!("{spec}.image")),
+        Subject::Template(field) if fields.has_template => Some(format!("{spec}.template.{field}")),
+        _ => None,
     }
-    Some(format!("spec.nodePools[{}].{}", pool?, look_up(&POOL_FIELDS)?))
+}
+
+fn inherited_field(subject: Subject) -> Option<String> {
+    match subject {
+        Subject::RunAsUser => Some("spec.security.runAsUser of the ProductionKafka".to_owned()),
+        Subject::Template(field) => Some(format!("template.{field} of the brokers' pool in the ProductionKafka")),
+        Subject::Image | Subject::Resources => None,
+    }
 }
 
 #[cfg(test)]
@@ -85,18 +139,43 @@ mod tests {
             ),
         ] {
             assert_eq!(
-                explained(message, Some("brokers"), 400),
+                explained(message, PodSource::Pool("brokers"), 400),
                 format!("{message}; see {field}")
             );
         }
     }
 
     #[test]
+    fn a_pod_beside_kafka_names_the_resource_that_has_the_field() {
+        let class = "no PriorityClass with name urgent was found";
+        let inherited = "template.priorityClassName of the brokers' pool in the ProductionKafka";
+
+        for (kind, has_template, message, field) in [
+            (WorkloadKind::Backup, false, class, inherited),
+            (WorkloadKind::Backup, true, class, "spec.template.priorityClassName"),
+            (WorkloadKind::Mirror, false, "exceeded quota: team", "spec.resources"),
+            (
+                WorkloadKind::MirrorMaker,
+                false,
+                "exceeded quota: team",
+                "spec.mirrorMaker.resources",
+            ),
+            (WorkloadKind::Connect, false, "image x isn't allowed", "spec.image"),
+        ] {
+            let source = PodSource::Workload(WorkloadFields { kind, has_template });
+            assert_eq!(explained(message, source, 400), format!("{message}; see {field}"));
+        }
+    }
+
+    #[test]
     fn unknown_messages_are_unchanged_and_long_ones_are_cut_before_the_field() {
-        assert_eq!(explained("not today", Some("brokers"), 400), "not today");
-        assert_eq!(explained("exceeded quota: team", None, 400), "exceeded quota: team");
+        assert_eq!(explained("not today", PodSource::Pool("brokers"), 400), "not today");
+        assert_eq!(
+            explained("exceeded quota: team", PodSource::AclJob, 400),
+            "exceeded quota: team"
+        );
         let long = format!("exceeded quota: {}", "ä".repeat(1_000));
-        let explanation = explained(&long, Some("brokers"), 50);
+        let explanation = explained(&long, PodSource::Pool("brokers"), 50);
         assert_eq!(
             explanation.chars().count(),
             50 + "; see spec.nodePools[brokers].resources".len()
@@ -107,7 +186,7 @@ mod tests {
     fn the_deletion_of_the_namespace_is_reported() {
         let message = "unable to create new content in namespace kafka because it is being terminated";
         assert_eq!(
-            explained(message, Some("brokers"), 400),
+            explained(message, PodSource::Pool("brokers"), 400),
             "the namespace is being deleted"
         );
     }

@@ -24,12 +24,26 @@ pub fn step(state: &mut State) {
                 Some(pod) if !is_wanted || pod["metadata"]["annotations"] != template["annotations"] => {
                     state.delete(Actor::Other, &key);
                 }
-                None if is_wanted => drop(state.put(Actor::Other, &key, pod(&set))),
+                None if is_wanted && rejection(&set["spec"]["template"]["spec"]).is_none() => {
+                    drop(state.put(Actor::Other, &key, pod(&set)));
+                }
                 _ => continue,
             }
             break;
         }
     }
+}
+
+/// Why admission rejects a pod with this spec: a PriorityClass that doesn't exist, or the memory limit `999Gi`.
+pub fn rejection(spec: &Value) -> Option<&'static str> {
+    if spec["priorityClassName"] == "no-such-class" {
+        return Some("no PriorityClass with name no-such-class was found");
+    }
+
+    let exceeds_quota = spec["containers"][0]["resources"]["limits"]["memory"] == "999Gi";
+    exceeds_quota.then_some(
+        "exceeded quota: team, requested: limits.memory=999Gi, used: limits.memory=8Gi, limited: limits.memory=16Gi",
+    )
 }
 
 fn pod(set: &Value) -> Value {

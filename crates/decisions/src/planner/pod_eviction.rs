@@ -12,9 +12,6 @@ use productionkafka_api::{Condition, ConditionStatus, ConditionType};
 
 pub const REPORTED_FOR: SignedDuration = SignedDuration::from_hours(1);
 
-/// The `nextAction` that a recent eviction replaces. Any other one says more about what to do now.
-const IDLE: &str = "nothing to do";
-
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PodEviction {
     pub pod: String,
@@ -106,12 +103,17 @@ pub fn next_condition(noticed: Option<&PodEviction>, old: &[Condition], now: Tim
     })
 }
 
-/// Puts the condition into a new status.
-pub fn add(evicted: Option<Condition>, conditions: &mut Vec<Condition>, next_action: &mut Option<String>) {
+/// Puts the condition into a new status. `is_idle`: its `nextAction` asks for nothing, so a recent eviction replaces it.
+pub fn add(
+    evicted: Option<Condition>,
+    conditions: &mut Vec<Condition>,
+    next_action: &mut Option<String>,
+    is_idle: bool,
+) {
     conditions.retain(|condition| !condition.is(ConditionType::PodEvicted));
     let Some(evicted) = evicted else { return };
 
-    if evicted.status == ConditionStatus::True && next_action.as_deref().is_some_and(|next| next.starts_with(IDLE)) {
+    if evicted.status == ConditionStatus::True && is_idle {
         *next_action = Some(format!("fix: {}", evicted.message));
     }
     conditions.push(evicted);

@@ -5,9 +5,10 @@ use super::labels::{self, Component};
 use super::pods::helper_pod::{self, File, MOUNT};
 use super::pods::{local_storage, security_context};
 use super::{DesiredObject, ObjectKind};
-use crate::model::Cluster;
+use crate::model::{Cluster, ClusterState};
 use k8s_openapi::api::batch::v1::{Job, JobSpec};
 use k8s_openapi::api::core::v1::{ConfigMap, Container, PodSpec, PodTemplateSpec, ResourceRequirements};
+use productionkafka_api::PodTemplate;
 use std::collections::BTreeMap;
 
 pub const CONTAINER: &str = "acl-sync";
@@ -15,12 +16,11 @@ const DOCUMENTS: &str = "acls";
 /// Key of the document in its ConfigMap.
 pub const DOCUMENT: &str = "acls.json";
 
-/// The ConfigMaps and the Job for these documents. `hash` is the hash of all documents together. `bootstrap` lists
-/// brokers as `host:9091`, separated by commas.
+/// The ConfigMaps and the Job for these documents. `hash` is the hash of all documents together.
 pub fn acl_job(
     cluster: &Cluster,
+    state: &ClusterState,
     operator_image: &str,
-    bootstrap: &str,
     hash: &str,
     documents: &[String],
 ) -> Vec<DesiredObject> {
@@ -41,6 +41,9 @@ pub fn acl_job(
 
     let names: Vec<String> = children.iter().map(|child| child.name.clone()).collect();
     let deadline = deadline(documents);
+    let template = helper_pod::inherited(cluster, state);
+    let bootstrap = cluster.internal_bootstrap(state).join(",");
+    let container = acl_sync_container(operator_image, &bootstrap, hash, deadline);
     let job = Job {
         metadata: labels::owned(cluster, &name, job_labels.clone()),
         spec: Some(JobSpec {
@@ -48,12 +51,8 @@ pub fn acl_job(
             active_deadline_seconds: Some(deadline),
             ttl_seconds_after_finished: Some(600),
             template: PodTemplateSpec {
-                metadata: Some(helper_pod::metadata(cluster, job_labels)),
-                spec: Some(pod(
-                    cluster,
-                    acl_sync_container(operator_image, bootstrap, hash, deadline),
-                    &names,
-                )),
+                metadata: Some(helper_pod::metadata(template.clone(), job_labels)),
+                spec: Some(pod(template, cluster, container, &names)),
             },
             ..JobSpec::default()
         }),
@@ -71,7 +70,7 @@ fn deadline(documents: &[String]) -> i64 {
     120 + i64::try_from(bytes / 200 / 50).unwrap_or_default()
 }
 
-fn pod(cluster: &Cluster, container: Container, config_maps: &[String]) -> PodSpec {
+fn pod(template: PodTemplate, cluster: &Cluster, container: Container, config_maps: &[String]) -> PodSpec {
     let files = config_maps.iter().enumerate().map(|(index, name)| File {
         config_map: name.clone(),
         key: DOCUMENT,
@@ -79,7 +78,7 @@ fn pod(cluster: &Cluster, container: Container, config_maps: &[String]) -> PodSp
     });
     let volume = helper_pod::input(files, cluster.names.acl_sync_tls());
 
-    let mut pod = helper_pod::spec(cluster, container, vec![volume]);
+    let mut pod = helper_pod::spec(template, cluster, container, vec![volume]);
     pod.restart_policy = Some("Never".into());
     local_storage::cover_volumes(&mut pod, None);
     pod

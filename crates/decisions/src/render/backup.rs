@@ -1,14 +1,13 @@
 //! The objects of a `KafkaBackup` or a `KafkaRestore`: its settings, its pods, and their NetworkPolicy.
 
-use super::hashes::hash_of;
 use super::pods::helper_pod::{self, File, MOUNT};
+use super::pods::workload::{Group, WorkloadInput, WorkloadKind, WorkloadObjects};
 use super::pods::{cloud_identity, containers, local_storage, security_context};
-use super::workers::Group;
-use super::{DesiredObject, ObjectKind, labels, network_policies, volumes};
-use crate::model::Cluster;
+use super::{labels, network_policies, volumes};
 use crate::model::local_storage::RESOURCE;
+use crate::model::{Cluster, ClusterState};
 use k8s_openapi::api::core::v1::{
-    ConfigMap, Container, EnvVar, EnvVarSource, PodSpec, PodTemplateSpec, ResourceFieldSelector, ResourceRequirements,
+    Container, EnvVar, EnvVarSource, PodSpec, PodTemplateSpec, ResourceFieldSelector, ResourceRequirements,
 };
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use kube::{Resource, ResourceExt};
@@ -30,6 +29,7 @@ const LOCAL_STORAGE: &str = "2304Mi";
 pub struct BackupInput<'a> {
     pub group: &'a Group,
     pub cluster: &'a Cluster,
+    pub state: &'a ClusterState,
     pub storage: &'a ObjectStorage,
     pub pods: &'a BackupPods,
     pub replicas: i32,
@@ -53,31 +53,23 @@ pub fn group<K: Resource<DynamicType = ()>>(resource: &K, task: &str, cluster: &
     }
 }
 
-/// In the order in which they're applied.
-pub fn objects(input: &BackupInput<'_>) -> Vec<DesiredObject> {
+pub fn objects(input: &BackupInput<'_>) -> WorkloadObjects {
     let group = input.group;
     let cluster = input.cluster;
 
-    let mut data = BTreeMap::from([(SETTINGS.to_owned(), input.settings.clone())]);
-    data.extend(input.spec.map(|spec| (APPLIED_SPEC.to_owned(), spec.to_owned())));
+    let mut files = BTreeMap::from([(SETTINGS.to_owned(), input.settings.clone())]);
+    files.extend(input.spec.map(|spec| (APPLIED_SPEC.to_owned(), spec.to_owned())));
+    let policy = || network_policies::backup(cluster, group.metadata(), input.storage, &input.pods.egress);
 
-    let settings = ConfigMap {
-        metadata: group.metadata(),
-        data: Some(data),
-        ..ConfigMap::default()
-    };
-    let mut objects = vec![DesiredObject::new(ObjectKind::ConfigMap, &group.name, &settings)];
-    if cluster.security.network_policy {
-        objects.push(network_policies::backup(
-            cluster,
-            group.metadata(),
-            input.storage,
-            &input.pods.egress,
-        ));
-    }
-    objects.push(group.stateful_set(input.replicas, backup_pod_template(input)));
-
-    objects
+    group.objects(WorkloadInput {
+        kind: WorkloadKind::Backup,
+        has_template: input.pods.template.is_some(),
+        replicas: input.replicas,
+        template: backup_pod_template(input),
+        files,
+        credentials: input.certificate,
+        others: cluster.security.network_policy.then(policy).into_iter().collect(),
+    })
 }
 
 /// The keys for the bucket are read again for each round, so a change of them restarts nothing.
@@ -86,12 +78,10 @@ fn backup_pod_template(input: &BackupInput<'_>) -> PodTemplateSpec {
     let storage = input.storage;
     let given = input.pods.template.as_ref();
 
-    let mut base = given.cloned().unwrap_or_else(|| helper_pod::template(input.cluster));
+    let mut base = given
+        .cloned()
+        .unwrap_or_else(|| helper_pod::inherited(input.cluster, input.state));
     base.tolerations = helper_pod::tolerations(base.tolerations);
-    base.annotations
-        .insert(labels::REVISION.into(), hash_of(input.settings.as_bytes()));
-    base.annotations
-        .insert(labels::CERTIFICATE.into(), input.certificate.to_owned());
 
     let settings = File {
         config_map: group.name.clone(),
@@ -107,7 +97,7 @@ fn backup_pod_template(input: &BackupInput<'_>) -> PodTemplateSpec {
     let mut spec = PodSpec {
         service_account_name: storage.service_account_name.clone(),
         topology_spread_constraints: Some(group.spread(given)),
-        ..helper_pod::spec_from(base.clone(), input.cluster, backup_container(input), pod_volumes)
+        ..helper_pod::spec(base.clone(), input.cluster, backup_container(input), pod_volumes)
     };
     if let Some(given) = given {
         helper_pod::add(given, &mut spec);
@@ -115,7 +105,7 @@ fn backup_pod_template(input: &BackupInput<'_>) -> PodTemplateSpec {
     local_storage::cover_volumes(&mut spec, input.pods.resources.as_ref());
 
     let mut template = PodTemplateSpec {
-        metadata: Some(helper_pod::metadata_from(base, group.labels.clone())),
+        metadata: Some(helper_pod::metadata(base, group.labels.clone())),
         spec: Some(spec),
     };
     cloud_identity::add_label(&mut template);

@@ -1,15 +1,11 @@
 //! The objects of a `KafkaMirror`: its settings, the pod that copies, and the NetworkPolicy of that pod.
 
-use super::hashes::hash_of;
-use super::labels::{self, CERTIFICATE};
 use super::pods::helper_pod::{self, File, MOUNT};
+use super::pods::workload::{Group, WorkloadInput, WorkloadKind, WorkloadObjects};
 use super::pods::{local_storage, security_context};
-use super::{DesiredObject, ObjectKind, network_policies, volumes};
-use crate::model::Cluster;
-use k8s_openapi::ByteString;
-use k8s_openapi::api::apps::v1::{StatefulSet, StatefulSetSpec};
-use k8s_openapi::api::core::v1::{ConfigMap, Container, PodSpec, PodTemplateSpec, Secret};
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use super::{labels, network_policies, volumes};
+use crate::model::{Cluster, ClusterState};
+use k8s_openapi::api::core::v1::{Container, PodSpec, PodTemplateSpec};
 use kube::ResourceExt;
 use productionkafka_api::KafkaMirror;
 use std::collections::{BTreeMap, BTreeSet};
@@ -26,6 +22,7 @@ const GRACE_SECONDS: i64 = 30;
 pub struct MirrorInput<'a> {
     pub mirror: &'a KafkaMirror,
     pub cluster: &'a Cluster,
+    pub state: &'a ClusterState,
     pub operator_image: &'a str,
     /// What the pod reads when it starts, as JSON.
     pub settings: String,
@@ -35,75 +32,42 @@ pub struct MirrorInput<'a> {
     pub workers: Option<String>,
 }
 
-/// Name of all objects of a mirror.
-pub fn name_of(mirror: &KafkaMirror) -> String {
-    format!("mirror-{}", mirror.name_any())
+/// Name of the objects of the mirror with this name.
+pub fn name_of(mirror: &str) -> String {
+    format!("mirror-{mirror}")
 }
 
-/// Name of the pod of the mirror with this name.
-pub fn pod_name(mirror: &str) -> String {
-    format!("mirror-{mirror}-0")
-}
-
-fn metadata(mirror: &KafkaMirror, cluster: &Cluster, name: &str) -> ObjectMeta {
-    let owner = labels::owner("KafkaMirror", &mirror.name_any(), &mirror.uid().unwrap_or_default());
-    let labels = labels::mirror_labels(&cluster.names, &mirror.name_any());
-    ObjectMeta {
-        owner_references: Some(vec![owner]),
-        ..labels::plain(&cluster.names.namespace, name, labels)
+/// The Secret with the pod's certificate has the group's name, too.
+pub fn group(mirror: &KafkaMirror) -> Group {
+    let name = mirror.name_any();
+    Group {
+        name: name_of(&name),
+        namespace: mirror.namespace().unwrap_or_default(),
+        owner: labels::owner("KafkaMirror", &name, &mirror.uid().unwrap_or_default()),
+        labels: labels::mirror_labels(&mirror.spec.cluster, &name),
     }
 }
 
-/// The certificate with which the pod logs in to the cluster.
-pub fn certificate_secret(mirror: &KafkaMirror, cluster: &Cluster, texts: &BTreeMap<String, String>) -> DesiredObject {
-    let name = name_of(mirror);
-    let bytes = |(key, text): (&String, &String)| (key.clone(), ByteString(text.clone().into_bytes()));
-    let object = Secret {
-        metadata: metadata(mirror, cluster, &name),
-        type_: Some("Opaque".into()),
-        data: Some(texts.iter().map(bytes).collect()),
-        ..Secret::default()
-    };
-    DesiredObject::new(ObjectKind::Secret, &name, &object)
-}
-
-/// The objects in the order in which they're applied.
-pub fn objects(input: &MirrorInput<'_>) -> Vec<DesiredObject> {
+pub fn objects(input: &MirrorInput<'_>) -> WorkloadObjects {
     let mirror = input.mirror;
     let cluster = input.cluster;
-    let name = name_of(mirror);
+    let group = group(mirror);
 
-    let settings = ConfigMap {
-        metadata: metadata(mirror, cluster, &name),
-        data: Some(BTreeMap::from([(SETTINGS.to_owned(), input.settings.clone())])),
-        ..ConfigMap::default()
-    };
-    let mut objects = vec![DesiredObject::new(ObjectKind::ConfigMap, &name, &settings)];
+    let workers = input
+        .workers
+        .is_some()
+        .then(|| labels::mirror_maker_labels(&mirror.spec.cluster, &mirror.name_any()));
+    let policy = || network_policies::mirror(cluster, group.metadata(), workers, &ports(mirror));
 
-    if cluster.security.network_policy {
-        let metadata = metadata(mirror, cluster, &name);
-        let workers = input
-            .workers
-            .is_some()
-            .then(|| labels::mirror_maker_labels(&cluster.names, &mirror.name_any()));
-        objects.push(network_policies::mirror(cluster, metadata, workers, &ports(mirror)));
-    }
-
-    let stateful_set = StatefulSet {
-        metadata: metadata(mirror, cluster, &name),
-        spec: Some(StatefulSetSpec {
-            replicas: Some(i32::from(!cluster.maintenance.hibernated)),
-            service_name: Some(name.clone()),
-            selector: labels::matching(labels::mirror_labels(&cluster.names, &mirror.name_any())),
-            template: mirror_pod_template(input),
-            revision_history_limit: Some(1),
-            ..StatefulSetSpec::default()
-        }),
-        status: None,
-    };
-    objects.push(DesiredObject::new(ObjectKind::StatefulSet, &name, &stateful_set));
-
-    objects
+    group.objects(WorkloadInput {
+        kind: WorkloadKind::Mirror,
+        has_template: false,
+        replicas: 1,
+        template: mirror_pod_template(input),
+        files: BTreeMap::from([(SETTINGS.to_owned(), input.settings.clone())]),
+        credentials: input.certificate,
+        others: cluster.security.network_policy.then(policy).into_iter().collect(),
+    })
 }
 
 /// Ports of the other cluster: those of the bootstrap servers, and of the OAuth provider.
@@ -119,17 +83,13 @@ pub(super) fn ports(mirror: &KafkaMirror) -> BTreeSet<i32> {
     brokers.chain(tokens).chain(source.more_ports.iter().copied()).collect()
 }
 
-/// Changes with everything that the pod reads when it starts, so that Kubernetes replaces the pod.
 fn mirror_pod_template(input: &MirrorInput<'_>) -> PodTemplateSpec {
     let mirror = input.mirror;
     let cluster = input.cluster;
+    let Group { name, labels, .. } = group(mirror);
+    let inherited = helper_pod::inherited(cluster, input.state);
+    let metadata = helper_pod::metadata(inherited.clone(), labels);
 
-    let mut metadata = helper_pod::metadata(cluster, labels::mirror_labels(&cluster.names, &mirror.name_any()));
-    let annotations = metadata.annotations.get_or_insert_default();
-    annotations.insert(labels::REVISION.into(), hash_of(input.settings.as_bytes()));
-    annotations.insert(CERTIFICATE.into(), input.certificate.to_owned());
-
-    let name = name_of(mirror);
     let settings = File {
         config_map: name.clone(),
         key: SETTINGS,
@@ -142,7 +102,7 @@ fn mirror_pod_template(input: &MirrorInput<'_>) -> PodTemplateSpec {
     if let Some(secret) = &input.workers {
         pod_volumes.push(volumes::some_keys("workers", secret, &["ca.crt", "tls.crt", "tls.key"]));
     }
-    let mut pod = helper_pod::spec(cluster, mirror_container(input), pod_volumes);
+    let mut pod = helper_pod::spec(inherited, cluster, mirror_container(input), pod_volumes);
     local_storage::cover_volumes(&mut pod, mirror.spec.resources.as_ref());
 
     PodTemplateSpec {
@@ -188,6 +148,7 @@ fn mirror_container(input: &MirrorInput<'_>) -> Container {
             helper_pod::amounts("256Mi", "1"),
         )),
         security_context: Some(security_context::container()),
+        termination_message_policy: Some("FallbackToLogsOnError".into()),
         volume_mounts: Some(mounts),
         ..Container::default()
     }
@@ -203,16 +164,18 @@ mod tests {
         let source = json!({"bootstrapServers": ["east:9092"], "authentication": authentication});
         let spec = json!({"cluster": "orders", "source": source, "topics": [{"name": "pay"}]});
         let mirror = serde_json::from_value(json!({"metadata": {"name": "east"}, "spec": spec})).unwrap();
-        let mut cluster = crate::test_support::objects::demo().cluster;
+        let mut world = crate::test_support::objects::demo();
+        world.state.observed.broker_template = None;
         let tolerations: Vec<Toleration> = serde_json::from_value(tolerations).unwrap();
-        for pool in &mut cluster.pools {
+        for pool in &mut world.cluster.pools {
             pool.template.tolerations.clone_from(&tolerations);
         }
 
         let input = MirrorInput {
             workers: None,
             mirror: &mirror,
-            cluster: &cluster,
+            cluster: &world.cluster,
+            state: &world.state,
             operator_image: "operator:1",
             settings: String::new(),
             certificate: "1",

@@ -1,4 +1,4 @@
-//! Adds the private CA of a bucket to what the JVM trusts. Plugins for tiered storage have no setting for a CA.
+//! Adds private CAs to those that the JVM trusts. Plugins for tiered storage, and many connectors, have no setting for a CA.
 
 use crate::agent::node_init::NodeInitError;
 use crate::agent::node_init::config_files::{read, unreadable};
@@ -15,9 +15,17 @@ const TIMEOUT: Duration = Duration::from_mins(1);
 
 /// Writes the trust store and the options for the JVM beside the file `config`.
 pub async fn write(ca: &Path, config: &Path) -> Result<(), NodeInitError> {
-    let invalid = |error| unreadable(ca, io::Error::other(error));
-    let text = read(ca)?;
-    let private = pki::check_trusted_file(&text).map_err(invalid)?;
+    write_all(&[ca.to_owned()], config.parent().unwrap_or(config)).await
+}
+
+/// Writes them into `directory`. Each of the files `cas` has one or more certificates as PEM.
+pub async fn write_all(cas: &[PathBuf], directory: &Path) -> Result<(), NodeInitError> {
+    let mut certificates = Vec::new();
+    for ca in cas {
+        let text = read(ca)?;
+        let checked = pki::check_trusted_file(&text).map_err(|error| unreadable(ca, io::Error::other(error)))?;
+        certificates.push(checked.to_owned());
+    }
 
     // An OAuth provider, or a cloud's token service, still has a public certificate.
     let tool =
@@ -25,15 +33,19 @@ pub async fn write(ca: &Path, config: &Path) -> Result<(), NodeInitError> {
     let of_image = cas_of_image(&tool)
         .await
         .map_err(|source| unreadable(Path::new("the JVM's cacerts with keytool"), source))?;
-    let store = pki::trust_store(&format!("{private}\n{of_image}"), PASSWORD).map_err(invalid)?;
+    certificates.push(of_image);
 
-    let path = config.with_file_name("trust-store.p12");
+    let path = directory.join("trust-store.p12");
+    let store = pki::trust_store(&certificates.join("\n"), PASSWORD).map_err(|error| NodeInitError::WriteConfig {
+        path: path.clone(),
+        source: io::Error::other(error),
+    })?;
     let options = format!(
         "-Djavax.net.ssl.trustStore={}\n-Djavax.net.ssl.trustStorePassword={PASSWORD}\n",
         path.display()
     );
     save(path, store.expose())?;
-    save(config.with_file_name(TRUST_STORE_OPTIONS), options.as_bytes())
+    save(directory.join(TRUST_STORE_OPTIONS), options.as_bytes())
 }
 
 /// Returns text with each certificate as PEM.

@@ -7,7 +7,7 @@ use super::pods::{image, objects, pod_template};
 use super::settings::{jvm, logging};
 use crate::model::connect::SecretReference;
 use crate::model::{KafkaVersion, quantities};
-use productionkafka_api::{KafkaConnectSpec, KafkaConnectorSpec, PodTemplate, WorkerPods};
+use productionkafka_api::{KafkaConnectSpec, KafkaConnectorSpec, PodTemplate, TrustedCertificates, WorkerPods};
 use std::collections::BTreeMap;
 
 /// A worker with less memory than this, in MiB, doesn't start.
@@ -116,6 +116,16 @@ pub fn connect(spec: &KafkaConnectSpec, facts: &ValidationFacts) -> Findings {
 
     for name in &spec.secrets {
         mounted_secret(name, "spec.secrets", facts, &mut findings);
+    }
+    for trusted in &spec.trusted_certificates {
+        let TrustedCertificates { secret_name, key } = trusted;
+        let path = format!("spec.trustedCertificates[{secret_name}]");
+        mounted_secret(secret_name, &path, facts, &mut findings);
+
+        let keys = facts.secrets.as_ref().and_then(|secrets| secrets.get(secret_name));
+        if keys.is_some_and(|keys| !keys.contains(key)) {
+            findings.add(path, format!("Secret {secret_name} has no key {key}: add it"));
+        }
     }
     findings.0.extend(egress(spec).0);
 

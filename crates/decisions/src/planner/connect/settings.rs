@@ -1,6 +1,7 @@
 //! Compares what the settings of a connector name with the topics and ACLs that exist.
 
 use super::access::{WorkerAccess, missing_acl};
+use crate::model::Finding;
 use crate::planner::ready_state::ReadyState;
 use crate::planner::reasons::ConnectorReason;
 use productionkafka_kafka_client::AclOperation::{Create, Read, Write};
@@ -44,6 +45,7 @@ fn literal<'a>(settings: &'a Settings, key: &str) -> Option<&'a str> {
 
 /// Settings with which records would be lost or go to the wrong place.
 pub fn mistakes<'a>(settings: &'a Settings, facts: &KafkaFacts<'_>) -> Vec<Mistake<'a>> {
+    let finding = |key: &str, message: String| Finding::error(format!("spec.config[{key:.249}]"), message);
     let mut all = Vec::new();
 
     // Kafka only logs a dead letter that it can't write, and commits its offset. Sources have none.
@@ -52,24 +54,19 @@ pub fn mistakes<'a>(settings: &'a Settings, facts: &KafkaFacts<'_>) -> Vec<Mista
         && let Some(topic) = literal(settings, DEAD_LETTERS)
         && facts.access.lacks_on_topic(Write, topic)
     {
-        let message = format!(
-            "spec.config[{DEAD_LETTERS}]: dead letters get lost, because {}",
-            missing_acl(Write, Topic, topic)
-        );
+        let message = format!("dead letters get lost, because {}", missing_acl(Write, Topic, topic));
         all.push(Mistake {
             key: DEAD_LETTERS,
-            state: ReadyState::refused(ConnectorReason::AclMissing, &message),
+            state: ReadyState::invalid(ConnectorReason::AclMissing, &finding(DEAD_LETTERS, message)),
         });
     }
 
     for (key, provider) in providers(settings) {
         if OTHER_PROVIDERS.contains(&provider.to_ascii_lowercase().as_str()) {
-            let message = format!(
-                "spec.config[{key:.249}]: the workers have no config provider {provider}: use ${{secret:NAME:KEY}}"
-            );
+            let message = format!("the workers have no config provider {provider}: use ${{secret:NAME:KEY}}");
             all.push(Mistake {
                 key,
-                state: ReadyState::refused(ConnectorReason::InvalidConfig, &message),
+                state: ReadyState::invalid(ConnectorReason::InvalidConfig, &finding(key, message)),
             });
         }
     }

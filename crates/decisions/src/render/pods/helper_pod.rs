@@ -3,7 +3,7 @@
 
 use super::environment::variable;
 use super::{file_paths, pod_additions, security_context};
-use crate::model::Cluster;
+use crate::model::{Cluster, ClusterState};
 use crate::render::labels::{ISTIO_SIDECAR, LINKERD_SIDECAR};
 use k8s_openapi::api::core::v1::{
     Affinity, ConfigMapProjection, Container, EnvVar, KeyToPath, PodSpec, ProjectedVolumeSource, ResourceRequirements,
@@ -25,18 +25,44 @@ const USER: i64 = 10_001;
 const LOST_NODE_TAINTS: [&str; 2] = ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"];
 const TOLERATION_SECONDS: i64 = 30;
 
-pub fn template(cluster: &Cluster) -> PodTemplate {
-    let brokers = cluster.pools.iter().find(|pool| pool.roles.broker);
-    brokers.map(|pool| pool.template.clone()).unwrap_or_default()
+/// The template of pods that have none of their own: the last one with which a broker has run. A mistake in the
+/// brokers' pool must not stop a backup, or keep ACLs from being revoked.
+pub fn inherited(cluster: &Cluster, state: &ClusterState) -> PodTemplate {
+    let proven = state.observed.broker_template.clone();
+    proven.unwrap_or_else(|| of_spec(cluster))
 }
 
-/// Labels and annotations of the brokers' pods, overridden by the operator's. Sidecars are disabled, because they
-/// would keep a Job from completing.
-pub fn metadata(cluster: &Cluster, own: BTreeMap<String, String>) -> ObjectMeta {
-    metadata_from(template(cluster), own)
+/// What the pods inherit once a broker runs with the spec.
+pub fn of_spec(cluster: &Cluster) -> PodTemplate {
+    let brokers = cluster.pools.iter().find(|pool| pool.roles.broker && pool.replicas > 0);
+    brokers.map(|pool| inheritable(&pool.template)).unwrap_or_default()
 }
 
-pub fn metadata_from(template: PodTemplate, own: BTreeMap<String, String>) -> ObjectMeta {
+/// The metadata and the scheduling, without the rules that relate brokers to other pods.
+pub fn inheritable(template: &PodTemplate) -> PodTemplate {
+    PodTemplate {
+        labels: template.labels.clone(),
+        annotations: template.annotations.clone(),
+        node_selector: template.node_selector.clone(),
+        tolerations: template.tolerations.clone(),
+        affinity: node_affinity(template.affinity.clone()),
+        priority_class_name: template.priority_class_name.clone(),
+        scheduler_name: template.scheduler_name.clone(),
+        image_pull_secrets: template.image_pull_secrets.clone(),
+        ..PodTemplate::default()
+    }
+}
+
+fn node_affinity(affinity: Option<Affinity>) -> Option<Affinity> {
+    Some(Affinity {
+        node_affinity: Some(affinity?.node_affinity?),
+        ..Affinity::default()
+    })
+}
+
+/// Labels and annotations of the template, overridden by the operator's. Sidecars are disabled, because they would
+/// keep a Job from completing.
+pub fn metadata(template: PodTemplate, own: BTreeMap<String, String>) -> ObjectMeta {
     let PodTemplate {
         mut labels,
         mut annotations,
@@ -54,13 +80,7 @@ pub fn metadata_from(template: PodTemplate, own: BTreeMap<String, String>) -> Ob
     }
 }
 
-pub fn spec(cluster: &Cluster, container: Container, volumes: Vec<Volume>) -> PodSpec {
-    spec_from(template(cluster), cluster, container, volumes)
-}
-
-pub fn spec_from(template: PodTemplate, cluster: &Cluster, container: Container, volumes: Vec<Volume>) -> PodSpec {
-    let node_affinity = template.affinity.and_then(|affinity| affinity.node_affinity);
-
+pub fn spec(template: PodTemplate, cluster: &Cluster, container: Container, volumes: Vec<Volume>) -> PodSpec {
     PodSpec {
         automount_service_account_token: Some(false),
         enable_service_links: Some(false),
@@ -71,10 +91,7 @@ pub fn spec_from(template: PodTemplate, cluster: &Cluster, container: Container,
         )),
         containers: vec![container],
         volumes: Some(volumes),
-        affinity: node_affinity.map(|node_affinity| Affinity {
-            node_affinity: Some(node_affinity),
-            ..Affinity::default()
-        }),
+        affinity: node_affinity(template.affinity),
         tolerations: (!template.tolerations.is_empty()).then_some(template.tolerations),
         node_selector: (!template.node_selector.is_empty()).then_some(template.node_selector),
         priority_class_name: template.priority_class_name,

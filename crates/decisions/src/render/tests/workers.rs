@@ -1,13 +1,14 @@
 //! The objects of Connect workers.
 
 use super::*;
+use crate::render::pods::workload::WorkloadObjects;
 use crate::render::workers::mirror_maker::{self, Logins};
-use crate::render::workers::{WorkerObjects, connect, objects};
+use crate::render::workers::{connect, objects};
 use productionkafka_api::{KafkaConnect, KafkaMirror};
 use serde_json::json;
 
 /// The workers of `examples/connect.yaml`, beside the example cluster.
-pub fn rendered(secrets: &str, change: impl FnOnce(&mut KafkaConnect)) -> WorkerObjects {
+pub fn rendered(secrets: &str, change: impl FnOnce(&mut KafkaConnect)) -> WorkloadObjects {
     let example = include_str!("../../../../../examples/connect.yaml")
         .split("\n---\n")
         .next()
@@ -16,7 +17,7 @@ pub fn rendered(secrets: &str, change: impl FnOnce(&mut KafkaConnect)) -> Worker
     change(&mut resource);
 
     objects(
-        &connect::workers(&resource, &demo().cluster, Some("operators"), &[]),
+        &connect::workers(&resource, &demo().cluster, &demo().state, Some("operators"), &[]),
         "operator:1",
         secrets,
     )
@@ -24,13 +25,14 @@ pub fn rendered(secrets: &str, change: impl FnOnce(&mut KafkaConnect)) -> Worker
 
 #[test]
 fn the_objects_of_two_workers() {
-    let WorkerObjects {
-        prerequisites,
+    let WorkloadObjects {
+        settings,
+        others,
         stateful_set,
         ..
     } = rendered("a", |_| {});
-    let all: Vec<Value> = prerequisites
-        .into_iter()
+    let all: Vec<Value> = std::iter::once(settings)
+        .chain(others)
         .chain([stateful_set])
         .map(|object| object.body)
         .collect();
@@ -64,10 +66,11 @@ fn the_fault_tests_give_mirror_maker_the_rendered_settings() {
         &mirror,
         mirror.spec.mirror_maker.as_ref().unwrap(),
         &cluster,
+        &demo().state,
         "PREFIX".into(),
     );
 
-    let map = objects(&workers, "operator:1", "").prerequisites.remove(0).body;
+    let map = objects(&workers, "operator:1", "").settings.body;
     let text = map["data"]["worker.properties"].as_str().unwrap();
     let path = concat!(
         env!("CARGO_MANIFEST_DIR"),
@@ -83,10 +86,9 @@ fn the_fault_tests_give_mirror_maker_the_rendered_settings() {
 #[test]
 fn a_password_of_the_source_stays_text_and_is_not_in_the_connector() {
     let mirror = mirror();
-    let cluster = demo().cluster;
     let files = json!({"ca.crt": "ca", "tls.crt": "c", "tls.key": "k", "username": "me\n", "password": "a\";\\\nb\n"});
     let files = serde_json::from_value(files).unwrap();
-    let group = mirror_maker::group(&mirror, &cluster);
+    let group = mirror_maker::group(&mirror);
 
     let logins = Logins::new(&mirror.spec.source, &files, &[], &files).unwrap();
     let secret: k8s_openapi::api::core::v1::Secret = serde_json::from_value(logins.secret(&group).body).unwrap();
@@ -125,9 +127,49 @@ fn workers_get_variables_from_secrets_log_levels_and_a_sidecar_on_request() {
     );
     assert_eq!(pod["metadata"]["labels"]["sidecar.istio.io/inject"], "true");
 
-    let file = all.prerequisites[0].body["data"]["log4j2.yaml"].as_str().unwrap();
+    let file = all.settings.body["data"]["log4j2.yaml"].as_str().unwrap();
     let file: Value = crate::test_support::yaml::from_str(file).unwrap();
     let loggers = &file["Configuration"]["Loggers"];
     assert_eq!(loggers["Root"]["level"], "WARN");
     assert_eq!(loggers["Logger"][1], json!({"name": "io.debezium", "level": "DEBUG"}));
+}
+
+#[test]
+fn the_autoscaler_may_discard_every_scratch_volume() {
+    const DISPOSABLE: &str = "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes";
+    let all = rendered("a", |connect| {
+        let template = json!({
+            "annotations": {DISPOSABLE: "tmp"},
+            "volumes": [{"name": "dumps", "emptyDir": {"sizeLimit": "1Gi"}}],
+            "volumeMounts": [{"name": "dumps", "mountPath": "/mnt/dumps"}],
+        });
+        connect.spec.pods.template = serde_json::from_value(template).unwrap();
+    });
+
+    let annotations = &all.stateful_set.body["spec"]["template"]["metadata"]["annotations"];
+    assert_eq!(annotations[DISPOSABLE], "tmp,tools,connect-plugins,dumps");
+}
+
+#[test]
+fn trusted_certificates_are_added_to_those_of_the_image_before_the_worker_starts() {
+    let all = rendered("a", |connect| {
+        let trusted = json!([{"secretName": "company"}, {"secretName": "lake", "key": "roots.pem"}]);
+        connect.spec.trusted_certificates = serde_json::from_value(trusted).unwrap();
+    });
+
+    let pod = &all.stateful_set.body["spec"]["template"]["spec"];
+    let worker = &pod["containers"][0];
+    let line = "node-init trust --to /tmp /etc/connect/trusted/0/ca.crt /etc/connect/trusted/1/roots.pem\n";
+    assert!(worker["command"][2].as_str().unwrap().contains(line));
+    assert!(worker["env"].to_string().contains(" @/tmp/trust-store.options"));
+
+    let volumes = pod["volumes"].as_array().unwrap();
+    let lake = volumes
+        .iter()
+        .find(|volume| volume["name"] == "connect-trusted-1")
+        .unwrap();
+    assert_eq!(
+        lake["secret"]["items"],
+        json!([{"key": "roots.pem", "path": "roots.pem"}])
+    );
 }

@@ -1,11 +1,12 @@
 //! The workers of a `KafkaConnect`, and the `KafkaUser` with which they log in.
 
-use super::group::{Group, Workers};
+use super::group::Workers;
 use crate::model::connect::{ConnectNames, with_secret_paths};
-use crate::model::{Cluster, names};
+use crate::model::{Cluster, ClusterState, names};
 use crate::render::labels;
 use crate::render::network_policies::Manager;
-use crate::render::pods::cloud_identity;
+use crate::render::pods::workload::Group;
+use crate::render::pods::{cloud_identity, helper_pod};
 use kube::ResourceExt;
 use productionkafka_api::AclOperation::{self, Create, Delete, DescribeConfigs, Read, Write};
 use productionkafka_api::{
@@ -25,6 +26,7 @@ pub fn group(connect: &KafkaConnect) -> Group {
 pub fn workers<'a>(
     connect: &'a KafkaConnect,
     cluster: &'a Cluster,
+    state: &ClusterState,
     operator_namespace: Option<&'a str>,
     metrics_from: &'a [NetworkPeer],
 ) -> Workers<'a> {
@@ -35,11 +37,8 @@ pub fn workers<'a>(
     Workers {
         group: group(connect),
         cluster,
-        replicas: if cluster.maintenance.hibernated {
-            0
-        } else {
-            spec.pods.replicas
-        },
+        replicas: spec.pods.replicas,
+        inherited: helper_pod::inherited(cluster, state),
         group_id: connect_names.group(),
         topics: connect_names.topics(),
         version: &spec.version,
@@ -53,6 +52,7 @@ pub fn workers<'a>(
         egress: cloud_identity::egress(&spec.egress, spec.service_account_name.as_ref()),
         credentials: names::credentials(&connect_names.objects()),
         secrets: spec.secrets.clone(),
+        trusted_certificates: &spec.trusted_certificates,
         token_endpoint: None,
         loggers: spec.loggers.clone(),
         config: spec

@@ -1,13 +1,15 @@
 //! The MirrorMaker workers of a `KafkaMirror`, and their logins to both clusters.
 
-use super::group::{Group, Workers};
+use super::group::Workers;
 use super::pod::{OAUTH_MODULE, PLAIN_MODULE};
-use crate::model::Cluster;
 use crate::model::connect::{SecretReference, with_secret_paths};
 use crate::model::settings::properties;
+use crate::model::{Cluster, ClusterState};
 use crate::render::desired_object::DesiredObject;
 use crate::render::network_policies::Manager;
 use crate::render::pods::environment::SCRAM_MODULE;
+use crate::render::pods::helper_pod;
+use crate::render::pods::workload::Group;
 use crate::render::settings::client_properties::{self, ClientCredentials, quoted};
 use crate::render::{labels, mirror};
 use kube::ResourceExt;
@@ -28,13 +30,13 @@ const SETTINGS: [(&str, &str); 7] = [
 ];
 const OAUTH_HANDLER: &str = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler";
 
-pub fn group(mirror: &KafkaMirror, cluster: &Cluster) -> Group {
+pub fn group(mirror: &KafkaMirror) -> Group {
     let name = mirror.name_any();
     Group {
         name: format!("mirrormaker-{name}"),
-        namespace: cluster.names.namespace.clone(),
+        namespace: mirror.namespace().unwrap_or_default(),
         owner: labels::owner("KafkaMirror", &name, &mirror.uid().unwrap_or_default()),
-        labels: labels::mirror_maker_labels(&cluster.names, &name),
+        labels: labels::mirror_maker_labels(&mirror.spec.cluster, &name),
     }
 }
 
@@ -48,17 +50,15 @@ pub fn workers<'a>(
     mirror: &'a KafkaMirror,
     spec: &'a MirrorMaker,
     cluster: &'a Cluster,
+    state: &ClusterState,
     prefix: String,
 ) -> Workers<'a> {
-    let group = group(mirror, cluster);
+    let group = group(mirror);
 
     Workers {
         cluster,
-        replicas: if cluster.maintenance.hibernated {
-            0
-        } else {
-            spec.pods.replicas
-        },
+        replicas: spec.pods.replicas,
+        inherited: helper_pod::inherited(cluster, state),
         group_id: prefix.clone(),
         topics: prefix,
         version: &spec.version,
@@ -73,6 +73,7 @@ pub fn workers<'a>(
         }],
         credentials: logins_secret(&group),
         secrets: vec![logins_secret(&group)],
+        trusted_certificates: &[],
         token_endpoint: mirror.spec.source.authentication.token_endpoint.as_deref(),
         config: SETTINGS.map(|(key, value)| (key.to_owned(), value.to_owned())).into(),
         group,

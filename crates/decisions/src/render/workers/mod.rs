@@ -9,5 +9,5 @@ pub(super) mod plugins;
 mod pod;
 mod properties;
 
-pub use group::{Group, STORE, STORE_PASSWORD, Workers};
-pub use objects::{WorkerObjects, network_policy, objects};
+pub use group::{STORE, STORE_PASSWORD, Workers};
+pub use objects::{network_policy, objects};

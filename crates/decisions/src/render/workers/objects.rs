@@ -4,23 +4,15 @@ use super::group::Workers;
 use super::{jmx_exporter, pod, properties};
 use crate::model::listeners::ports;
 use crate::render::desired_object::{DesiredObject, ObjectKind};
-use crate::render::hashes::hash_of;
+use crate::render::network_policies::Manager;
+use crate::render::pods::workload::{WorkloadInput, WorkloadKind, WorkloadObjects};
 use crate::render::settings::log4j2;
-use crate::render::{disruption_budgets, labels, network_policies};
-use k8s_openapi::api::core::v1::{ConfigMap, Service, ServicePort, ServiceSpec};
-use serde_json::json;
+use crate::render::{disruption_budgets, network_policies};
+use k8s_openapi::api::core::v1::{Service, ServicePort, ServiceSpec};
 use std::collections::BTreeMap;
 
-pub struct WorkerObjects {
-    /// They must be in place before the pods.
-    pub prerequisites: Vec<DesiredObject>,
-    pub stateful_set: DesiredObject,
-    /// The annotation of pods that are up to date.
-    pub revision: String,
-}
-
 /// `secrets`: a text that changes with the content of the mounted Secrets. Workers read them only when they start.
-pub fn objects(workers: &Workers<'_>, operator_image: &str, secrets: &str) -> WorkerObjects {
+pub fn objects(workers: &Workers<'_>, operator_image: &str, secrets: &str) -> WorkloadObjects {
     let group = &workers.group;
     let cluster = workers.cluster;
     let mut files = BTreeMap::from([
@@ -34,32 +26,24 @@ pub fn objects(workers: &Workers<'_>, operator_image: &str, secrets: &str) -> Wo
         files.insert(jmx_exporter::FILE.to_owned(), jmx_exporter::RULES.to_owned());
     }
 
-    let mut template = pod::template(workers, operator_image);
-    let revision = hash_of(json!([template, files, secrets]).to_string().as_bytes());
-    let annotations = template
-        .metadata
-        .get_or_insert_default()
-        .annotations
-        .get_or_insert_default();
-    annotations.insert(labels::REVISION.into(), revision.clone());
-
-    let config = ConfigMap {
-        metadata: group.metadata(),
-        data: Some(files),
-        ..ConfigMap::default()
-    };
-    let mut prerequisites = vec![
-        DesiredObject::new(ObjectKind::ConfigMap, &group.name, &config),
+    let mut others = vec![
         DesiredObject::new(ObjectKind::Service, &group.name, &service(workers)),
         disruption_budgets::for_pods(group.metadata(), true, group.labels.clone()),
     ];
-    prerequisites.extend(network_policy(workers));
+    others.extend(network_policy(workers));
 
-    WorkerObjects {
-        prerequisites,
-        stateful_set: group.stateful_set(workers.replicas, template),
-        revision,
-    }
+    group.objects(WorkloadInput {
+        kind: match workers.manager {
+            Manager::Operator { .. } => WorkloadKind::Connect,
+            Manager::Mirror(_) => WorkloadKind::MirrorMaker,
+        },
+        has_template: workers.pods.template.is_some(),
+        replicas: workers.replicas,
+        template: pod::template(workers, operator_image),
+        files,
+        credentials: secrets,
+        others,
+    })
 }
 
 /// `None` if the cluster has no NetworkPolicies.

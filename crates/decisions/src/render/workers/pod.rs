@@ -4,6 +4,7 @@ use super::group::{STORE, TLS, Workers};
 use super::{jmx_exporter, plugins};
 use crate::model::connect::{SECRETS, TOKEN_ENDPOINTS};
 use crate::model::listeners::ports;
+use crate::model::tiered_storage::TRUST_STORE_OPTIONS;
 use crate::model::version::default_image;
 use crate::render::labels::{ISTIO_SIDECAR, LINKERD_SIDECAR};
 use crate::render::pods::environment::{NO_CONFIG_PROVIDERS, SCRAM_MODULE, variable};
@@ -17,6 +18,8 @@ use productionkafka_api::{PodTemplate, Quantity, Resources};
 
 const CONFIG: &str = "/etc/connect/config";
 const CREDENTIALS: &str = "/etc/connect/credentials";
+/// Has a directory for each entry of `trustedCertificates`.
+const TRUSTED: &str = "/etc/connect/trusted";
 const EXPORTER: &str = "/opt/productionkafka/jmx_prometheus_javaagent.jar";
 pub const PROPERTIES: &str = "worker.properties";
 pub const LOGGING: &str = "log4j2.yaml";
@@ -35,7 +38,7 @@ const LOCAL_STORAGE: &str = "8Gi";
 
 pub fn template(workers: &Workers<'_>, operator_image: &str) -> PodTemplateSpec {
     let given = workers.pods.template.as_ref();
-    let base = given.cloned().unwrap_or_else(|| helper_pod::template(workers.cluster));
+    let base = given.cloned().unwrap_or_else(|| workers.inherited.clone());
     let resources = resources(workers);
     let plugins = workers
         .plugins
@@ -51,7 +54,7 @@ pub fn template(workers: &Workers<'_>, operator_image: &str) -> PodTemplateSpec 
         service_account_name: workers.service_account.clone(),
         termination_grace_period_seconds: Some(GRACE_PERIOD),
         topology_spread_constraints: Some(workers.group.spread(given)),
-        ..helper_pod::spec_from(
+        ..helper_pod::spec(
             base.clone(),
             workers.cluster,
             worker_container(workers, &resources),
@@ -64,7 +67,7 @@ pub fn template(workers: &Workers<'_>, operator_image: &str) -> PodTemplateSpec 
     affinity::avoid(&mut spec, workers.group.labels.clone());
     local_storage::cover_volumes(&mut spec, workers.pods.resources.as_ref());
 
-    let mut metadata = helper_pod::metadata_from(base, workers.group.labels.clone());
+    let mut metadata = helper_pod::metadata(base, workers.group.labels.clone());
     if let Some(given) = given {
         keep_sidecars(given, &mut metadata);
     }
@@ -125,6 +128,11 @@ fn volumes(workers: &Workers<'_>) -> Vec<Volume> {
 
     let secrets = workers.secrets.iter().enumerate();
     volumes.extend(secrets.map(|(index, name)| keys(&format!("connect-secret-{index}"), name)));
+
+    for (index, trusted) in workers.trusted_certificates.iter().enumerate() {
+        let name = format!("connect-trusted-{index}");
+        volumes.push(some_keys(&name, &trusted.secret_name, &[trusted.key.as_str()]));
+    }
     volumes
 }
 
@@ -142,6 +150,14 @@ fn mounts(workers: &Workers<'_>) -> Vec<VolumeMount> {
     mounts.extend(
         secrets.map(|(index, name)| mount(&format!("connect-secret-{index}"), &format!("{SECRETS}/{name}"), true)),
     );
+
+    for index in 0..workers.trusted_certificates.len() {
+        mounts.push(mount(
+            &format!("connect-trusted-{index}"),
+            &format!("{TRUSTED}/{index}"),
+            true,
+        ));
+    }
     mounts
 }
 
@@ -153,8 +169,10 @@ fn worker_environment(workers: &Workers<'_>) -> Vec<EnvVar> {
     };
 
     // The JVM takes the last value of a property, so the user's come after these.
+    let trust_store = (!workers.trusted_certificates.is_empty()).then(|| format!("@/tmp/{TRUST_STORE_OPTIONS}"));
     let options: Vec<&str> = JVM_OPTIONS
         .into_iter()
+        .chain(trust_store.as_deref())
         .chain(jvm.options.iter().map(String::as_str))
         .collect();
 
@@ -243,9 +261,10 @@ fn container_ports(workers: &Workers<'_>) -> Vec<ContainerPort> {
 /// connectors could refer to the password, too.
 fn start(workers: &Workers<'_>) -> String {
     let host = workers.group.host("$HOSTNAME");
+    let trust = trust_command(workers);
     format!(
         r#"umask 077
-{{
+{trust}{{
   cat {CONFIG}/{PROPERTIES}
   echo "rest.advertised.host.name={host}"
   for client in "" producer. consumer. admin.; do
@@ -255,4 +274,17 @@ fn start(workers: &Workers<'_>) -> String {
 exec /opt/kafka/bin/kafka-run-class.sh org.apache.kafka.connect.cli.ConnectDistributed /tmp/{PROPERTIES}
 "#
     )
+}
+
+/// The line that adds `trustedCertificates` to the CAs of the image, if there are any. The schema allows no character
+/// in a key that a shell would interpret.
+fn trust_command(workers: &Workers<'_>) -> String {
+    let entries = workers.trusted_certificates.iter().enumerate();
+    let files: Vec<String> = entries
+        .map(|(index, trusted)| format!("{TRUSTED}/{index}/{}", trusted.key))
+        .collect();
+    if files.is_empty() {
+        return String::new();
+    }
+    format!("{} node-init trust --to /tmp {}\n", containers::TOOL, files.join(" "))
 }

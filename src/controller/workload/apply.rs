@@ -1,0 +1,127 @@
+//! Applies the objects of a workload. Kubernetes deletes a pod before it finds out that it can't create the next one, so
+//! a new pod template is rehearsed first. An unchanged workload costs no request.
+
+use super::cache::WorkloadCache;
+use super::kept_template::{self, Changes};
+use super::objects::{delete_watched, live_set};
+use super::rehearsal::{Purpose, Trial};
+use crate::controller::context::Context;
+use crate::error::ReconcileError;
+use crate::k8s::apply::{self as objects, HashedObject};
+use crate::k8s::pods::eviction::{self, PodReference, RemovalMethod};
+use crate::k8s::pods::pod_rejection::WorkloadFields;
+use kube::core::DynamicObject;
+use productionkafka_decisions::planner::cluster::rolling_update::pod_templates::revision;
+use productionkafka_decisions::planner::ready_state::ReadyState;
+use productionkafka_decisions::planner::reasons::CommonReason;
+use productionkafka_decisions::render::pods::workload::{Group, WorkloadKind, WorkloadObjects};
+use productionkafka_decisions::render::{ObjectKind, labels};
+use serde_json::Value;
+
+/// The pods that the StatefulSet should have now.
+pub struct Applied {
+    pub(super) replicas: i32,
+    pub(super) revision: String,
+    pub(super) fields: WorkloadFields,
+}
+
+/// Fails with the reason `Rejected` if the new pods couldn't start. They keep their template and their settings then.
+pub async fn apply(
+    context: &Context,
+    group: &Group,
+    mut wanted: WorkloadObjects,
+    cache: &mut WorkloadCache,
+) -> Result<Applied, ReadyState> {
+    let namespace = &group.namespace;
+    let others = std::mem::take(&mut wanted.others);
+    let others: Vec<HashedObject> = others.into_iter().map(HashedObject::from).collect();
+    objects::all(context, namespace, &others).await?;
+    if others.iter().all(|object| object.kind != ObjectKind::NetworkPolicy) {
+        delete_watched(context, group, ObjectKind::NetworkPolicy).await?;
+    }
+
+    let set = HashedObject::from(wanted.stateful_set.clone());
+    if !objects::is_settled(context, &set.key(namespace), set.hash) {
+        Box::pin(check_new_template(context, group, &wanted, cache)).await?;
+    }
+
+    let applied = Applied {
+        replicas: wanted.replicas,
+        fields: WorkloadFields::of(&wanted),
+        revision: wanted.revision,
+    };
+    objects::all(context, namespace, &[wanted.settings.into()]).await?;
+    objects::all(context, namespace, &[set]).await?;
+    cache.is_applied = true;
+
+    if wanted.kind == WorkloadKind::Mirror {
+        delete_stuck_pod(context, group, &applied.revision).await?;
+    }
+    Ok(applied)
+}
+
+/// Succeeds if the pod template may be written. Otherwise, it applies what doesn't depend on the template.
+async fn check_new_template(
+    context: &Context,
+    group: &Group,
+    wanted: &WorkloadObjects,
+    cache: &mut WorkloadCache,
+) -> Result<(), ReadyState> {
+    let Some(live) = live_set(context, group).await? else {
+        return Ok(());
+    };
+    if wanted.replicas == 0 || revision(&live.data) == Some(wanted.revision.as_str()) {
+        return Ok(());
+    }
+
+    let trial = |tried| Trial {
+        group,
+        live: &live,
+        tried,
+        fields: WorkloadFields::of(wanted),
+        purpose: Purpose::Replacement,
+    };
+    let rehearsals = &mut cache.rehearsals;
+    let Some(obstacle) = rehearsals.obstacle(context, trial(&wanted.stateful_set.body)).await? else {
+        return Ok(());
+    };
+
+    // Certificates and passwords expire, so the pods restart for new ones if Kubernetes still admits their template.
+    let restarts = credentials(&live) != Some(wanted.credentials.as_str())
+        && rehearsals.obstacle(context, trial(&live.data)).await?.is_none();
+    // The settings of a backup divide the partitions among its pods, so their number stays unless they were hibernated.
+    let is_stopped = live.data.pointer("/spec/replicas").and_then(Value::as_i64) == Some(0);
+    let changes = Changes {
+        replicas: (wanted.kind != WorkloadKind::Backup || is_stopped).then_some(wanted.replicas),
+        credentials: restarts.then_some(wanted.credentials.as_str()),
+    };
+    kept_template::change(context, group, &live, changes, &cache.secrets).await?;
+
+    let message = format!("StatefulSet {} keeps its pod template: {obstacle}", group.name);
+    Err(ReadyState::refused(CommonReason::Rejected, &message))
+}
+
+/// The mark of the credentials that the pods of this StatefulSet have read.
+fn credentials(set: &DynamicObject) -> Option<&str> {
+    let annotations = set.data.pointer("/spec/template/metadata/annotations")?;
+    annotations.get(labels::CERTIFICATE)?.as_str()
+}
+
+/// A StatefulSet with the policy `OrderedReady` replaces no pod that isn't ready, not even to correct it.
+async fn delete_stuck_pod(context: &Context, group: &Group, revision: &str) -> Result<(), ReconcileError> {
+    let Some(pod) = context.stores.pod(&group.namespace, &group.pod(0)) else {
+        return Ok(());
+    };
+    if pod.ready || pod.terminating || pod.revision.as_deref() == Some(revision) || pod.cluster.is_some() {
+        return Ok(());
+    }
+
+    let reference = PodReference {
+        namespace: &pod.namespace,
+        name: &pod.name,
+        uid: &pod.uid,
+    };
+    eviction::evict_or_delete(context, reference, RemovalMethod::Delete, None)
+        .await
+        .map(drop)
+}
