@@ -93,6 +93,12 @@ fn tests(context: &Context, mut report: Report) -> Result<Report> {
             "kubectl scale changes the workers, and a listed ServiceAccount is accepted",
             || workers::scale_and_account(it),
         );
+        report.test("a pod that Kubernetes rejects replaces no worker", || {
+            workers::rejected_pod(it)
+        });
+        report.test("workers trust a bundle of two CAs beside the public ones", || {
+            workers::trusted_bundle(it)
+        });
     }
 
     resources::end(context, NAMESPACE, report)

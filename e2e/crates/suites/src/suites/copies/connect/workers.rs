@@ -3,7 +3,7 @@
 use std::time::Instant;
 
 use anyhow::{Result, ensure};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use e2e_harness::setups::debezium::{PSQL, Pipeline, READY, WORKERS, plugins};
 use e2e_harness::{Processes, install};
@@ -80,6 +80,76 @@ pub fn scale_and_account(it: &Pipeline<'_>) -> Result<()> {
     ensure!(
         it.field("pod/connect-pipes-0", ".spec.serviceAccountName")? == "cloud",
         "the worker has another account"
+    );
+    Ok(())
+}
+
+pub fn rejected_pod(it: &Pipeline<'_>) -> Result<()> {
+    let uid = || it.field("pod/connect-pipes-0", ".metadata.uid");
+    let revision = || it.field("statefulset/connect-pipes", ".status.updateRevision");
+    it.ready("pkc/pipes")?;
+    let before = (uid()?, revision()?);
+
+    it.patch(
+        "pkc/pipes",
+        &json!({"template": {"priorityClassName": "no-such-class"}}),
+    )?;
+    let words = ["Rejected", "no PriorityClass", "see spec.template.priorityClassName"];
+    it.says("pkc/pipes", &words)?;
+    it.patch("pkc/pipes", &json!({"template": null}))?;
+    it.ready("pkc/pipes")?;
+
+    it.kubectl(&["create", "quota", "memory", "--hard=limits.memory=32Gi"])?;
+    let counted = || Ok(Some(it.field("quota/memory", ".status.used")?).filter(|used| !used.is_empty()));
+    it.context.wait_until("the quota is in force", READY, counted)?;
+    let resources = it.field("pkc/pipes", ".spec.resources")?.parse().unwrap_or(Value::Null);
+
+    it.patch("pkc/pipes", &json!({"resources": {"limits": {"memory": "64Gi"}}}))?;
+    let said = it.says("pkc/pipes", &["Rejected", "exceeded quota", "see spec.resources"]);
+    it.patch("pkc/pipes", &json!({"resources": resources}))?;
+    it.kubectl(&["delete", "quota", "memory"])?;
+    said?;
+
+    it.ready("pkc/pipes")?;
+    ensure!((uid()?, revision()?) == before, "the workers have restarted");
+    Ok(())
+}
+
+pub fn trusted_bundle(it: &Pipeline<'_>) -> Result<()> {
+    let new_ca = |name: &str| {
+        let key = "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout /dev/null";
+        it.context
+            .sh(&format!("openssl req -x509 {key} -subj /CN={name} 2>/dev/null"))
+    };
+    let bundle = format!(
+        "--from-literal=ca.crt={}\n{}\n",
+        new_ca("first")?.trim(),
+        new_ca("second")?.trim()
+    );
+    it.kubectl(&["create", "secret", "generic", "company", &bundle])?;
+
+    it.patch(
+        "pkc/pipes",
+        &json!({"replicas": 1, "trustedCertificates": [{"secretName": "company"}]}),
+    )?;
+    it.ready("pkc/pipes")?;
+
+    let count = |store: &str| -> Result<usize> {
+        let line = format!("keytool -J-Xmx64m -list {store} -storepass changeit | grep -c trustedCertEntry");
+        Ok(it.exec("connect-pipes-0", &line)?.parse()?)
+    };
+    let public = count("-cacerts")?;
+    let trusted = count("-keystore /tmp/trust-store.p12")?;
+    ensure!(
+        public > 0 && trusted == public + 2,
+        "{trusted} CAs, and the image has {public}"
+    );
+
+    // A worker logs the arguments of its JVM.
+    let log = it.kubectl(&["logs", "connect-pipes-0", "-c", "worker"])?;
+    ensure!(
+        log.contains("-Djavax.net.ssl.trustStore=/tmp/trust-store.p12"),
+        "the worker uses another store"
     );
     Ok(())
 }

@@ -71,7 +71,8 @@ pub fn hibernation(gitops: &GitOps<'_>) -> Result<()> {
         gitops.edit(cluster, &json!({"maintenance": {"hibernated": true}}))?;
     }
     gitops.push()?;
-    gitops.kubectl("wait --for=delete pod dev-node-0-0 west-node-0-0 connect-first-0 backup-all-0 --timeout=3m")?;
+    let pods = "dev-node-0-0 west-node-0-0 connect-first-0 backup-all-0 mirror-dev-0 mirror-west-0";
+    gitops.kubectl(&format!("wait --for=delete pod {pods} --timeout=3m"))?;
     gitops.deploy()?;
 
     for cluster in [CLUSTER, "ProductionKafka/west"] {
