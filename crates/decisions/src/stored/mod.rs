@@ -9,3 +9,4 @@ pub mod passwords;
 pub mod start_block;
 pub mod users_and_topics;
 mod write_limit;
+pub mod mirror_topics;
