@@ -5,11 +5,10 @@
 use super::context::Context;
 use crate::error::ReconcileError;
 use crate::k8s::access::STATUS_MANAGER;
-use crate::k8s::resource_status::{StatusTarget, apply_status};
+use crate::k8s::resource_status::{StatusTarget, replace_status};
 use kube::ResourceExt;
 use productionkafka_api::{KafkaResource, ResourceStatus};
 use productionkafka_decisions::planner::pod_eviction;
-use serde_json::json;
 
 /// The status that a resource has now.
 pub struct Finished<S> {
@@ -48,7 +47,7 @@ pub async fn finish_status_after<K: KafkaResource>(
             resource_version,
             manager: STATUS_MANAGER,
         };
-        apply_status::<K>(context, target, json!(status)).await?;
+        replace_status::<K>(context, target, &status).await?;
     }
     Ok(Finished { status, is_written })
 }

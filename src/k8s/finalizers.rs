@@ -7,10 +7,11 @@
 use super::access::Kubernetes;
 use super::bulk;
 use super::request::bounded;
-use super::resource_status::{Written, place};
+use super::resource_status::place;
 use crate::error::ReconcileError;
 use kube::ResourceExt;
 use kube::api::{Patch, PatchParams};
+use productionkafka_api::KafkaResource;
 use productionkafka_decisions::render::labels::MANAGER;
 use serde_json::json;
 use std::sync::Arc;
@@ -27,7 +28,7 @@ pub fn has<K: ResourceExt>(object: &K, finalizer: &str) -> bool {
 }
 
 /// Adds the finalizer. Other finalizers and fields stay.
-pub async fn add<K: Written>(kubernetes: &Kubernetes, object: &K, finalizer: &str) -> Result<(), ReconcileError> {
+pub async fn add<K: KafkaResource>(kubernetes: &Kubernetes, object: &K, finalizer: &str) -> Result<(), ReconcileError> {
     let (api, namespace, name) = place(kubernetes, object)?;
     let body = json!({
         "apiVersion": K::api_version(&()),
@@ -38,12 +39,16 @@ pub async fn add<K: Written>(kubernetes: &Kubernetes, object: &K, finalizer: &st
     let parameters = PatchParams::apply(MANAGER).force();
     let patch = Patch::Apply(&body);
     let call = api.patch(&name, &parameters, &patch);
-    bounded("set the finalizer of", K::named_kind(), &namespace, &name, call).await?;
+    bounded("set the finalizer of", K::KIND, &namespace, &name, call).await?;
     Ok(())
 }
 
 /// Removes the finalizer. Fails if the object has changed since it was read.
-pub async fn remove<K: Written>(kubernetes: &Kubernetes, object: &K, finalizer: &str) -> Result<(), ReconcileError> {
+pub async fn remove<K: KafkaResource>(
+    kubernetes: &Kubernetes,
+    object: &K,
+    finalizer: &str,
+) -> Result<(), ReconcileError> {
     let (api, namespace, name) = place(kubernetes, object)?;
     let remaining: Vec<&String> = object.finalizers().iter().filter(|other| *other != finalizer).collect();
     let body = json!({"metadata": {
@@ -56,13 +61,13 @@ pub async fn remove<K: Written>(kubernetes: &Kubernetes, object: &K, finalizer: 
     };
     let patch = Patch::Merge(&body);
     let call = api.patch(&name, &parameters, &patch);
-    bounded("remove the finalizer of", K::named_kind(), &namespace, &name, call).await?;
+    bounded("remove the finalizer of", K::KIND, &namespace, &name, call).await?;
     Ok(())
 }
 
 /// Adds or removes the finalizer of many objects concurrently. The failure of one doesn't affect the others. Returns an
 /// error only if this process is not the leader.
-pub async fn of_each<K: Written>(
+pub async fn of_each<K: KafkaResource>(
     kubernetes: &Kubernetes,
     finalizer: &'static str,
     all: Vec<(Arc<K>, Finalizer)>,
@@ -83,7 +88,7 @@ pub async fn of_each<K: Written>(
             Ok(()) => {}
             Err(ReconcileError::NotLeading) => return Err(ReconcileError::NotLeading),
             Err(problem) => tracing::warn!(
-                kind = K::named_kind(),
+                kind = K::KIND,
                 name = object.name_any(),
                 error = problem.chain(),
                 "can't update the finalizer of a resource; continuing with the others"

@@ -1,13 +1,17 @@
-//! The gauges of workloads, from statuses and readings. The simulation tests those of clusters.
+//! Which series exist for a resource. The simulation tests the numbers of clusters.
 
 use super::readings::{MirrorReading, TaskCounts};
-use super::workloads;
+use super::{scrape, workloads};
+use crate::controller::by_cluster::ByCluster;
+use crate::controller::cluster::cache::ClusterCache;
 use crate::controller::watch::cache::WatchCache;
 use crate::k8s::resource_cache::{Limited, ResourceCache};
 use jiff::Timestamp;
 use kube::core::DeserializeGuard;
 use kube::runtime::watcher::Event;
+use productionkafka_decisions::model::names::ClusterKey;
 use serde_json::{Value, json};
+use std::sync::Arc;
 
 /// Caches a resource `one` whose condition `Ready` has this status and reason.
 fn add<K: Limited>(cache: &ResourceCache<K>, spec: &Value, mut status: Value, ready: [&str; 2]) -> K {
@@ -103,4 +107,41 @@ fn a_mirror_has_the_numbers_of_its_last_report() {
             "mirror_primary kafka,orders,one 0"
         ]
     );
+}
+
+#[test]
+fn a_cluster_has_series_from_its_first_reconciliation_until_its_deletion() {
+    let stores = WatchCache::default();
+    let caches = ByCluster::default();
+    let cluster = add(
+        &stores.clusters,
+        &json!({"nodePools": [], "listeners": []}),
+        json!({}),
+        ["True", "Ready"],
+    );
+    let numbers = |name: &str| -> Vec<i64> {
+        let mut families = scrape::of_leader(&stores, &caches, Timestamp::UNIX_EPOCH).into_iter();
+        let family = families.find(|family| family.name == name).unwrap();
+        family.series.into_iter().map(|(_, number)| number).collect()
+    };
+    let reconcile = |uid: &str| {
+        let mut cache = ClusterCache {
+            uid: uid.to_owned(),
+            ..ClusterCache::default()
+        };
+        cache.status.computed.clone_from(&cluster.status);
+        caches.set(&ClusterKey::of(&cluster), Arc::new(cache));
+    };
+    assert!(numbers("cluster_ready").is_empty(), "the stored status may be old");
+
+    reconcile("of a deleted cluster with this name");
+    assert!(numbers("cluster_ready").is_empty());
+
+    reconcile("ProductionKafka");
+    assert_eq!(numbers("cluster_ready"), [1]);
+    assert!(numbers("cluster_offline_partitions").is_empty(), "that is unknown");
+
+    let deleted = Event::Delete(DeserializeGuard(Ok(cluster.clone())));
+    stores.clusters.event(&None, deleted);
+    assert!(numbers("cluster_ready").is_empty());
 }

@@ -75,5 +75,7 @@ async fn write_over_limit_status<K: Limited>(
         resource_version: None,
         manager: MANAGER,
     };
-    apply_status::<K>(context, target, json!({"conditions": conditions})).await
+    apply_status::<K>(context, target, json!({"conditions": conditions}))
+        .await
+        .map(drop)
 }
