@@ -4,37 +4,37 @@ use super::entry::{Diagnosis, Entry, Fact, Health, Kind, Topic, command};
 use super::runbook::Runbook;
 use super::text::{age, count, number};
 use jiff::Timestamp;
-use kube::core::ObjectMeta;
+use productionkafka_api::conditions::is_true;
 use productionkafka_api::{
-    Condition, ConditionStatus, ConditionType, KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore,
-    MirrorPhase, RestorePhase, TaskState,
+    ConditionStatus, ConditionType, KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaResource,
+    KafkaRestore, MirrorPhase, RestorePhase, TaskState,
 };
-use productionkafka_decisions::planner::reasons::CommonReason;
+use productionkafka_decisions::planner::reasons::{CommonReason, RestoreReason};
 
-/// What the statuses of these kinds have in common.
-struct CommonStatus {
-    observed_generation: Option<i64>,
-    conditions: Vec<Condition>,
-    problems: Vec<String>,
-    /// What it means that the resource isn't ready.
+/// `unready`: what it means that the resource isn't ready.
+fn workload_entry(
+    kind: Kind,
+    resource: &impl KafkaResource,
+    runbook: Runbook,
     unready: Health,
-}
+    problems: Vec<String>,
+) -> Entry {
+    let conditions = resource.conditions();
+    let mut candidates = Vec::from_iter(Diagnosis::of_generation(
+        resource.meta(),
+        resource.observed_generation(),
+    ));
+    let hibernated = CommonReason::ClusterHibernated.into_str();
+    let is_hibernated = conditions.iter().any(|condition| condition.reason == hibernated);
+    let is_ready = !is_hibernated && is_true(conditions, ConditionType::Ready);
 
-fn workload_entry(kind: Kind, metadata: &ObjectMeta, runbook: Runbook, status: CommonStatus) -> Entry {
-    let mut candidates = Vec::from_iter(Diagnosis::of_generation(metadata, status.observed_generation));
-    let is_hibernated = status
-        .conditions
-        .iter()
-        .any(|condition| condition.reason == CommonReason::ClusterHibernated.into_str());
-    let is_ready = !is_hibernated && productionkafka_api::conditions::is_true(&status.conditions, ConditionType::Ready);
-
-    for condition in &status.conditions {
+    for condition in conditions {
         let is_proof = condition.is_any(&[ConditionType::CaughtUp, ConditionType::Complete]);
         let health = match condition.status {
-            ConditionStatus::False if condition.reason == "NotRestored" => status.unready,
+            ConditionStatus::False if condition.reason == RestoreReason::NotRestored.into_str() => unready,
             ConditionStatus::True if is_hibernated && condition.is(ConditionType::Ready) => Health::Paused,
             ConditionStatus::True if condition.is(ConditionType::Ready) => Health::Healthy,
-            ConditionStatus::False if condition.is(ConditionType::Ready) => status.unready,
+            ConditionStatus::False if condition.is(ConditionType::Ready) => unready,
             ConditionStatus::Unknown if condition.is(ConditionType::Ready) || (is_proof && is_ready) => Health::Unknown,
             ConditionStatus::False if is_proof => Health::Warning,
             ConditionStatus::True if condition.is_any(&[ConditionType::Stalled, ConditionType::PodEvicted]) => {
@@ -52,15 +52,16 @@ fn workload_entry(kind: Kind, metadata: &ObjectMeta, runbook: Runbook, status: C
     }
 
     let mut facts = Vec::new();
-    if !status.problems.is_empty() {
-        let listed = format!("{} listed", status.problems.len());
-        facts.push(Fact::new(Topic::Problems, listed, status.problems));
+    if !problems.is_empty() {
+        let listed = format!("{} listed", problems.len());
+        facts.push(Fact::new(Topic::Problems, listed, problems));
     }
 
     Entry {
-        conditions: status.conditions,
+        cluster: resource.cluster().map(str::to_owned),
+        conditions: conditions.to_vec(),
         facts,
-        ..Entry::new(kind, metadata, candidates)
+        ..Entry::new(kind, resource.meta(), candidates)
     }
 }
 
@@ -73,7 +74,7 @@ fn complete_until(time: Option<&String>, now: Timestamp) -> String {
 
 pub fn mirror(resource: &KafkaMirror, now: Timestamp) -> Entry {
     let status = resource.status.clone().unwrap_or_default();
-    let is_caught_up = productionkafka_api::conditions::is_true(&status.conditions, ConditionType::CaughtUp);
+    let is_caught_up = is_true(&status.conditions, ConditionType::CaughtUp);
     let summary = match (status.phase, &status.if_promoted_now) {
         (Some(MirrorPhase::Primary), _) => "applications write here".into(),
         (_, Some(effect)) if effect.lost_records > 0 => {
@@ -89,20 +90,10 @@ pub fn mirror(resource: &KafkaMirror, now: Timestamp) -> Entry {
     } else {
         Health::Warning
     };
-    let common = CommonStatus {
-        observed_generation: status.observed_generation,
-        conditions: status.conditions,
-        problems: status.problems,
-        unready,
-    };
 
-    let mut entry = workload_entry(Kind::KafkaMirror, &resource.metadata, Runbook::Mirror, common);
+    let mut entry = workload_entry(Kind::KafkaMirror, resource, Runbook::Mirror, unready, status.problems);
     entry.diagnosis.command = Some(command("mirror status", &resource.metadata));
-    Entry {
-        cluster: Some(resource.spec.cluster.clone()),
-        summary,
-        ..entry
-    }
+    Entry { summary, ..entry }
 }
 
 pub fn connect(resource: &KafkaConnect) -> Entry {
@@ -114,20 +105,13 @@ pub fn connect(resource: &KafkaConnect) -> Entry {
         (Some(0), _) => Health::Critical,
         _ => Health::Warning,
     };
-    let common = CommonStatus {
-        observed_generation: status.observed_generation,
-        conditions: status.conditions,
-        problems: Vec::new(),
-        unready,
-    };
 
     Entry {
-        cluster: Some(resource.spec.cluster.clone()),
         summary: format!(
             "{}/{wanted} workers",
             status.ready_replicas.map_or_else(|| "?".into(), number)
         ),
-        ..workload_entry(Kind::KafkaConnect, &resource.metadata, Runbook::Connector, common)
+        ..workload_entry(Kind::KafkaConnect, resource, Runbook::Connector, unready, Vec::new())
     }
 }
 
@@ -143,14 +127,14 @@ pub fn connector(resource: &KafkaConnector) -> Entry {
     } else {
         Health::Warning
     };
-    let common = CommonStatus {
-        observed_generation: status.observed_generation,
-        conditions: status.conditions,
-        problems: failures.collect(),
-        unready,
-    };
 
-    let mut entry = workload_entry(Kind::KafkaConnector, &resource.metadata, Runbook::Connector, common);
+    let mut entry = workload_entry(
+        Kind::KafkaConnector,
+        resource,
+        Runbook::Connector,
+        unready,
+        failures.collect(),
+    );
     if matches!(status.state, Some(TaskState::Paused | TaskState::Stopped)) {
         entry.diagnosis.health = entry.diagnosis.health.min(Health::Paused);
     }
@@ -165,17 +149,16 @@ pub fn connector(resource: &KafkaConnector) -> Entry {
 
 pub fn backup(resource: &KafkaBackup, now: Timestamp) -> Entry {
     let status = resource.status.clone().unwrap_or_default();
-    let common = CommonStatus {
-        observed_generation: status.observed_generation,
-        conditions: status.conditions,
-        problems: status.problems,
-        unready: Health::Warning,
-    };
 
     Entry {
-        cluster: Some(resource.spec.cluster.clone()),
         summary: complete_until(status.complete_until.as_ref(), now),
-        ..workload_entry(Kind::KafkaBackup, &resource.metadata, Runbook::Backup, common)
+        ..workload_entry(
+            Kind::KafkaBackup,
+            resource,
+            Runbook::Backup,
+            Health::Warning,
+            status.problems,
+        )
     }
 }
 
@@ -187,19 +170,17 @@ pub fn restore(resource: &KafkaRestore) -> Entry {
         _ => Health::Warning,
     };
 
-    let common = CommonStatus {
-        observed_generation: status.observed_generation,
-        conditions: status.conditions,
-        problems: status.problems,
-        unready,
-    };
-
     let or_unknown = |records: Option<i64>| records.map_or_else(|| "?".to_owned(), number);
     let done = or_unknown(status.restored_records);
     let all = or_unknown(status.records);
     Entry {
-        cluster: Some(resource.spec.cluster.clone()),
         summary: format!("{done} of {all} records"),
-        ..workload_entry(Kind::KafkaRestore, &resource.metadata, Runbook::Disaster, common)
+        ..workload_entry(
+            Kind::KafkaRestore,
+            resource,
+            Runbook::Disaster,
+            unready,
+            status.problems,
+        )
     }
 }

@@ -4,7 +4,8 @@ use super::{Condition, ConditionStatus};
 
 /// The conditions that the operator reports. A status stores the name as text, so that a condition of another version
 /// stays readable.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(const_into_str)]
 pub enum ConditionType {
     Ready,
     Reconciling,
@@ -26,24 +27,7 @@ pub enum ConditionType {
 
 impl ConditionType {
     pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Ready => "Ready",
-            Self::Reconciling => "Reconciling",
-            Self::Stalled => "Stalled",
-            Self::QuorumHealthy => "QuorumHealthy",
-            Self::FullyReplicated => "FullyReplicated",
-            Self::CertificatesValid => "CertificatesValid",
-            Self::CapacitySufficient => "CapacitySufficient",
-            Self::EncryptedAtRest => "EncryptedAtRest",
-            Self::Upgradeable => "Upgradeable",
-            Self::Secure => "Secure",
-            Self::DeletionHeld => "DeletionHeld",
-            Self::CaughtUp => "CaughtUp",
-            Self::Complete => "Complete",
-            Self::SwitchReady => "SwitchReady",
-            Self::TieredStorageHealthy => "TieredStorageHealthy",
-            Self::PodEvicted => "PodEvicted",
-        }
+        self.into_str()
     }
 }
 

@@ -6,7 +6,8 @@ use super::guards::{self, Proposal};
 use super::index::Index;
 use super::input::{Node, Partition, Phase, PodRequest, Recovery};
 use super::restart_reasons::{OutdatedPod, POD_START_TIMEOUT, is_stuck};
-use super::state::{Batch, Member, State};
+use super::state::{Batch, State};
+use productionkafka_api::RolloutPod;
 
 /// Nodes that have to restart together because their certificates have expired. Such nodes only communicate over
 /// connections from before the expiry, so one that restarted alone could connect to none of the others.
@@ -111,7 +112,7 @@ pub(crate) fn out_of_turn<'p, 'a>(
 /// Whether the restarted brokers are back, but share a partition without a leader with this node. They can't catch up
 /// with that partition, and the restart of this node may be what gives it a leader.
 fn waits_for_leader_on(index: &Index<'_>, batch: &Batch, node: &Node) -> bool {
-    let is_back = |member: &Member| {
+    let is_back = |member: &RolloutPod| {
         let restarted = index.input.node(member.node);
         restarted.is_some_and(|node| node.is_ready() && node.pod.as_ref().is_some_and(|pod| pod.uid != member.uid))
     };

@@ -242,7 +242,7 @@ pub enum Recovery {
 }
 
 /// Why a pod should be restarted.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
 pub enum RestartReason {
     ImageChanged,
     ConfigChanged,
@@ -258,17 +258,8 @@ pub enum RestartReason {
 
 impl RestartReason {
     /// Stable name for events and metrics.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::ImageChanged => "ImageChanged",
-            Self::ConfigChanged => "ConfigChanged",
-            Self::CertificateRenewed => "CertificateRenewed",
-            Self::CertificateEnded => "CertificateEnded",
-            Self::VolumeChanged => "VolumeChanged",
-            Self::FileSystemResizePending => "FileSystemResizePending",
-            Self::OfflineVolumeEnlarged => "OfflineVolumeEnlarged",
-            Self::ManualRestart => "ManualRestart",
-        }
+    pub fn name(self) -> &'static str {
+        self.into()
     }
 }
 

@@ -45,7 +45,7 @@ pub use input::{
 pub use plan::plan;
 pub use restart_reasons::POD_START_TIMEOUT;
 pub use simulate::{BlockedStep, SimulatedUpdate, simulate, unseen};
-pub use state::{Batch, Member, State};
+pub use state::{Batch, State};
 
 #[cfg(test)]
 mod tests;

@@ -8,11 +8,11 @@ use super::guards::{self, Proposal};
 use super::index::Index;
 use super::input::{Phase, PlannerInput};
 use super::restart_reasons::OutdatedPod;
-use super::state::{Batch, Member, State};
+use super::state::{Batch, State};
 use super::{batches, canary, dns_caches, preferred_leaders, progress, repair, restart_reasons};
 use crate::model::WindowState;
 use jiff::SignedDuration;
-use productionkafka_api::RolloutPhase;
+use productionkafka_api::{RolloutPhase, RolloutPod};
 
 /// Time until the next check while a batch is in progress or only a newer answer from Kafka is missing.
 const SHORT_RECHECK_INTERVAL: SignedDuration = SignedDuration::from_millis(500);
@@ -150,7 +150,7 @@ fn continue_batch(index: &Index<'_>, state: &mut State, due: &[OutdatedPod<'_>],
         }
 
         // The guards block the pods that still run, so only those that are already down stay in the batch.
-        let members: Vec<Member> = batch
+        let members: Vec<RolloutPod> = batch
             .members
             .iter()
             .filter(|member| down.contains(&member.node))
@@ -193,7 +193,7 @@ fn wait_for_batch(index: &Index<'_>, state: &State, mut reasons: BlockedReasons)
 }
 
 /// Whether the due pod is still the one that was chosen.
-fn is_chosen_pod(due: &OutdatedPod<'_>, member: &Member) -> bool {
+fn is_chosen_pod(due: &OutdatedPod<'_>, member: &RolloutPod) -> bool {
     due.node.id == member.node && due.pod.uid == member.uid && !matches!(due.pod.phase, Phase::Terminating { .. })
 }
 
@@ -296,7 +296,7 @@ fn begin_restart(
     batch
         .members
         .retain(|member| outdated.iter().all(|due| due.node.id != member.node));
-    batch.members.extend(outdated.iter().map(|due| Member {
+    batch.members.extend(outdated.iter().map(|due| RolloutPod {
         node: due.node.id,
         uid: due.pod.uid.clone(),
     }));

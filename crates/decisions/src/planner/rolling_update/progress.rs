@@ -14,7 +14,8 @@ use super::index::Index;
 use super::input::{Node, Phase, PlannerInput};
 use super::restart_reasons;
 use super::restart_reasons::is_stuck;
-use super::state::{Batch, Member, State};
+use super::state::{Batch, State};
+use productionkafka_api::RolloutPod;
 
 /// The state of the last reconciliation, updated with what has happened since.
 pub(crate) fn carried(index: &Index<'_>) -> State {
@@ -52,7 +53,7 @@ pub(crate) fn carried(index: &Index<'_>) -> State {
 }
 
 /// Whether a member still has to be deleted or waited for.
-fn settle_batch_member(index: &Index<'_>, batch: &Batch, node: &Node, member: &Member, state: &mut State) -> bool {
+fn settle_batch_member(index: &Index<'_>, batch: &Batch, node: &Node, member: &RolloutPod, state: &mut State) -> bool {
     let Some(pod) = &node.pod else {
         return true;
     };
@@ -155,7 +156,13 @@ fn stuck_reason(node: &Node) -> String {
 
 /// Records the restart request as answered by the new pod. Because clocks differ, the pod may look older than the
 /// request.
-fn record_answered_request(input: &PlannerInput<'_>, batch: &Batch, node: &Node, member: &Member, state: &mut State) {
+fn record_answered_request(
+    input: &PlannerInput<'_>,
+    batch: &Batch,
+    node: &Node,
+    member: &RolloutPod,
+    state: &mut State,
+) {
     let (Some(pod), Some(asked)) = (&node.pod, node.restart_asked) else {
         return;
     };

@@ -36,16 +36,10 @@ pub struct State {
 /// Pods that are being replaced; saved before the first one is deleted.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Batch {
-    pub members: Vec<Member>,
+    /// With the uids that they had when they were chosen.
+    pub members: Vec<RolloutPod>,
     pub canary: bool,
     pub since: Timestamp,
-}
-
-/// One pod of a batch, with the uid that it had when it was chosen.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Member {
-    pub node: i32,
-    pub uid: String,
 }
 
 impl Batch {
@@ -61,7 +55,7 @@ impl State {
             return Self::default();
         };
 
-        let members: Vec<Member> = status.current.iter().map(to_member).collect();
+        let members = status.current.clone();
         let since = parse_time(status.current_since.as_ref()).unwrap_or(Timestamp::UNIX_EPOCH);
         let answered = status.answered.iter();
 
@@ -104,7 +98,7 @@ impl State {
             updated: self.updated.iter().copied().collect(),
             soaking: self.soaking,
             soaking_since: self.soaking_since.map(|since| since.to_string()),
-            current: batch.map_or_else(Vec::new, |batch| batch.members.iter().map(to_rollout_pod).collect()),
+            current: batch.map_or_else(Vec::new, |batch| batch.members.clone()),
             canary: batch.is_some_and(|batch| batch.canary),
             current_since: batch.map(|batch| batch.since.to_string()),
             queue: self.queue.iter().take(MAX_LISTED).copied().collect(),
@@ -127,18 +121,4 @@ impl State {
 
 fn parse_time(text: Option<&String>) -> Option<Timestamp> {
     text.and_then(|text| text.parse().ok())
-}
-
-fn to_member(pod: &RolloutPod) -> Member {
-    Member {
-        node: pod.node,
-        uid: pod.uid.clone(),
-    }
-}
-
-fn to_rollout_pod(member: &Member) -> RolloutPod {
-    RolloutPod {
-        node: member.node,
-        uid: member.uid.clone(),
-    }
 }

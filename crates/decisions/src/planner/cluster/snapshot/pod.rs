@@ -80,8 +80,7 @@ pub struct KafkaPod {
     pub start_block: Option<StartBlock>,
     /// When that check has found a volume full.
     pub volume_full_at: Option<jiff::Timestamp>,
-    pub accepts_data_loss: bool,
-    /// Identifies that consent: it changes with the pod, and with the value of the annotation.
+    /// Identifies a consent to lose records. It changes with the pod, and with the value of the annotation.
     pub loss_consent: Option<String>,
 }
 
@@ -145,7 +144,6 @@ impl KafkaPod {
             start_blocked: status.and_then(container_status::start_blocked),
             start_block: status.and_then(container_status::start_block),
             volume_full_at: status.and_then(container_status::volume_full_at),
-            accepts_data_loss: consent.is_some(),
             loss_consent: consent.map(|value| format!("{} {value}", pod.uid().unwrap_or_default())),
         }
     }

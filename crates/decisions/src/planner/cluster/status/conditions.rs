@@ -43,8 +43,7 @@ pub fn fully_replicated_and_spread(replication: Option<&ReplicationStatus>, inpu
 /// `EncryptedAtRest`, with the evidence for each StorageClass.
 pub fn encrypted_at_rest(known: Option<&[VolumeEncryption]>) -> Verdict {
     let Some(all) = known else {
-        let why = "the operator may not read StorageClasses".to_owned();
-        return Verdict::not_observed(why);
+        return Verdict::not_observed("the operator may not read StorageClasses");
     };
 
     let (shown, others): (Vec<&VolumeEncryption>, Vec<&VolumeEncryption>) = all

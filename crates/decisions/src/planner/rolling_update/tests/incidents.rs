@@ -144,7 +144,7 @@ fn the_restart_of_another_node_answers_no_request_for_the_halted_one() {
         }
 
         // The recorded halt adds its node to the batch, without a uid.
-        let halted = Member {
+        let halted = productionkafka_api::RolloutPod {
             node: 100,
             uid: String::new(),
         };

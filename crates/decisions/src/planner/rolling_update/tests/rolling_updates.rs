@@ -430,7 +430,7 @@ fn changes_after_a_batch_was_saved_can_block_it() {
         two.want(&ids, "2");
         two.state = two.plan().1;
         two.state.batch.as_mut().unwrap().members = ids
-            .map(|node| Member {
+            .map(|node| productionkafka_api::RolloutPod {
                 node,
                 uid: format!("old-{node}"),
             })
