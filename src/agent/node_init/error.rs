@@ -1,5 +1,6 @@
 //! Errors of the init steps. Each names the file, host or disk that caused it.
 
+use std::io;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -12,15 +13,10 @@ pub enum NodeInitError {
     Copy {
         from: PathBuf,
         to: PathBuf,
-        #[source]
-        source: std::io::Error,
+        source: io::Error,
     },
     #[error("read {path}")]
-    ReadConfig {
-        path: PathBuf,
-        #[source]
-        source: std::io::Error,
-    },
+    ReadConfig { path: PathBuf, source: io::Error },
     #[error(
         "somebody has changed the ConfigMap with this pod's configuration: delete the pod, and the next one gets what \
          the operator has written ({path} has the hash {found}, not {expected})"
@@ -31,17 +27,9 @@ pub enum NodeInitError {
         expected: String,
     },
     #[error("write {path}")]
-    WriteConfig {
-        path: PathBuf,
-        #[source]
-        source: std::io::Error,
-    },
+    WriteConfig { path: PathBuf, source: io::Error },
     #[error("use the configuration {path}")]
-    Config {
-        path: PathBuf,
-        #[source]
-        source: ConfigError,
-    },
+    Config { path: PathBuf, source: ConfigError },
     #[error("{0}")]
     Refused(Box<FormatRejection>),
     #[error("{0}")]
@@ -51,11 +39,7 @@ pub enum NodeInitError {
     #[error("no full volume has older segments of topic {topic} than --keep asks for; on other volumes, use retention")]
     NothingToTrim { topic: String },
     #[error("delete segments in {path}")]
-    Trim {
-        path: PathBuf,
-        #[source]
-        source: std::io::Error,
-    },
+    Trim { path: PathBuf, source: io::Error },
     #[error("make this controller the only voter")]
     SoleVoter(#[from] productionkafka_kafka_client::unsafe_recovery::sole_voter::SoleVoterError),
     #[error(
@@ -66,8 +50,7 @@ pub enum NodeInitError {
     Unresolved {
         host: String,
         timeout: Duration,
-        #[source]
-        source: std::io::Error,
+        source: io::Error,
     },
     #[error(
         "this pod's resolver has ndots:{0}, with which the image's C library (musl) finds no other Kafka node: exempt \
@@ -80,28 +63,16 @@ pub enum NodeInitError {
     )]
     NoNodeAddress { key: String },
     #[error("look for metadata in {path}, and remove quorum-state there if there is none")]
-    FirstStart {
-        path: PathBuf,
-        #[source]
-        source: std::io::Error,
-    },
+    FirstStart { path: PathBuf, source: io::Error },
     #[error("remove {path}, which an interrupted format left behind")]
-    Clean {
-        path: PathBuf,
-        #[source]
-        source: std::io::Error,
-    },
+    Clean { path: PathBuf, source: io::Error },
     #[error(
         "vm.max_map_count of this Kubernetes node is {found}, and spec.tuning.os.requireMaxMapCount asks for {least}: \
          raise it there (sysctl -w vm.max_map_count={least}, or the chart productionkafka-node-tuning)"
     )]
     MapCount { found: u64, least: u64 },
     #[error("start the storage tool {tool}")]
-    StartTool {
-        tool: PathBuf,
-        #[source]
-        source: std::io::Error,
-    },
+    StartTool { tool: PathBuf, source: io::Error },
     #[error("format with {tool}: no end after {}s", timeout.as_secs())]
     ToolTimeout { tool: PathBuf, timeout: Duration },
     #[error("format with {tool}: {status}: {output}")]

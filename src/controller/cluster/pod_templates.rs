@@ -85,20 +85,14 @@ async fn carried_revision(
         return Ok(None);
     }
 
-    let Some(wanted_files) = wanted(ObjectKind::ConfigMap, wanted_name)? else {
+    let live_files = request::get(context, &key(ObjectKind::ConfigMap, live_name)).await?;
+    let (Some(live_files), Some(wanted_files)) = (live_files, wanted(ObjectKind::ConfigMap, wanted_name)?) else {
         return Ok(None);
-    };
-    // The name has the hash of the files.
-    let live_files = if live_name == wanted_name {
-        wanted_files.body.clone()
-    } else {
-        let config_map = request::get(context, &key(ObjectKind::ConfigMap, live_name)).await?;
-        config_map.map(|config_map| config_map.data).unwrap_or_default()
     };
 
     let live = NodeObjects {
         set: &live_set.data,
-        config_map: &live_files,
+        config_map: &live_files.data,
     };
     let wanted = NodeObjects {
         set: &wanted_set.body,

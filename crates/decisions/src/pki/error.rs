@@ -9,7 +9,6 @@ pub enum PkiError {
     #[error("generate a {algorithm} private key")]
     GenerateKey {
         algorithm: KeyAlgorithm,
-        #[source]
         source: rcgen::Error,
     },
     #[error("draw a random certificate serial number")]
@@ -27,11 +26,7 @@ pub enum PkiError {
     #[error("use {subject} as certificate authority: the private key is not the key of the certificate")]
     AuthorityKeyMismatch { subject: String },
     #[error("use {subject} as certificate authority: its certificate cannot be used as an issuer")]
-    UnusableAuthority {
-        subject: String,
-        #[source]
-        source: rcgen::Error,
-    },
+    UnusableAuthority { subject: String, source: rcgen::Error },
     #[error("issue {common_name}: the certificate authority {issuer} expired at {not_after}")]
     AuthorityExpired {
         common_name: String,
@@ -42,7 +37,6 @@ pub enum PkiError {
     BadDnsName {
         common_name: String,
         name: String,
-        #[source]
         source: rcgen::Error,
     },
     #[error("write a PKCS#12 key store")]
@@ -52,11 +46,7 @@ pub enum PkiError {
     #[error("issue {common_name}: the validity ends after the year 9999 or starts before 1970")]
     ValidityOutOfRange { common_name: String },
     #[error("issue {common_name}: sign the certificate")]
-    Sign {
-        common_name: String,
-        #[source]
-        source: rcgen::Error,
-    },
+    Sign { common_name: String, source: rcgen::Error },
     #[error("issue {common_name}: the new certificate does not verify against its own CA {issuer}")]
     SelfCheck { common_name: String, issuer: String },
 }

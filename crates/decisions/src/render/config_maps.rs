@@ -70,7 +70,6 @@ pub fn accepted_config_map(cluster: &Cluster, json: &str) -> DesiredObject {
 
 /// The identity, in a ConfigMap that survives the deletion of the resource.
 pub fn identity_config_map(names: &ClusterNames, state: &ClusterState) -> DesiredObject {
-    let name = names.identity();
     let text = serde_json::to_string(state).unwrap_or_default();
 
     let permits = state
@@ -82,12 +81,7 @@ pub fn identity_config_map(names: &ClusterNames, state: &ClusterState) -> Desire
     let observed = serde_json::to_string(&state.observed).unwrap_or_default();
     data.insert(observed_state::KEY.to_owned(), observed);
 
-    let object = ConfigMap {
-        metadata: labels::surviving(&names.namespace, &name, labels::labels(names, Component::Identity)),
-        data: Some(data),
-        ..ConfigMap::default()
-    };
-    DesiredObject::new(ObjectKind::ConfigMap, &name, &object)
+    records_config_map(names, &names.identity(), Component::Identity, data)
 }
 
 /// Certificates of deleted users by name of the `KafkaUser`, in a ConfigMap that survives the deletion of the
@@ -96,7 +90,7 @@ pub fn former_users_config_map(names: &ClusterNames, texts: BTreeMap<String, Str
     records_config_map(names, &names.former_users(), Component::Credentials, texts)
 }
 
-/// A ConfigMap about deleted resources, which outlives the cluster's resource.
+/// A ConfigMap that outlives the cluster's resource.
 pub fn records_config_map(
     names: &ClusterNames,
     name: &str,

@@ -69,7 +69,8 @@ pub const INSTANCE: &str = "app.kubernetes.io/instance";
 const APP_COMPONENT: &str = "app.kubernetes.io/component";
 
 /// Purpose of an object.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum Component {
     /// Kafka nodes, and objects that they need.
     Node,
@@ -85,16 +86,8 @@ pub enum Component {
 }
 
 impl Component {
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Node => "node",
-            Self::Identity => "identity",
-            Self::Accepted => "accepted",
-            Self::Certificates => "certificates",
-            Self::Credentials => "credentials",
-            Self::AclSync => "acl-sync",
-            Self::Mirror => "mirror",
-        }
+    pub fn as_str(self) -> &'static str {
+        self.into()
     }
 }
 

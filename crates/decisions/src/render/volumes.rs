@@ -56,15 +56,8 @@ pub fn volumes(input: &Input<'_>, node: &Node<'_>, config_map: &str) -> Vec<Volu
         volumes.push(files("starting", &input.cluster.names.starting()));
     }
 
-    volumes.extend(
-        authentication_secrets(input, node)
-            .into_iter()
-            .map(|(name, _, secret)| Volume {
-                name,
-                secret: Some(secret),
-                ..Volume::default()
-            }),
-    );
+    let secrets = authentication_secrets(input, node).into_iter();
+    volumes.extend(secrets.map(|(volume, _)| volume));
     volumes.extend(node.disks.iter().enumerate().map(disk));
     volumes.extend(pod_additions::volumes(&node.pool.template));
 
@@ -110,31 +103,23 @@ pub fn some_keys(volume: &str, secret: &str, names: &[&str]) -> Volume {
     volume
 }
 
-/// Secrets for the authentication on a broker's listeners, and for delegation tokens on every node, as volume name,
-/// mount path and source.
-fn authentication_secrets(input: &Input<'_>, node: &Node<'_>) -> Vec<(String, String, SecretVolumeSource)> {
+/// Volumes with the Secrets for the authentication on a broker's listeners, and for delegation tokens on every node. Each
+/// comes with its mount path.
+fn authentication_secrets(input: &Input<'_>, node: &Node<'_>) -> Vec<(Volume, String)> {
     let cluster = input.cluster;
     let listeners = reachable(input, node);
-    let source = |secret: String, keys: &[&str]| SecretVolumeSource {
-        secret_name: Some(secret),
-        default_mode: Some(KEY_MODE),
-        items: Some(keys.iter().map(|key| item(key)).collect()),
-        ..SecretVolumeSource::default()
-    };
 
     let mut secrets = Vec::new();
     for listener in &listeners {
         match &listener.authentication {
-            ClientAuth::Kerberos(kerberos) => secrets.push((
-                "kerberos".to_owned(),
-                KERBEROS.to_owned(),
-                source(kerberos.secret_name.clone(), KERBEROS_KEYS),
-            )),
+            ClientAuth::Kerberos(kerberos) => {
+                let volume = some_keys("kerberos", &kerberos.secret_name, KERBEROS_KEYS);
+                secrets.push((volume, KERBEROS.to_owned()));
+            }
             ClientAuth::OAuth(oauth) => {
                 if let Some(secret) = &oauth.ca_secret_name {
-                    let name = format!("oauth-{}", listener.name);
-                    let path = format!("{OAUTH}-{}", listener.name);
-                    secrets.push((name, path, source(secret.clone(), OAUTH_KEYS)));
+                    let volume = some_keys(&format!("oauth-{}", listener.name), secret, OAUTH_KEYS);
+                    secrets.push((volume, format!("{OAUTH}-{}", listener.name)));
                 }
             }
             _ => {}
@@ -144,13 +129,13 @@ fn authentication_secrets(input: &Input<'_>, node: &Node<'_>) -> Vec<(String, St
     let files = listener_file_keys(&listeners);
     if !files.is_empty() {
         let files: Vec<&str> = files.iter().map(String::as_str).collect();
-        let secret = source(cluster.names.listener_files(), &files);
-        secrets.push((LISTENERS.to_owned(), LISTENER_FILES.to_owned(), secret));
+        let volume = some_keys(LISTENERS, &cluster.names.listener_files(), &files);
+        secrets.push((volume, LISTENER_FILES.to_owned()));
     }
 
     if cluster.security.delegation_tokens.is_some() {
-        let secret = source(cluster.names.delegation_key(), &[DELEGATION_FILE]);
-        secrets.push(("delegation".to_owned(), DELEGATION.to_owned(), secret));
+        let volume = some_keys("delegation", &cluster.names.delegation_key(), &[DELEGATION_FILE]);
+        secrets.push((volume, DELEGATION.to_owned()));
     }
 
     secrets
@@ -159,7 +144,7 @@ fn authentication_secrets(input: &Input<'_>, node: &Node<'_>) -> Vec<(String, St
 /// Whether the node reads any files of client listeners.
 pub fn has_files(input: &Input<'_>, node: &Node<'_>) -> bool {
     let secrets = authentication_secrets(input, node);
-    secrets.iter().any(|(name, _, _)| name != "delegation")
+    secrets.iter().any(|(_, path)| path != DELEGATION)
 }
 
 /// Keys of the Secret with the operator's files for client listeners.
@@ -177,14 +162,6 @@ fn listener_file_keys(listeners: &[&ClientListener]) -> Vec<String> {
         files.push(JAAS.to_owned());
     }
     files
-}
-
-fn item(key: &str) -> KeyToPath {
-    KeyToPath {
-        key: key.to_owned(),
-        path: key.to_owned(),
-        mode: None,
-    }
 }
 
 pub fn scratch(name: &str, limit: &str) -> Volume {
@@ -206,7 +183,7 @@ pub fn tools(read_only: bool) -> VolumeMount {
 /// Mounts of the init container `format`. It has no access to keys.
 pub fn for_format(node: &Node<'_>) -> Vec<VolumeMount> {
     let mut mounts = vec![
-        mount("config", "/etc/kafka/operator", true),
+        mount(CONFIG, "/etc/kafka/operator", true),
         mount("tmp", "/tmp", false),
         tools(true),
     ];
@@ -226,8 +203,8 @@ pub fn for_kafka(input: &Input<'_>, node: &Node<'_>) -> Vec<VolumeMount> {
         mounts.push(mount("starting", STARTING, true));
     }
 
-    for (name, path, _) in authentication_secrets(input, node) {
-        mounts.push(mount(&name, &path, true));
+    for (volume, path) in authentication_secrets(input, node) {
+        mounts.push(mount(&volume.name, &path, true));
     }
     mounts.extend(pod_additions::mounts(&node.pool.template));
     mounts
@@ -271,11 +248,8 @@ fn volume_pvc(input: &Input<'_>, node: &Node<'_>, index: usize, disk: &MountedVo
 
     let object = PersistentVolumeClaim {
         metadata: ObjectMeta {
-            name: Some(disk.claim.clone()),
-            namespace: Some(input.cluster.names.namespace.clone()),
-            labels: Some(labels),
             annotations: Some(annotations),
-            ..ObjectMeta::default()
+            ..labels::plain(&input.cluster.names.namespace, &disk.claim, labels)
         },
         spec: Some(PersistentVolumeClaimSpec {
             access_modes: Some(vec!["ReadWriteOnce".into()]),

@@ -5,8 +5,8 @@
 
 pub mod cluster_state;
 pub mod data_loss;
+pub mod mirror_topics;
 pub mod passwords;
 pub mod start_block;
 pub mod users_and_topics;
 mod write_limit;
-pub mod mirror_topics;

@@ -5,7 +5,7 @@ use super::log_directories::{Directory, DirectoryState, METADATA_PARTITION, insp
 use super::storage_tool::{self, Quorum};
 use crate::agent::node_init::args::FormatArgs;
 use crate::agent::node_init::properties::{NodeConfig, Properties};
-use crate::agent::node_init::{NodeInitError, dns, first_start, kernel_limits};
+use crate::agent::node_init::{NodeInitError, config_files, dns, first_start, kernel_limits};
 use base64::Engine as _;
 use productionkafka_decisions::model::state::cluster_state::FirstFormat;
 use productionkafka_decisions::model::version::KAFKA_VERSION;
@@ -157,10 +157,9 @@ fn uuid_of(text: &str) -> Option<uuid::Uuid> {
 }
 
 pub(crate) fn read_config(file: &Path) -> Result<NodeConfig, NodeInitError> {
-    let path = || file.to_owned();
-    let text = fs::read_to_string(file).map_err(|source| NodeInitError::ReadConfig { path: path(), source })?;
-    NodeConfig::from_properties(&Properties::parse(&text))
-        .map_err(|source| NodeInitError::Config { path: path(), source })
+    let path = file.to_owned();
+    let properties = Properties::parse(&config_files::read(file)?);
+    NodeConfig::from_properties(&properties).map_err(|source| NodeInitError::Config { path, source })
 }
 
 fn gather(args: &FormatArgs) -> Result<Facts, NodeInitError> {

@@ -9,8 +9,8 @@ use crate::k8s::apply::applied_cache::ObjectKey;
 use productionkafka_decisions::planner::cluster::input::ClusterInput;
 use productionkafka_decisions::planner::cluster::state::state_change::StateChange;
 use productionkafka_decisions::render::ObjectKind;
-use productionkafka_kafka_client::KafkaAdmin;
 use productionkafka_kafka_client::errors::Outcomes;
+use productionkafka_kafka_client::{KafkaAdmin, KafkaError};
 use std::sync::Arc;
 
 pub struct Executor<'a> {
@@ -52,6 +52,15 @@ impl Executor<'_> {
 
     pub fn key(&self, kind: ObjectKind, name: &str) -> ObjectKey {
         ObjectKey::new(kind, &self.input.cluster.names.namespace, name)
+    }
+}
+
+/// Fails if Kafka has rejected a part of a request.
+pub fn all_accepted<K>(api: &'static str, outcomes: Outcomes<K>) -> Result<(), KafkaError> {
+    let address = "the cluster".to_owned();
+    match outcomes.into_values().find_map(Result::err) {
+        Some(error) => Err(KafkaError::Broker { api, address, error }),
+        None => Ok(()),
     }
 }
 

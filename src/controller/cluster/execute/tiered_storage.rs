@@ -1,10 +1,10 @@
 //! Protects the topic with the metadata of remote segments.
 
-use super::executor::Executor;
+use super::executor::{Executor, all_accepted};
 use crate::controller::internal_acls;
 use crate::error::{ReconcileError, in_kafka};
 use productionkafka_decisions::model::tiered_storage::METADATA_TOPIC;
-use productionkafka_kafka_client::{AclBinding, ConfigChange, ConfigOp, ConfigResource, KafkaError};
+use productionkafka_kafka_client::{AclBinding, ConfigChange, ConfigOp, ConfigResource};
 use std::collections::BTreeSet;
 
 pub async fn protect(
@@ -23,13 +23,6 @@ pub async fn protect(
         ops: settings,
     };
     let outcomes = admin.incremental_alter_configs(vec![change], false).await;
-    let result = outcomes.and_then(|outcomes| match outcomes.into_values().find_map(Result::err) {
-        Some(error) => Err(KafkaError::Broker {
-            api: "IncrementalAlterConfigs",
-            address: "the cluster".to_owned(),
-            error,
-        }),
-        None => Ok(()),
-    });
+    let result = outcomes.and_then(|outcomes| all_accepted("IncrementalAlterConfigs", outcomes));
     result.map_err(in_kafka("configure topic __remote_log_metadata"))
 }

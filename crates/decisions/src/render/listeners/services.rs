@@ -10,8 +10,7 @@ use k8s_openapi::api::core::v1::{Service, ServicePort, ServiceSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use productionkafka_api::{ExposureType, TrafficPolicy};
-use std::collections::BTreeMap;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Annotation from which external-dns reads the host name for a Service.
 const EXTERNAL_DNS: &str = "external-dns.alpha.kubernetes.io/hostname";
@@ -62,10 +61,9 @@ pub(crate) fn aliases(cluster: &Cluster, addresses: &ObservedListeners) -> Vec<D
     ports.dedup_by_key(|port| port.port);
 
     let spec = ServiceSpec {
-        type_: Some("ClusterIP".into()),
         selector: Some(labels::role_selector(&cluster.names, labels::BROKER)),
         ports: Some(ports),
-        ..ServiceSpec::default()
+        ..cluster_ip()
     };
     let names = cluster.bootstrap_aliases.iter();
     let free = names.filter(|name| addresses.free_aliases.contains(*name));
@@ -157,10 +155,9 @@ fn headless_nodes_service(cluster: &Cluster) -> DesiredObject {
 /// never find a controller again. The name of this Service always works.
 fn controllers(cluster: &Cluster) -> DesiredObject {
     let spec = ServiceSpec {
-        type_: Some("ClusterIP".into()),
         selector: Some(labels::role_selector(&cluster.names, labels::CONTROLLER)),
         ports: Some(vec![port("controller", ports::CONTROLLER)]),
-        ..ServiceSpec::default()
+        ..cluster_ip()
     };
     service(cluster, &cluster.names.controllers_service(), spec)
 }
@@ -201,10 +198,7 @@ fn broker(cluster: &Cluster, listener: &ClientListener, node: &Node<'_>) -> Desi
 /// of the brokers.
 fn bootstrap_spec(listener: &ClientListener) -> ServiceSpec {
     match listener.exposure.kind {
-        ExposureType::NodePort => ServiceSpec {
-            type_: Some("ClusterIP".into()),
-            ..ServiceSpec::default()
-        },
+        ExposureType::NodePort => cluster_ip(),
         _ => exposure_spec(listener),
     }
 }
@@ -214,10 +208,7 @@ fn exposure_spec(listener: &ClientListener) -> ServiceSpec {
     let exposure = &listener.exposure;
     let policy = |policy: TrafficPolicy| Some(format!("{policy:?}"));
     match exposure.kind {
-        ExposureType::Internal | ExposureType::ClusterIP | ExposureType::Gateway => ServiceSpec {
-            type_: Some("ClusterIP".into()),
-            ..ServiceSpec::default()
-        },
+        ExposureType::Internal | ExposureType::ClusterIP | ExposureType::Gateway => cluster_ip(),
         ExposureType::NodePort => ServiceSpec {
             type_: Some("NodePort".into()),
             external_traffic_policy: policy(exposure.node_port.clone().unwrap_or_default().external_traffic_policy),
@@ -319,6 +310,13 @@ fn client_ports(listener: &ClientListener) -> Vec<ServicePort> {
         .chain(former_ports)
         .map(to_listener)
         .collect()
+}
+
+fn cluster_ip() -> ServiceSpec {
+    ServiceSpec {
+        type_: Some("ClusterIP".into()),
+        ..ServiceSpec::default()
+    }
 }
 
 fn port(name: &str, number: i32) -> ServicePort {
