@@ -6,7 +6,7 @@
 
 use super::access::Kubernetes;
 use super::bulk;
-use super::request::bounded;
+use super::request::{bounded, merge_parameters};
 use super::resource_status::place;
 use crate::error::ReconcileError;
 use kube::ResourceExt;
@@ -55,10 +55,7 @@ pub async fn remove<K: KafkaResource>(
         "uid": object.uid(), "resourceVersion": object.resource_version(), "finalizers": remaining,
     }});
 
-    let parameters = PatchParams {
-        field_manager: Some(MANAGER.to_owned()),
-        ..PatchParams::default()
-    };
+    let parameters = merge_parameters(MANAGER);
     let patch = Patch::Merge(&body);
     let call = api.patch(&name, &parameters, &patch);
     bounded("remove the finalizer of", K::KIND, &namespace, &name, call).await?;

@@ -10,7 +10,7 @@ pub(crate) struct Table<K, V> {
     fresh: Option<BTreeMap<K, V>>,
 }
 
-impl<K: Ord + Clone, V> Table<K, V> {
+impl<K: Ord, V> Table<K, V> {
     pub(crate) fn new() -> Self {
         Self {
             rows: BTreeMap::new(),
@@ -18,57 +18,31 @@ impl<K: Ord + Clone, V> Table<K, V> {
         }
     }
 
-    /// Applies an event; returns the keys that vanished with the end of a list.
-    pub(crate) fn feed(&mut self, event: CacheEvent<K, V>) -> Vec<K> {
+    /// Applies an event, of whose object `row` makes a row. Returns the rows that vanished with the end of a list.
+    pub(crate) fn feed<O>(&mut self, event: Event<O>, row: impl Fn(&O) -> (K, V)) -> Vec<(K, V)> {
         match event {
-            CacheEvent::Start => self.fresh = Some(BTreeMap::new()),
-            CacheEvent::Listed(key, value) => {
-                self.fresh.get_or_insert_with(BTreeMap::new).insert(key, value);
-            }
-            CacheEvent::End => {
-                let fresh = self.fresh.take().unwrap_or_default();
-                let gone = self
-                    .rows
-                    .keys()
-                    .filter(|key| !fresh.contains_key(*key))
-                    .cloned()
+            Event::Init => self.fresh = Some(BTreeMap::new()),
+            Event::InitApply(object) => self.fresh.get_or_insert_default().extend([row(&object)]),
+            Event::InitDone => {
+                let former = std::mem::replace(&mut self.rows, self.fresh.take().unwrap_or_default());
+                return former
+                    .into_iter()
+                    .filter(|(key, _)| !self.rows.contains_key(key))
                     .collect();
-                self.rows = fresh;
-                return gone;
             }
-            CacheEvent::Set(key, value) => {
-                self.rows.insert(key, value);
-            }
-            CacheEvent::Gone(key) => {
-                self.rows.remove(&key);
-            }
+            Event::Apply(object) => self.rows.extend([row(&object)]),
+            Event::Delete(object) => drop(self.rows.remove(&row(&object).0)),
         }
 
         Vec::new()
     }
 }
 
-pub(crate) enum CacheEvent<K, V> {
-    Start,
-    Listed(K, V),
-    End,
-    Set(K, V),
-    Gone(K),
-}
-
-pub(crate) fn feed<O, K, V>(event: Event<O>, row: impl Fn(&O) -> (K, V)) -> CacheEvent<K, V> {
+/// The object of an event. `None` at the start and at the end of a list.
+pub(crate) const fn object_of<O>(event: &Event<O>) -> Option<&O> {
     match event {
-        Event::Init => CacheEvent::Start,
-        Event::InitApply(object) => {
-            let (key, value) = row(&object);
-            CacheEvent::Listed(key, value)
-        }
-        Event::InitDone => CacheEvent::End,
-        Event::Apply(object) => {
-            let (key, value) = row(&object);
-            CacheEvent::Set(key, value)
-        }
-        Event::Delete(object) => CacheEvent::Gone(row(&object).0),
+        Event::Apply(object) | Event::InitApply(object) | Event::Delete(object) => Some(object),
+        Event::Init | Event::InitDone => None,
     }
 }
 

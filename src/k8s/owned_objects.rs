@@ -4,7 +4,7 @@
 //! destructive.
 
 use super::apply::applied_cache::{self, ObjectKey};
-use super::object_cache::{Table, WatchNamespace, feed};
+use super::object_cache::{Table, WatchNamespace, object_of};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::core::PartialObjectMeta;
 use kube::runtime::watcher::Event;
@@ -60,40 +60,19 @@ impl OwnedObjects {
         share: &WatchNamespace,
         event: Event<PartialObjectMeta<K>>,
     ) -> Vec<ClusterKey> {
-        let is_list_complete = matches!(event, Event::InitDone);
-        let mut touched: Vec<ClusterKey> = match &event {
-            Event::Apply(object) | Event::InitApply(object) | Event::Delete(object) => {
-                cluster_of(&object.metadata).into_iter().collect()
-            }
-            _ => Vec::new(),
-        };
+        let changed = object_of(&event).and_then(|object| cluster_of(&object.metadata));
+        let vanished = lock(&self.tables)
+            .entry((kind, share.clone()))
+            .or_insert_with(Table::new)
+            .feed(event, |object| row(kind, object));
 
-        let mut tables = lock(&self.tables);
-        let table = tables.entry((kind, share.clone())).or_insert_with(Table::new);
-        let before: Vec<(ObjectKey, Option<String>)> = if is_list_complete {
-            table
-                .rows
-                .iter()
-                .map(|(key, meta)| (key.clone(), meta.cluster.clone()))
-                .collect()
-        } else {
-            Vec::new()
-        };
-        let gone = table.feed(feed(event, |object| row(kind, object)));
-        drop(tables);
-
-        for (key, cluster) in before {
-            if gone.contains(&key)
-                && let Some(name) = cluster
-            {
-                touched.push(ClusterKey {
-                    namespace: key.namespace,
-                    name,
-                });
-            }
-        }
-
-        touched
+        let of_vanished = vanished.into_iter().filter_map(|(key, meta)| {
+            Some(ClusterKey {
+                namespace: key.namespace,
+                name: meta.cluster?,
+            })
+        });
+        changed.into_iter().chain(of_vanished).collect()
     }
 
     pub fn child(&self, key: &ObjectKey) -> Option<CachedMeta> {

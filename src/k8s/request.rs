@@ -4,7 +4,7 @@ use super::access::Kubernetes;
 use super::apply::applied_cache::ObjectKey;
 use crate::error::{ErrorCategory, ReconcileError};
 use k8s_openapi::api::core::v1::Pod;
-use kube::api::Api;
+use kube::api::{Api, PatchParams};
 use kube::core::{ApiResource, DynamicObject, GroupVersionKind};
 use productionkafka_decisions::render::ObjectKind;
 use std::time::Duration;
@@ -14,10 +14,7 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// API for objects of this kind in a namespace.
 pub fn api(kubernetes: &Kubernetes, kind: ObjectKind, namespace: &str) -> Api<DynamicObject> {
-    let (group, version) = match kind.api_version().split_once('/') {
-        Some((group, version)) => (group, version),
-        None => ("", kind.api_version()),
-    };
+    let (group, version) = kind.api_version().split_once('/').unwrap_or(("", kind.api_version()));
     let gvk = GroupVersionKind::gvk(group, version, kind.as_str());
     let resource = ApiResource::from_gvk_with_plural(&gvk, kind.plural());
     Api::namespaced_with(kubernetes.client.clone(), namespace, &resource)
@@ -36,11 +33,11 @@ pub async fn pod_exists(kubernetes: &Kubernetes, namespace: &str, name: &str) ->
     Ok(found.is_some())
 }
 
-pub(super) fn guard(kubernetes: &Kubernetes) -> Result<(), ReconcileError> {
-    if kubernetes.leads() {
-        Ok(())
-    } else {
-        Err(ReconcileError::NotLeading)
+/// The parameters of a merge patch.
+pub(super) fn merge_parameters(manager: &str) -> PatchParams {
+    PatchParams {
+        field_manager: Some(manager.to_owned()),
+        ..PatchParams::default()
     }
 }
 

@@ -1,7 +1,7 @@
 //! Writes the status of a resource.
 
 use super::access::Kubernetes;
-use super::request::bounded;
+use super::request::{bounded, merge_parameters};
 use crate::error::ReconcileError;
 use kube::ResourceExt;
 use kube::api::{Api, ObjectMeta, Patch, PatchParams};
@@ -52,10 +52,7 @@ pub(crate) async fn replace_status<K: KafkaResource>(
     target: StatusTarget,
     status: &K::Status,
 ) -> Result<(), ReconcileError> {
-    let parameters = PatchParams {
-        field_manager: Some(target.manager.to_owned()),
-        ..PatchParams::default()
-    };
+    let parameters = merge_parameters(target.manager);
     let stored: K = apply_status(kubernetes, target, json!(status)).await?;
     if stored.conditions() == status.conditions() {
         return Ok(());
@@ -96,14 +93,13 @@ pub(crate) async fn apply_status<K: KafkaResource>(
         "status": status,
     });
 
-    let kind = K::KIND;
     let api: Api<K> = Api::namespaced(kubernetes.client.clone(), &target.namespace);
     let parameters = PatchParams::apply(target.manager).force();
     let patch = Patch::Apply(&body);
     let call = api.patch_status(&target.name, &parameters, &patch);
-    let stored = bounded("write status of", kind, &target.namespace, &target.name, call).await?;
+    let stored = bounded("write status of", K::KIND, &target.namespace, &target.name, call).await?;
 
-    kubernetes.metrics.kube_write(kind, Verb::Status);
+    kubernetes.metrics.kube_write(K::KIND, Verb::Status);
     Ok(stored)
 }
 

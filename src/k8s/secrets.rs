@@ -6,7 +6,6 @@
 use super::access::Kubernetes;
 use super::apply::applied_cache::ObjectKey;
 use super::apply::{self, HashedObject};
-use super::owned_objects::CachedMeta;
 use super::request;
 use crate::error::ReconcileError;
 use kube::ResourceExt;
@@ -67,14 +66,8 @@ pub async fn of_user(kubernetes: &Kubernetes, user: &KafkaUser) -> Result<Option
 pub async fn keep(kubernetes: &Kubernetes, names: &ClusterNames, desired: &HashedObject) -> Result<(), ReconcileError> {
     let namespace = &names.namespace;
     let key = desired.key(namespace);
-    let marker = ObjectKey {
-        kind: ObjectKind::ConfigMap,
-        namespace: namespace.clone(),
-        name: render::deletion_marker_name(&desired.name),
-    };
-
-    let seen = kubernetes.objects.child(&marker);
-    if let (Some(known), Some(seen)) = (kubernetes.applied.get(&key), &seen)
+    let seen = kubernetes.objects.child(&marker_key(&key));
+    if let (Some(known), Some(seen)) = (kubernetes.applied.get(&key), seen)
         && known.hash == desired.hash
         && seen.owner_uid.as_ref() == Some(&known.uid)
     {
@@ -82,21 +75,13 @@ pub async fn keep(kubernetes: &Kubernetes, names: &ClusterNames, desired: &Hashe
     }
 
     apply::unwatched(kubernetes, namespace, desired).await?;
-    ensure_deletion_marker(kubernetes, names, &key, &marker, seen).await
+    ensure_deletion_marker(kubernetes, names, &key).await
 }
 
 /// Creates a Secret that a live read has just found missing.
 pub async fn make(kubernetes: &Kubernetes, names: &ClusterNames, desired: &HashedObject) -> Result<(), ReconcileError> {
     apply::absent(kubernetes, &names.namespace, desired).await?;
-
-    let key = secret_key(&names.namespace, &desired.name);
-    let marker = ObjectKey::new(
-        ObjectKind::ConfigMap,
-        &names.namespace,
-        &render::deletion_marker_name(&desired.name),
-    );
-    let seen = kubernetes.objects.child(&marker);
-    ensure_deletion_marker(kubernetes, names, &key, &marker, seen).await
+    ensure_deletion_marker(kubernetes, names, &desired.key(&names.namespace)).await
 }
 
 /// Creates or updates the deletion marker of a Secret that was just written.
@@ -104,15 +89,11 @@ async fn ensure_deletion_marker(
     kubernetes: &Kubernetes,
     names: &ClusterNames,
     key: &ObjectKey,
-    marker: &ObjectKey,
-    seen: Option<CachedMeta>,
 ) -> Result<(), ReconcileError> {
     let namespace = &names.namespace;
     let uid = kubernetes.applied.get(key).map(|known| known.uid).unwrap_or_default();
-    if seen
-        .as_ref()
-        .is_some_and(|seen| seen.owner_uid.as_deref() == Some(uid.as_str()))
-    {
+    let seen = kubernetes.objects.child(&marker_key(key));
+    if seen.as_ref().is_some_and(|seen| seen.owner_uid.as_ref() == Some(&uid)) {
         return Ok(());
     }
 
@@ -122,13 +103,14 @@ async fn ensure_deletion_marker(
         return Ok(());
     }
 
-    apply::child(kubernetes, &marker.namespace, &child).await.map(drop)
+    apply::child(kubernetes, namespace, &child).await.map(drop)
+}
+
+fn marker_key(secret: &ObjectKey) -> ObjectKey {
+    let name = render::deletion_marker_name(&secret.name);
+    ObjectKey::new(ObjectKind::ConfigMap, &secret.namespace, &name)
 }
 
 pub fn secret_key(namespace: &str, name: &str) -> ObjectKey {
-    ObjectKey {
-        kind: ObjectKind::Secret,
-        namespace: namespace.to_owned(),
-        name: name.to_owned(),
-    }
+    ObjectKey::new(ObjectKind::Secret, namespace, name)
 }

@@ -217,52 +217,28 @@ fn finish_item(slots: &mut HashMap<WorkItem, Slot>, key: WorkItem, next: Option<
 /// Runs one reconciliation, and records its duration and outcome. Returns `None` if the resource doesn't exist.
 async fn reconcile_once(reconcilers: &Reconcilers, key: &WorkItem, failures: u32) -> Option<NextReconciliation> {
     let started = Instant::now();
-    let cluster = key.cluster();
+    let kind = key.kind();
+    let cluster @ ClusterKey { namespace, name } = key.cluster();
     let result = tokio::time::timeout(TIME_LIMIT, reconcilers.reconcile(key)).await;
+    let failed = !matches!(result, Ok(Some(Ok(_))));
 
-    let (outcome, next) = match result {
+    let (outcome, after) = match result {
         Ok(None) => return None,
-        Ok(Some(Ok(requeue))) => (
-            requeue.outcome,
-            NextReconciliation {
-                after: jittered(requeue.again, cluster),
-                failed: false,
-            },
-        ),
+        Ok(Some(Ok(requeue))) => (requeue.outcome, jittered(requeue.again, cluster)),
         Ok(Some(Err(error))) => {
-            let after = retry(error.first_retry(), failures);
-            let kind = key.kind();
             let category = <&str>::from(error.category());
-            tracing::warn!(
-                kind,
-                namespace = %cluster.namespace,
-                name = %cluster.name,
-                category,
-                error = %error.chain(),
-                "reconciliation failed"
-            );
-            (Outcome::Failed, NextReconciliation { after, failed: true })
+            tracing::warn!(kind, %namespace, %name, category, error = %error.chain(), "reconciliation failed");
+            (Outcome::Failed, retry(error.first_retry(), failures))
         }
         Err(_) => {
-            tracing::error!(
-                kind = key.kind(),
-                namespace = %cluster.namespace,
-                name = %cluster.name,
-                "reconciliation took too long"
-            );
-            (
-                Outcome::Abandoned,
-                NextReconciliation {
-                    after: LONGEST_RETRY,
-                    failed: true,
-                },
-            )
+            tracing::error!(kind, %namespace, %name, "reconciliation took too long");
+            (Outcome::Abandoned, LONGEST_RETRY)
         }
     };
 
     let metrics = &reconcilers.context.metrics;
-    metrics.reconciled(key.kind(), outcome, started.elapsed());
-    Some(next)
+    metrics.reconciled(kind, outcome, started.elapsed());
+    Some(NextReconciliation { after, failed })
 }
 
 /// Adds up to a tenth to the wait, depending on the cluster's namespace and name, so that clusters created together

@@ -9,7 +9,7 @@ use super::endpoints::Slice;
 use super::evictions::Evictions;
 use crate::controller::gauges::readings::Readings;
 use crate::k8s::limits::MemoryLimit;
-use crate::k8s::object_cache::{Table, Tables, WatchNamespace, feed, rows_of};
+use crate::k8s::object_cache::{Table, Tables, WatchNamespace, object_of, rows_of};
 use crate::k8s::owned_objects::{OwnedObjects, cluster_of};
 use crate::k8s::resource_cache::{Completeness, ResourceCache, Selection};
 use crate::overview::dependents::Dependent;
@@ -144,13 +144,10 @@ impl WatchCache {
 
     /// Applies an event about a pod. Returns the clusters to reconcile.
     pub fn pod_event(&self, scope: &WatchNamespace, event: Event<Pod>) -> Vec<ClusterKey> {
-        let touched = match &event {
-            Event::Apply(pod) | Event::InitApply(pod) | Event::Delete(pod) => {
-                self.evictions.note(pod);
-                cluster_of(&pod.metadata).into_iter().collect()
-            }
-            _ => Vec::new(),
-        };
+        if let Some(pod) = object_of(&event) {
+            self.evictions.note(pod);
+        }
+        let touched = object_of(&event).and_then(|pod| cluster_of(&pod.metadata));
 
         let row = |pod: &Pod| {
             let watched = WatchedPod {
@@ -162,19 +159,14 @@ impl WatchCache {
         lock(&self.pods)
             .entry(scope.clone())
             .or_insert_with(Table::new)
-            .feed(feed(event, row));
+            .feed(event, row);
 
-        touched
+        touched.into_iter().collect()
     }
 
     /// Applies an event about an EndpointSlice. Returns the clusters to reconcile.
     pub fn slice_event(&self, scope: &WatchNamespace, event: Event<EndpointSlice>) -> Vec<ClusterKey> {
-        let touched = match &event {
-            Event::Apply(slice) | Event::InitApply(slice) | Event::Delete(slice) => {
-                cluster_of(&slice.metadata).into_iter().collect()
-            }
-            _ => Vec::new(),
-        };
+        let touched = object_of(&event).and_then(|slice| cluster_of(&slice.metadata));
 
         let row = |slice: &EndpointSlice| {
             let key = (slice.namespace().unwrap_or_default(), slice.name_any());
@@ -183,9 +175,9 @@ impl WatchCache {
         lock(&self.slices)
             .entry(scope.clone())
             .or_insert_with(Table::new)
-            .feed(feed(event, row));
+            .feed(event, row);
 
-        touched
+        touched.into_iter().collect()
     }
 
     /// Number of endpoints of a Service that accept connections; `None` if it has no EndpointSlice.

@@ -2,7 +2,7 @@
 
 use super::cache::WatchCache;
 use crate::controller::queue::work_item::WorkItem;
-use crate::k8s::object_cache::WatchNamespace;
+use crate::k8s::object_cache::{WatchNamespace, object_of};
 use crate::k8s::resource_cache::{Limited, ResourceCache, RowState};
 use kube::ResourceExt;
 use kube::core::DeserializeGuard;
@@ -98,7 +98,7 @@ impl<K: Limited> WatchedKind<K> {
         event: Event<DeserializeGuard<K>>,
     ) -> Vec<WorkItem> {
         let resources = (self.cache)(stores);
-        let (Event::Apply(guard) | Event::InitApply(guard) | Event::Delete(guard)) = &event else {
+        let Some(guard) = object_of(&event) else {
             resources.event(scope, event);
             return Vec::new();
         };

@@ -6,7 +6,7 @@ use super::kinds::{KindVisitor, WatchedKind, visit_kinds};
 use crate::controller::queue::work_item::WorkItem;
 use crate::controller::queue::work_queue::WorkQueue;
 use crate::k8s::guarded::{self, Guarded};
-use crate::k8s::object_cache::WatchNamespace;
+use crate::k8s::object_cache::{WatchNamespace, object_of};
 use crate::k8s::resource_cache::Limited;
 use crate::k8s::watch_backoff::WatchBackoff;
 use futures::StreamExt;
@@ -84,10 +84,7 @@ pub(crate) fn child_keys<K>(
     scope: &WatchNamespace,
     event: Event<PartialObjectMeta<K>>,
 ) -> Vec<WorkItem> {
-    let of_users = match &event {
-        Event::Apply(object) | Event::InitApply(object) | Event::Delete(object) => is_of_users(kind, &object.metadata),
-        _ => false,
-    };
+    let of_users = object_of(&event).is_some_and(|object| is_of_users(kind, &object.metadata));
 
     let touched = stores.objects.event(kind, scope, event);
     let work_item = if of_users { WorkItem::Users } else { WorkItem::Cluster };
@@ -97,13 +94,8 @@ pub(crate) fn child_keys<K>(
 /// Caches the event of a pod. Returns what to reconcile: its cluster, or the users if it's the pod of an ACL Job. Its
 /// end is known earlier than that of the Job.
 pub(crate) fn pod_keys(stores: &WatchCache, scope: &WatchNamespace, event: Event<Pod>) -> Vec<WorkItem> {
-    let of_job = match &event {
-        Event::Apply(pod) | Event::InitApply(pod) | Event::Delete(pod) => {
-            let component = pod.labels().get(COMPONENT);
-            component.is_some_and(|component| component == Component::AclSync.as_str())
-        }
-        _ => false,
-    };
+    let component = object_of(&event).and_then(|pod| pod.labels().get(COMPONENT));
+    let of_job = component.is_some_and(|component| component == Component::AclSync.as_str());
 
     let work_item = if of_job { WorkItem::Users } else { WorkItem::Cluster };
     stores.pod_event(scope, event).into_iter().map(work_item).collect()
@@ -120,11 +112,12 @@ fn is_of_users(kind: ObjectKind, meta: &ObjectMeta) -> bool {
     kind == ObjectKind::Job || (kind == ObjectKind::ConfigMap && (is_document || is_deletion_marker))
 }
 
-fn is_forbidden(error: &watcher::Error) -> bool {
-    let watcher::Error::InitialListFailed(kube::Error::Api(status)) = error else {
-        return false;
-    };
-    status.code == 403
+/// The HTTP status with which the API server has rejected a list.
+fn list_rejection(error: &watcher::Error) -> Option<u16> {
+    match error {
+        watcher::Error::InitialListFailed(kube::Error::Api(status)) => Some(status.code),
+        _ => None,
+    }
 }
 
 /// Kinds that came with a later release. The operator works without them if their definition isn't installed yet, or if
@@ -136,13 +129,6 @@ const OPTIONAL_KINDS: [&str; 5] = [
     "KafkaConnector",
     "KafkaMirror",
 ];
-
-fn is_unavailable(error: &watcher::Error) -> bool {
-    let watcher::Error::InitialListFailed(kube::Error::Api(status)) = error else {
-        return false;
-    };
-    matches!(status.code, 403 | 404)
-}
 
 fn managed_objects() -> watcher::Config {
     watcher::Config::default().labels(&format!("{MANAGED_BY}={OPERATOR}"))
@@ -198,10 +184,11 @@ impl WatchContext {
                         }
                     }
                     Err(error) => {
-                        if self.scope.is_some() && is_forbidden(&error) {
+                        let rejection = list_rejection(&error);
+                        if self.scope.is_some() && rejection == Some(403) {
                             self.stores.forbid(&id);
                         }
-                        if OPTIONAL_KINDS.contains(&id.kind.as_str()) && is_unavailable(&error) {
+                        if OPTIONAL_KINDS.contains(&id.kind.as_str()) && matches!(rejection, Some(403 | 404)) {
                             self.stores.complete(&id);
                         }
 

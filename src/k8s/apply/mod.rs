@@ -14,7 +14,7 @@ pub(crate) mod yaml_escapes;
 
 use super::access::{ANNOTATIONS_MANAGER, Kubernetes};
 use super::owned_objects::child_meta;
-use super::request::{api, call, get, guard, is_code};
+use super::request::{api, call, get, is_code, merge_parameters};
 use crate::error::ReconcileError;
 use applied_cache::{AppliedObject, ObjectKey, content_hash};
 use futures::{StreamExt, stream};
@@ -162,21 +162,19 @@ pub async fn correct(
     live: &DynamicObject,
     mut body: Value,
 ) -> Result<(), ReconcileError> {
-    guard(kubernetes)?;
-
     if let Value::Object(body) = &mut body {
         let preconditions = json!({"uid": live.uid(), "resourceVersion": live.resource_version()});
         body.insert("metadata".to_owned(), preconditions);
     }
 
-    let parameters = PatchParams {
-        field_manager: Some(MANAGER.to_owned()),
-        ..PatchParams::default()
-    };
-    let api = api(kubernetes, key.kind, &key.namespace);
-    let patch = Patch::Merge(&body);
-    call("correct", key, api.patch(&key.name, &parameters, &patch)).await?;
-    kubernetes.metrics.kube_write(key.kind.as_str(), Verb::Apply);
+    send_patch(
+        kubernetes,
+        "correct",
+        key,
+        &merge_parameters(MANAGER),
+        Patch::Merge(&body),
+    )
+    .await?;
     Ok(())
 }
 
@@ -275,12 +273,22 @@ fn record(kubernetes: &Kubernetes, key: ObjectKey, hash: u64, live: &DynamicObje
 
 /// Server-side apply of a whole object.
 async fn patch(kubernetes: &Kubernetes, key: &ObjectKey, body: &Value) -> Result<DynamicObject, ReconcileError> {
-    guard(kubernetes)?;
+    let parameters = PatchParams::apply(MANAGER).force();
+    send_patch(kubernetes, "apply", key, &parameters, Patch::Apply(body)).await
+}
+
+/// Sends and counts a patch, if this process is the leader. An error names the `verb`.
+async fn send_patch(
+    kubernetes: &Kubernetes,
+    verb: &'static str,
+    key: &ObjectKey,
+    parameters: &PatchParams,
+    patch: Patch<&Value>,
+) -> Result<DynamicObject, ReconcileError> {
+    kubernetes.ensure_leader()?;
 
     let api = api(kubernetes, key.kind, &key.namespace);
-    let parameters = PatchParams::apply(MANAGER).force();
-    let patch = Patch::Apply(body);
-    let written = call("apply", key, api.patch(&key.name, &parameters, &patch)).await?;
+    let written = call(verb, key, api.patch(&key.name, parameters, &patch)).await?;
     kubernetes.metrics.kube_write(key.kind.as_str(), Verb::Apply);
     Ok(written)
 }
@@ -319,8 +327,6 @@ pub async fn annotate(
     uid: &str,
     annotations: &BTreeMap<String, String>,
 ) -> Result<(), ReconcileError> {
-    guard(kubernetes)?;
-
     let body = json!({
         "apiVersion": key.kind.api_version(),
         "kind": key.kind.as_str(),
@@ -329,10 +335,7 @@ pub async fn annotate(
 
     // A separate field manager, because server-side apply removes the fields that a manager doesn't send again.
     let parameters = PatchParams::apply(ANNOTATIONS_MANAGER).force();
-    let patch = Patch::Apply(&body);
-    let api = api(kubernetes, key.kind, &key.namespace);
-    call("annotate", key, api.patch(&key.name, &parameters, &patch)).await?;
-    kubernetes.metrics.kube_write(key.kind.as_str(), Verb::Apply);
+    send_patch(kubernetes, "annotate", key, &parameters, Patch::Apply(&body)).await?;
     Ok(())
 }
 
@@ -343,20 +346,12 @@ pub async fn give(
     live: &DynamicObject,
     owner: &OwnerReference,
 ) -> Result<(), ReconcileError> {
-    guard(kubernetes)?;
-
     let body = json!({"metadata": {
         "uid": live.uid(), "resourceVersion": live.resource_version(), "ownerReferences": [owner],
     }});
 
-    let parameters = PatchParams {
-        field_manager: Some(MANAGER.to_owned()),
-        ..PatchParams::default()
-    };
-    let patch = Patch::Merge(&body);
-    let api = api(kubernetes, key.kind, &key.namespace);
-    call("change the owner of", key, api.patch(&key.name, &parameters, &patch)).await?;
-    kubernetes.metrics.kube_write(key.kind.as_str(), Verb::Apply);
+    let parameters = merge_parameters(MANAGER);
+    send_patch(kubernetes, "change the owner of", key, &parameters, Patch::Merge(&body)).await?;
     Ok(())
 }
 
@@ -366,7 +361,7 @@ pub async fn create(
     namespace: &str,
     child: &DesiredObject,
 ) -> Result<Option<DynamicObject>, ReconcileError> {
-    guard(kubernetes)?;
+    kubernetes.ensure_leader()?;
 
     let child = &stamped(child);
     let key = key_of(namespace, child);
@@ -394,7 +389,7 @@ pub async fn replace(
     child: &DesiredObject,
     resource_version: &str,
 ) -> Result<DynamicObject, ReconcileError> {
-    guard(kubernetes)?;
+    kubernetes.ensure_leader()?;
 
     let child = &stamped(child);
     let key = key_of(namespace, child);
@@ -434,17 +429,13 @@ pub(crate) async fn create_or_replace(
 
 /// Deletes the object with exactly this uid. Succeeds if it's already gone.
 pub async fn delete(kubernetes: &Kubernetes, key: &ObjectKey, uid: &str) -> Result<(), ReconcileError> {
-    guard(kubernetes)?;
+    kubernetes.ensure_leader()?;
 
     let api = api(kubernetes, key.kind, &key.namespace);
-    let parameters = DeleteParams {
-        preconditions: Some(Preconditions {
-            uid: Some(uid.to_owned()),
-            resource_version: None,
-        }),
-        propagation_policy: Some(kube::api::PropagationPolicy::Background),
-        ..DeleteParams::default()
-    };
+    let parameters = DeleteParams::background().preconditions(Preconditions {
+        uid: Some(uid.to_owned()),
+        resource_version: None,
+    });
 
     let result = call("delete", key, api.delete(&key.name, &parameters)).await;
     kubernetes.applied.forget(key);

@@ -8,6 +8,7 @@ use super::schema::narrowed;
 use crate::cli::manifests::yaml;
 use crate::controller::gauges::scrape;
 use crate::tests::sources::source_files;
+use productionkafka_kafka_client::Observer as _;
 use productionkafka_runtime::metrics::{Metrics, Outcome, Verb};
 use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, BTreeSet};
@@ -117,7 +118,7 @@ fn required_flags() -> BTreeSet<String> {
 fn metrics() -> BTreeSet<String> {
     let metrics = Metrics::new("1");
     metrics.reconciled("ProductionKafka", Outcome::Waiting, Duration::from_millis(1));
-    metrics.kafka_request("Metadata", "ok", Duration::from_millis(1));
+    metrics.called("Metadata", "ok", Duration::from_millis(1));
     metrics.kube_write("StatefulSet", Verb::Apply);
 
     let text = metrics.encode().unwrap();

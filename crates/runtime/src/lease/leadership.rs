@@ -98,11 +98,6 @@ impl Leadership {
         Fence(self.valid_until.subscribe())
     }
 
-    /// See [`Fence::is_valid`].
-    pub fn is_valid(&self) -> bool {
-        self.fence().is_valid()
-    }
-
     /// Renews the Lease until `drained` resolves, then releases it. `drained` must resolve only when nothing in this
     /// process writes any more, because the next leader starts at once.
     pub async fn hold(mut self, drained: impl Future<Output = ()> + Send) -> Outcome {

@@ -217,7 +217,7 @@ async fn within<T>(future: impl Future<Output = T>) -> T {
 async fn the_first_candidate_creates_the_lease() {
     let server = Server::default();
     let leadership = leader(&server, "a").await;
-    assert!(leadership.is_valid());
+    assert!(leadership.fence().is_valid());
     let spec = server.spec();
     assert_eq!(
         (spec.holder_identity.as_deref(), spec.lease_transitions),
@@ -247,7 +247,7 @@ async fn a_released_lease_is_taken_over_as_a_transition() {
     stop.cancel();
     assert_eq!(within(holding).await.unwrap(), Outcome::Released);
     assert!(!fence.is_valid());
-    assert!(within(waiting).await.unwrap().unwrap().is_valid());
+    assert!(within(waiting).await.unwrap().unwrap().fence().is_valid());
     let spec = server.spec();
     assert_eq!(
         (spec.holder_identity.as_deref(), spec.lease_transitions),
@@ -298,7 +298,7 @@ async fn a_dead_holder_is_replaced_after_its_lease_duration_on_the_local_clock()
     // `renewTime` is decades ago: a candidate that compared it with its own clock would take over at once.
     let leadership = leader(&server, "a").await;
     assert!(started.elapsed() >= Duration::from_secs(1), "{:?}", started.elapsed());
-    assert!(leadership.is_valid());
+    assert!(leadership.fence().is_valid());
     assert_eq!(server.holder().as_deref(), Some("a"));
 }
 
@@ -344,7 +344,7 @@ async fn only_one_of_many_candidates_leads() {
                 candidate
                     .acquire(&shutdown)
                     .await
-                    .map(|leadership| leadership.is_valid())
+                    .map(|leadership| leadership.fence().is_valid())
             })
         })
         .collect();

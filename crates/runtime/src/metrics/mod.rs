@@ -7,11 +7,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use productionkafka_kafka_client::Observer;
-use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
-use prometheus_client::metrics::histogram::Histogram;
+use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::metrics::info::Info;
 use prometheus_client::registry::{Registry, Unit};
 
@@ -21,7 +20,8 @@ pub use gauges::{GaugeFamily, ProblemLabels};
 mod gauges;
 
 /// Result of a reconciliation.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, strum::IntoStaticStr)]
+#[strum(serialize_all = "lowercase")]
 pub enum Outcome {
     Completed,
     Waiting,
@@ -30,20 +30,9 @@ pub enum Outcome {
     Abandoned,
 }
 
-impl Outcome {
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Completed => "completed",
-            Self::Waiting => "waiting",
-            Self::Rejected => "rejected",
-            Self::Failed => "failed",
-            Self::Abandoned => "abandoned",
-        }
-    }
-}
-
 /// Kind of write to the Kubernetes API.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, strum::IntoStaticStr)]
+#[strum(serialize_all = "lowercase")]
 pub enum Verb {
     Apply,
     Create,
@@ -52,55 +41,18 @@ pub enum Verb {
     Status,
 }
 
-impl Verb {
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Apply => "apply",
-            Self::Create => "create",
-            Self::Delete => "delete",
-            Self::Evict => "evict",
-            Self::Status => "status",
-        }
-    }
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct ReconcileLabels {
-    kind: &'static str,
-    outcome: &'static str,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct KindLabels {
-    kind: &'static str,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct WriteLabels {
-    kind: &'static str,
-    verb: &'static str,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct RequestLabels {
-    api: &'static str,
-    outcome: &'static str,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct ApiLabels {
-    api: &'static str,
-}
+/// The names and values of the labels of a series.
+type Labels<const N: usize> = [(&'static str, &'static str); N];
 
 /// All metrics of the process. Clones share the same series.
 #[derive(Clone)]
 pub struct Metrics {
     registry: Arc<Registry>,
-    reconciles: Family<ReconcileLabels, Counter>,
-    reconcile_seconds: Family<KindLabels, Histogram>,
-    kafka_requests: Family<RequestLabels, Counter>,
-    kafka_seconds: Family<ApiLabels, Histogram>,
-    kube_writes: Family<WriteLabels, Counter>,
+    reconciles: Family<Labels<2>, Counter>,
+    reconcile_seconds: Family<Labels<1>, Histogram>,
+    kafka_requests: Family<Labels<2>, Counter>,
+    kafka_seconds: Family<Labels<1>, Histogram>,
+    kube_writes: Family<Labels<2>, Counter>,
     leader: Gauge,
     gauges: Arc<GaugeSources>,
 }
@@ -165,32 +117,17 @@ impl Metrics {
 
     /// Records a finished reconciliation of an object of `kind`.
     pub fn reconciled(&self, kind: &'static str, outcome: Outcome, duration: Duration) {
-        self.reconciles
-            .get_or_create(&ReconcileLabels {
-                kind,
-                outcome: outcome.as_str(),
-            })
-            .inc();
+        let labels = [("kind", kind), ("outcome", outcome.into())];
+        self.reconciles.get_or_create(&labels).inc();
         self.reconcile_seconds
-            .get_or_create(&KindLabels { kind })
-            .observe(duration.as_secs_f64());
-    }
-
-    /// Records a request to Kafka. `api`: name of the request in the Kafka protocol; `outcome`: the error category.
-    pub fn kafka_request(&self, api: &'static str, outcome: &'static str, duration: Duration) {
-        self.kafka_requests.get_or_create(&RequestLabels { api, outcome }).inc();
-        self.kafka_seconds
-            .get_or_create(&ApiLabels { api })
+            .get_or_create(&[("kind", kind)])
             .observe(duration.as_secs_f64());
     }
 
     /// Records a write to the Kubernetes API.
     pub fn kube_write(&self, kind: &'static str, verb: Verb) {
         self.kube_writes
-            .get_or_create(&WriteLabels {
-                kind,
-                verb: verb.as_str(),
-            })
+            .get_or_create(&[("kind", kind), ("verb", verb.into())])
             .inc();
     }
 
@@ -209,14 +146,18 @@ impl Metrics {
 /// Buckets from 1 ms to about 65 s: reconciliations without changes are in the first ones, requests that time out in
 /// the last.
 fn seconds_histogram() -> Histogram {
-    Histogram::new(prometheus_client::metrics::histogram::exponential_buckets(
-        0.001, 4.0, 9,
-    ))
+    Histogram::new(exponential_buckets(0.001, 4.0, 9))
 }
 
 impl Observer for Metrics {
+    /// `api`: name of the request in the Kafka protocol; `outcome`: the error category.
     fn called(&self, api: &'static str, outcome: &'static str, took: Duration) {
-        self.kafka_request(api, outcome, took);
+        self.kafka_requests
+            .get_or_create(&[("api", api), ("outcome", outcome)])
+            .inc();
+        self.kafka_seconds
+            .get_or_create(&[("api", api)])
+            .observe(took.as_secs_f64());
     }
 }
 
@@ -229,7 +170,7 @@ mod tests {
     fn operator_metrics_have_their_documented_names() {
         let metrics = Metrics::new("1.2.3");
         metrics.reconciled("ProductionKafka", Outcome::Waiting, Duration::from_millis(20));
-        metrics.kafka_request("Metadata", "ok", Duration::from_millis(3));
+        metrics.called("Metadata", "ok", Duration::from_millis(3));
         metrics.kube_write("StatefulSet", Verb::Apply);
         metrics.set_leader(true);
 

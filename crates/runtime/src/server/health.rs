@@ -51,7 +51,7 @@ impl Health {
     #[must_use]
     pub fn heartbeat(&self, name: &'static str, max_age: Duration) -> Heartbeat {
         let heartbeat = Heartbeat(Arc::new(Mutex::new(Instant::now())));
-        self.locked(|checks| checks.heartbeats.push((name, heartbeat.clone(), max_age)));
+        lock(&self.checks).heartbeats.push((name, heartbeat.clone(), max_age));
         heartbeat
     }
 
@@ -59,30 +59,24 @@ impl Health {
     #[must_use]
     pub fn readiness_gate(&self, name: &'static str) -> Gate {
         let gate = Gate::default();
-        self.locked(|checks| checks.gates.push((name, gate.clone())));
+        lock(&self.checks).gates.push((name, gate.clone()));
         gate
     }
 
     pub(super) fn failing_liveness(&self) -> Vec<String> {
-        self.locked(|checks| {
-            let stale = checks
-                .heartbeats
-                .iter()
-                .filter(|(_, heartbeat, max_age)| heartbeat.age() > *max_age);
-            stale
-                .map(|(name, heartbeat, _)| format!("{name}: no progress for {:?}", heartbeat.age()))
-                .collect()
-        })
+        let checks = lock(&self.checks);
+        let stale = checks
+            .heartbeats
+            .iter()
+            .filter(|(_, heartbeat, max_age)| heartbeat.age() > *max_age);
+        stale
+            .map(|(name, heartbeat, _)| format!("{name}: no progress for {:?}", heartbeat.age()))
+            .collect()
     }
 
     pub(super) fn closed_gates(&self) -> Vec<String> {
-        self.locked(|checks| {
-            let closed = checks.gates.iter().filter(|(_, gate)| !gate.is_open());
-            closed.map(|(name, _)| format!("{name}: not ready")).collect()
-        })
-    }
-
-    fn locked<T>(&self, action: impl FnOnce(&mut Checks) -> T) -> T {
-        action(&mut lock(&self.checks))
+        let checks = lock(&self.checks);
+        let closed = checks.gates.iter().filter(|(_, gate)| !gate.is_open());
+        closed.map(|(name, _)| format!("{name}: not ready")).collect()
     }
 }
