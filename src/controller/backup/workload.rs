@@ -2,7 +2,7 @@
 
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
-use crate::controller::workload::{self, Applied, Pods, WorkloadCache};
+use crate::controller::workload::{self, Pods, WorkloadCache};
 use kube::ResourceExt;
 use productionkafka_api::{BackupPods, KafkaBackup, KafkaRestore};
 use productionkafka_decisions::model::principals::{self, Names};
@@ -181,7 +181,7 @@ impl<'a> Workload<'a> {
             return Err(ReadyState::waiting(CommonReason::PodFailed, &failure));
         }
         // The last report of a pod stays in Kafka after the pod is gone, so it doesn't prove that anything runs.
-        workload::check_created(context, &self.group, &applied, cache).await
+        workload::check_created(context, &applied, cache).await
     }
 
     pub async fn apply_objects(
@@ -189,7 +189,7 @@ impl<'a> Workload<'a> {
         context: &Context,
         handle: &ClusterHandle,
         cache: &mut WorkloadCache,
-    ) -> Result<Applied, ReadyState> {
+    ) -> Result<WorkloadObjects, ReadyState> {
         let group = &self.group;
         let storage = &self.settings.storage;
 
@@ -201,13 +201,10 @@ impl<'a> Workload<'a> {
         let wanted = of_helper(&handle.cluster, self.principal.common_name(), &group.client_secret());
         let serial = workload::client_certificate(context, handle, group, &wanted, cache).await?;
 
-        let objects = self.objects(
-            &handle.cluster,
-            &handle.state,
-            &context.settings.operator_image,
-            &serial,
-        );
-        workload::apply(context, group, objects, cache).await
+        let image = &context.settings.operator_image;
+        let objects = self.objects(&handle.cluster, &handle.state, image, &serial);
+        workload::apply(context, &objects, cache).await?;
+        Ok(objects)
     }
 
     /// `certificate`: its serial number.

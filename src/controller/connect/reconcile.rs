@@ -226,11 +226,11 @@ impl Reconciliation<'_> {
             image,
             &certificate.credentials(&secrets.hash),
         );
-        let applied = workload::apply(context, group, wanted, &mut cache.workload).await?;
+        workload::apply(context, &wanted, &mut cache.workload).await?;
         if !user.is_ready() {
             return Err(user);
         }
-        workload::check_workers(context, group, &self.pods, &applied, &mut cache.workload).await
+        workload::check_workers(context, &self.pods, &wanted, &mut cache.workload).await
     }
 
     /// Reads the Secrets that the workers mount, including `credentials`, and validates the spec against them.

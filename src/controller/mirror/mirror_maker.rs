@@ -1,6 +1,7 @@
 //! The MirrorMaker workers of a mirror. The operator only runs them: the mirror's pod manages their connector.
 
 use super::cache::MirrorCache;
+use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::controller::workload::{self, Pods, WorkloadCache};
 use crate::error::ReconcileError;
@@ -9,7 +10,6 @@ use kube::ResourceExt;
 use productionkafka_api::{KafkaMirror, MirrorMaker};
 use productionkafka_decisions::model::listeners::ports;
 use productionkafka_decisions::model::validate::workers as validate;
-use productionkafka_decisions::model::{Cluster, ClusterState};
 use productionkafka_decisions::planner::ready_state::ReadyState;
 use productionkafka_decisions::planner::reasons::MirrorReason;
 use productionkafka_decisions::render::mirror::WORKERS;
@@ -22,9 +22,7 @@ use productionkafka_transfer::mirror::settings::{self, WorkerSettings};
 
 pub struct Input<'a> {
     pub mirror: &'a KafkaMirror,
-    pub cluster: &'a Cluster,
-    pub state: &'a ClusterState,
-    pub bootstrap: &'a [String],
+    pub handle: &'a ClusterHandle,
     /// The credentials for the other cluster.
     pub source: &'a SecretData,
     /// This cluster is the primary one, so there's nothing to copy.
@@ -35,7 +33,6 @@ pub struct Input<'a> {
 pub struct AppliedWorkers {
     /// `None` while the spec is rejected and there are no workers. The pod copies by itself then.
     pub settings: Option<WorkerSettings>,
-    pub tls_secret: String,
     /// Why the workers don't run as the spec says. That must not block a takeover.
     pub problem: Option<ReadyState>,
 }
@@ -47,6 +44,7 @@ pub async fn apply(
     cached: &mut MirrorCache,
 ) -> Result<Option<AppliedWorkers>, ReconcileError> {
     let mirror = input.mirror;
+    let ClusterHandle { cluster, state, .. } = input.handle;
     let group = render::group(mirror);
     let cache = &mut cached.mirror_maker;
     let Some(spec) = &mirror.spec.mirror_maker else {
@@ -55,19 +53,11 @@ pub async fn apply(
         return Ok(None);
     };
 
-    workload::certificate(context, input.cluster, &group, &mut cache.rest_certificate).await?;
-    let certificate_files = cached
-        .pod
-        .client_certificate
-        .as_ref()
-        .map(|leaf| leaf.data.0.clone())
-        .unwrap_or_default();
-    let logins = Logins::new(
-        &mirror.spec.source,
-        &input.source.0,
-        input.bootstrap,
-        &certificate_files,
-    );
+    workload::certificate(context, cluster, &group, &mut cache.rest_certificate).await?;
+    let leaf = cached.pod.client_certificate.as_ref();
+    let certificate_files = leaf.map(|leaf| leaf.data.0.clone()).unwrap_or_default();
+    let bootstrap = cluster.internal_bootstrap(state);
+    let logins = Logins::new(&mirror.spec.source, &input.source.0, &bootstrap, &certificate_files);
     let problem = match &logins {
         Ok(logins) => Box::pin(apply_workers(context, input, spec, logins, cache)).await.err(),
         Err(key) => Some(ReadyState::refused(
@@ -86,7 +76,6 @@ pub async fn apply(
 
     Ok(Some(AppliedWorkers {
         settings: (workers_exist || !is_rejected).then_some(settings),
-        tls_secret: group.tls_secret(),
         problem,
     }))
 }
@@ -106,13 +95,9 @@ async fn apply_workers(
     logins: &Logins,
     cache: &mut WorkloadCache,
 ) -> Result<(), ReadyState> {
-    let mut desired = render::workers(
-        input.mirror,
-        spec,
-        input.cluster,
-        input.state,
-        settings::workers_prefix(&input.mirror.name_any()),
-    );
+    let ClusterHandle { cluster, state, .. } = input.handle;
+    let prefix = settings::workers_prefix(&input.mirror.name_any());
+    let mut desired = render::workers(input.mirror, spec, cluster, state, prefix);
     if input.is_idle {
         desired.replicas = 0;
     }
@@ -128,19 +113,15 @@ async fn apply_workers(
 
     let secret = logins.secret(group);
     let mounted = format!("{} {}", cache.secrets.hash, secret.body);
-    secrets::keep(context, &input.cluster.names, &secret.into()).await?;
-    let certificate = workload::certificate(context, input.cluster, group, &mut cache.rest_certificate).await?;
-    let wanted = objects(
-        &desired,
-        &context.settings.operator_image,
-        &certificate.credentials(&mounted),
-    );
-    let applied = workload::apply(context, group, wanted, cache).await;
+    secrets::keep(context, &cluster.names, &secret.into()).await?;
+    let certificate = workload::certificate(context, cluster, group, &mut cache.rest_certificate).await?;
+    let credentials = certificate.credentials(&mounted);
+    let wanted = objects(&desired, &context.settings.operator_image, &credentials);
 
     let pods = Pods::observe(context, group).await;
-    let applied = applied?;
+    workload::apply(context, &wanted, cache).await?;
     if input.is_idle {
         return Ok(());
     }
-    workload::check_workers(context, group, &pods, &applied, cache).await
+    workload::check_workers(context, &pods, &wanted, cache).await
 }

@@ -10,7 +10,7 @@ use crate::controller::context::Context;
 use crate::controller::internal_acls::{self, Grant, GrantCache};
 use crate::controller::queue::requeue::Requeue;
 use crate::controller::resource::Absence;
-use crate::controller::workload::{self, Applied, Pods};
+use crate::controller::workload::{self, Pods};
 use crate::error::ReconcileError;
 use crate::k8s::apply::applied_cache::ObjectKey;
 use crate::k8s::request;
@@ -25,6 +25,7 @@ use productionkafka_decisions::planner::ready_state::ReadyState;
 use productionkafka_decisions::planner::reasons::{CommonReason, MirrorReason};
 use productionkafka_decisions::planner::topics::name_of;
 use productionkafka_decisions::render::mirror::MirrorInput;
+use productionkafka_decisions::render::pods::workload::WorkloadObjects;
 use productionkafka_decisions::render::{ObjectKind, mirror as render, workers};
 use productionkafka_kafka_client::secret::SecretData;
 use productionkafka_runtime::metrics::Outcome;
@@ -50,7 +51,7 @@ pub async fn reconcile(
 
     let may_have_deleted = match cluster {
         Some(handle) => reports::find_deleted(context, handle, cache),
-        None if exists(context, key) => true,
+        None if Absence::of(context, key) != Absence::NotFound => true,
         None => {
             cache.granted = GrantCache::default();
             cache.deleted.clear();
@@ -65,10 +66,6 @@ pub async fn reconcile(
     }
 
     Some(reconcile_mirrors(context, key, cluster, &mirrors, cache).await)
-}
-
-fn exists(context: &Context, cluster: &ClusterKey) -> bool {
-    context.stores.clusters.get(&cluster.namespace, &cluster.name).is_some()
 }
 
 /// Notes which mirrors are new, and which were deleted.
@@ -113,14 +110,9 @@ async fn reconcile_mirrors(
         let group = render::group(mirror);
         let stuck = Pods::observe(context, &group).await.stuck;
         let mut seen = observe(context, key, cluster, owner, cached).await;
-        seen.problems = [
-            stuck,
-            owner.rejection.as_ref().map(ToString::to_string),
-            without_acls.clone(),
-        ]
-        .into_iter()
-        .flatten()
-        .collect();
+        seen.problems.extend(stuck);
+        seen.problems.extend(owner.rejection.as_ref().map(ToString::to_string));
+        seen.problems.extend(without_acls.clone());
 
         if seen.is_changing(mirror) {
             requeue.wait(ROLE_CHANGE_INTERVAL);
@@ -255,7 +247,7 @@ async fn reconcile_mirror(
         seen.state = problem;
     } else if let Some(applied) = applied
         && seen.state.has_reason(MirrorReason::PodNotRunning)
-        && let Err(state) = workload::check_created(context, &render::group(mirror), &applied, &mut cached.pod).await
+        && let Err(state) = workload::check_created(context, &applied, &mut cached.pod).await
     {
         seen.state = state;
     }
@@ -289,7 +281,7 @@ async fn apply_objects(
     mirror: &KafkaMirror,
     is_idle: bool,
     cached: &mut MirrorCache,
-) -> Result<(Applied, Option<ReadyState>), ReadyState> {
+) -> Result<(WorkloadObjects, Option<ReadyState>), ReadyState> {
     let source = source_secret(context, mirror).await?;
 
     let group = render::group(mirror);
@@ -299,9 +291,7 @@ async fn apply_objects(
     let mut settings = pod_settings::of(mirror, &handle.cluster, &handle.state);
     let input = mirror_maker::Input {
         mirror,
-        cluster: &handle.cluster,
-        state: &handle.state,
-        bootstrap: &settings.bootstrap,
+        handle,
         source: &source,
         is_idle,
     };
@@ -316,11 +306,14 @@ async fn apply_objects(
         operator_image: &context.settings.operator_image,
         settings: serde_json::to_string(&settings).unwrap_or_default(),
         certificate: &serial,
-        workers: workers.as_ref().map(|workers| workers.tls_secret.clone()),
+        workers: workers
+            .is_some()
+            .then(|| workers::mirror_maker::group(mirror).tls_secret()),
     };
-    let applied = workload::apply(context, &group, render::objects(&input), &mut cached.pod).await?;
+    let objects = render::objects(&input);
+    workload::apply(context, &objects, &mut cached.pod).await?;
 
-    Ok((applied, workers.and_then(|workers| workers.problem)))
+    Ok((objects, workers.and_then(|workers| workers.problem)))
 }
 
 /// Adds to the report whether applications may write. `hands_over`: Kafka is known to reject their writes.
@@ -391,10 +384,6 @@ async fn source_secret(context: &Context, mirror: &KafkaMirror) -> Result<Secret
 
 /// The first few principals, for a message.
 fn first_few(principals: &BTreeSet<String>) -> String {
-    principals
-        .iter()
-        .map(String::as_str)
-        .take(5)
-        .collect::<Vec<_>>()
-        .join(", ")
+    let first: Vec<&str> = principals.iter().map(String::as_str).take(5).collect();
+    first.join(", ")
 }

@@ -48,13 +48,12 @@ impl MirrorSnapshot {
     }
 
     /// The role can't change until the ACLs of some users have.
-    pub const fn waiting_for_acls(report: Option<Report>, writes: MirrorWrites, state: ReadyState) -> Self {
+    pub fn waiting_for_acls(report: Option<Report>, writes: MirrorWrites, state: ReadyState) -> Self {
         Self {
             report,
-            state,
             phase: Some(MirrorPhase::Promoting),
             writes: Some(writes),
-            problems: Vec::new(),
+            ..Self::waiting(state)
         }
     }
 
@@ -68,10 +67,7 @@ impl MirrorSnapshot {
             );
             return Self {
                 report,
-                state: ReadyState::waiting(MirrorReason::PodNotRunning, &text),
-                phase: Some(MirrorPhase::Preparing),
-                writes: None,
-                problems: Vec::new(),
+                ..Self::waiting(ReadyState::waiting(MirrorReason::PodNotRunning, &text))
             };
         }
 
@@ -94,10 +90,8 @@ impl MirrorSnapshot {
 
         Self {
             report,
-            state,
             phase: None,
-            writes: None,
-            problems: Vec::new(),
+            ..Self::waiting(state)
         }
     }
 

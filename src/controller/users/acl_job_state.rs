@@ -8,6 +8,7 @@ use crate::controller::context::Context;
 use crate::error::ReconcileError;
 use crate::k8s::apply::applied_cache::ObjectKey;
 use crate::k8s::pods::pod_dry_run::{self, Creator};
+use crate::k8s::pods::pod_rejection::PodSource;
 use crate::k8s::{apply, request};
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::{ContainerStateTerminated, Pod, PodTemplateSpec};
@@ -324,7 +325,7 @@ async fn diagnose_start(context: &Context, job: &DynamicObject) -> Result<Option
             block_owner_deletion: None,
         },
         labels: Vec::new(),
-        workload: None,
+        source: PodSource::AclJob,
     };
     pod_dry_run::refusal(context, creator, template, None).await
 }

@@ -3,13 +3,13 @@
 
 use super::cache::WorkloadCache;
 use super::kept_template::{self, Changes};
-use super::objects::{delete_watched, live_set};
+use super::objects::{delete_watched, live_set, set_key};
 use super::rehearsal::{Purpose, Trial};
 use crate::controller::context::Context;
 use crate::error::ReconcileError;
-use crate::k8s::apply::{self as objects, HashedObject};
+use crate::k8s::apply as objects;
+use crate::k8s::apply::applied_cache::content_hash;
 use crate::k8s::pods::eviction::{self, PodReference, RemovalMethod};
-use crate::k8s::pods::pod_rejection::WorkloadFields;
 use kube::core::DynamicObject;
 use productionkafka_decisions::planner::cluster::rolling_update::pod_templates::revision;
 use productionkafka_decisions::planner::ready_state::ReadyState;
@@ -18,55 +18,40 @@ use productionkafka_decisions::render::pods::workload::{Group, WorkloadKind, Wor
 use productionkafka_decisions::render::{ObjectKind, labels};
 use serde_json::Value;
 
-/// The pods that the StatefulSet should have now.
-pub struct Applied {
-    pub(super) replicas: i32,
-    pub(super) revision: String,
-    pub(super) fields: WorkloadFields,
-}
-
 /// Fails with the reason `Rejected` if the new pods couldn't start. They keep their template and their settings then.
-pub async fn apply(
-    context: &Context,
-    group: &Group,
-    mut wanted: WorkloadObjects,
-    cache: &mut WorkloadCache,
-) -> Result<Applied, ReadyState> {
-    let namespace = &group.namespace;
-    let others = std::mem::take(&mut wanted.others);
-    let others: Vec<HashedObject> = others.into_iter().map(HashedObject::from).collect();
-    objects::all(context, namespace, &others).await?;
-    if others.iter().all(|object| object.kind != ObjectKind::NetworkPolicy) {
+pub async fn apply(context: &Context, wanted: &WorkloadObjects, cache: &mut WorkloadCache) -> Result<(), ReadyState> {
+    let group = &wanted.group;
+    for object in &wanted.others {
+        objects::child(context, &group.namespace, object).await?;
+    }
+    let has_policy = wanted
+        .others
+        .iter()
+        .any(|other| other.kind == ObjectKind::NetworkPolicy);
+    if !has_policy {
         delete_watched(context, group, ObjectKind::NetworkPolicy).await?;
     }
 
-    let set = HashedObject::from(wanted.stateful_set.clone());
-    if !objects::is_settled(context, &set.key(namespace), set.hash) {
-        Box::pin(check_new_template(context, group, &wanted, cache)).await?;
+    if !objects::is_settled(context, &set_key(group), content_hash(&wanted.stateful_set.body)) {
+        Box::pin(check_new_template(context, wanted, cache)).await?;
     }
-
-    let applied = Applied {
-        replicas: wanted.replicas,
-        fields: WorkloadFields::of(&wanted),
-        revision: wanted.revision,
-    };
-    objects::all(context, namespace, &[wanted.settings.into()]).await?;
-    objects::all(context, namespace, &[set]).await?;
+    objects::child(context, &group.namespace, &wanted.settings).await?;
+    objects::child(context, &group.namespace, &wanted.stateful_set).await?;
     cache.is_applied = true;
 
     if wanted.kind == WorkloadKind::Mirror {
-        delete_stuck_pod(context, group, &applied.revision).await?;
+        delete_stuck_pod(context, group, &wanted.revision).await?;
     }
-    Ok(applied)
+    Ok(())
 }
 
 /// Succeeds if the pod template may be written. Otherwise, it applies what doesn't depend on the template.
 async fn check_new_template(
     context: &Context,
-    group: &Group,
     wanted: &WorkloadObjects,
     cache: &mut WorkloadCache,
 ) -> Result<(), ReadyState> {
+    let group = &wanted.group;
     let Some(live) = live_set(context, group).await? else {
         return Ok(());
     };
@@ -75,10 +60,9 @@ async fn check_new_template(
     }
 
     let trial = |tried| Trial {
-        group,
+        workload: wanted,
         live: &live,
         tried,
-        fields: WorkloadFields::of(wanted),
         purpose: Purpose::Replacement,
     };
     let rehearsals = &mut cache.rehearsals;

@@ -12,11 +12,11 @@ mod pods;
 mod rehearsal;
 mod secrets;
 
-pub use apply::{Applied, apply};
+pub use apply::apply;
 pub use cache::WorkloadCache;
 pub use certificate::certificate;
 pub use client_certificate::client_certificate;
 pub use kept_template::{keep_template, read_secrets};
-pub use objects::{delete, exists, hibernate};
+pub use objects::{delete, exists, hibernate, live_set};
 pub use pods::{Pods, check_created, check_workers};
 pub use secrets::Secrets;

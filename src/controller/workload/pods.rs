@@ -1,6 +1,5 @@
 //! The pods of a workload, as the watch has delivered them, and why one is missing.
 
-use super::apply::Applied;
 use super::cache::WorkloadCache;
 use super::lost_pod;
 use super::objects::live_set;
@@ -11,7 +10,7 @@ use productionkafka_api::MOST_WORKERS;
 use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
 use productionkafka_decisions::planner::ready_state::ReadyState;
 use productionkafka_decisions::planner::reasons::{CommonReason, MirrorReason, Reason};
-use productionkafka_decisions::render::pods::workload::{Group, WorkloadKind};
+use productionkafka_decisions::render::pods::workload::{Group, WorkloadKind, WorkloadObjects};
 use productionkafka_transfer::connect::Config;
 use std::time::Duration;
 
@@ -59,17 +58,17 @@ impl Pods {
 /// Succeeds if all pods exist. If one is missing for long, a dry run shows whether Kubernetes rejects it.
 pub async fn check_created(
     context: &Context,
-    group: &Group,
-    applied: &Applied,
+    applied: &WorkloadObjects,
     cache: &mut WorkloadCache,
 ) -> Result<(), ReadyState> {
+    let group = &applied.group;
     let mut pods = (0..applied.replicas).map(|number| group.pod(number));
     let Some(pod) = pods.find(|pod| context.stores.pod(&group.namespace, pod).is_none()) else {
         cache.missing_since = None;
         return Ok(());
     };
 
-    let (failed, starting): (Reason, Reason) = match applied.fields.kind {
+    let (failed, starting): (Reason, Reason) = match applied.kind {
         WorkloadKind::Mirror => (MirrorReason::PodNotRunning.into(), MirrorReason::PodNotRunning.into()),
         WorkloadKind::Backup => (CommonReason::PodFailed.into(), CommonReason::Starting.into()),
         WorkloadKind::Connect | WorkloadKind::MirrorMaker => {
@@ -82,10 +81,9 @@ pub async fn check_created(
         && let Some(live) = live_set(context, group).await?
     {
         let trial = Trial {
-            group,
+            workload: applied,
             live: &live,
             tried: &live.data,
-            fields: applied.fields,
             purpose: Purpose::MissingPod,
         };
         if let Some(refusal) = cache.rehearsals.obstacle(context, trial).await? {
@@ -103,9 +101,8 @@ pub async fn check_created(
 /// Succeeds if exactly the applied number of workers is ready, with the applied revision.
 pub async fn check_workers(
     context: &Context,
-    group: &Group,
     pods: &Pods,
-    applied: &Applied,
+    applied: &WorkloadObjects,
     cache: &mut WorkloadCache,
 ) -> Result<(), ReadyState> {
     let waiting = |reason: CommonReason, message: String| Err(ReadyState::waiting(reason, &message));
@@ -114,9 +111,9 @@ pub async fn check_workers(
         let failure = cache.secrets.redact(&failure, &Config([].into()));
         return waiting(CommonReason::WorkerFailed, failure);
     }
-    check_created(context, group, applied, cache).await?;
+    check_created(context, applied, cache).await?;
 
-    let wanted: Vec<String> = (0..applied.replicas).map(|number| group.pod(number)).collect();
+    let wanted: Vec<String> = (0..applied.replicas).map(|number| applied.group.pod(number)).collect();
     let is_ready = |name: &&String| {
         pods.all
             .iter()

@@ -6,7 +6,7 @@ use crate::controller::resource::is_older;
 use crate::error::ReconcileError;
 use crate::k8s::pods::mounts;
 use crate::k8s::pods::pod_dry_run::{self, Creator};
-use crate::k8s::pods::pod_rejection::WorkloadFields;
+use crate::k8s::pods::pod_rejection::PodSource;
 use crate::k8s::request::bounded;
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::{Pod, PodTemplateSpec};
@@ -16,7 +16,7 @@ use kube::core::DynamicObject;
 use productionkafka_api::{MOST_WORKERS, json};
 use productionkafka_decisions::planner::cluster::rolling_update::pod_templates::TEMPLATE;
 use productionkafka_decisions::render::hash_of;
-use productionkafka_decisions::render::pods::workload::Group;
+use productionkafka_decisions::render::pods::workload::{Group, WorkloadObjects};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -31,12 +31,11 @@ pub enum Purpose {
 }
 
 pub struct Trial<'a> {
-    pub group: &'a Group,
+    pub workload: &'a WorkloadObjects,
     /// The StatefulSet that would create the pod.
     pub live: &'a DynamicObject,
     /// The StatefulSet with the pod template to try.
     pub tried: &'a Value,
-    pub fields: WorkloadFields,
     pub purpose: Purpose,
 }
 
@@ -64,17 +63,19 @@ impl Rehearsals {
 }
 
 async fn rehearse(context: &Context, trial: &Trial<'_>, template: &Value) -> Result<Option<String>, ReconcileError> {
-    let Group { namespace, name, .. } = trial.group;
+    let workload = trial.workload;
+    let Group { namespace, name, .. } = &workload.group;
     let template: PodTemplateSpec = json::typed(template).map_err(|error| ReconcileError::Content {
         kind: "StatefulSet",
         namespace: namespace.clone(),
         name: name.clone(),
         problem: error.to_string(),
     })?;
-    let creator = Creator {
-        workload: Some(trial.fields),
-        ..Creator::of_stateful_set(namespace, name, trial.live.uid().unwrap_or_default())
+    let source = PodSource::Workload {
+        kind: workload.kind,
+        has_template: workload.has_template,
     };
+    let creator = Creator::of_stateful_set(namespace, name, trial.live.uid().unwrap_or_default(), source);
 
     if trial.purpose == Purpose::MissingPod {
         return pod_dry_run::refusal(context, creator, template, None).await;
@@ -84,7 +85,7 @@ async fn rehearse(context: &Context, trial: &Trial<'_>, template: &Value) -> Res
     if let Some(missing) = mounts::missing(context, namespace, &template, Some(name)).await? {
         return Ok(Some(missing));
     }
-    let old_pod = first_to_restart(context, trial.group).await?;
+    let old_pod = first_to_restart(context, &workload.group).await?;
     let refusal = pod_dry_run::refusal(context, creator, template, old_pod.as_ref()).await?;
     Ok(refusal.map(|refusal| format!("Kubernetes rejects its new pod: {refusal}")))
 }

@@ -2,6 +2,7 @@
 //! deletes the pod. Every request names the uid of the pod that was chosen.
 
 use super::pod_dry_run::{Creator, MAX_REJECTION_CHARS};
+use super::pod_rejection::PodSource;
 use super::{mounts, pod_dry_run};
 use crate::error::ReconcileError;
 use crate::k8s::access::Kubernetes;
@@ -10,10 +11,11 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{Pod, PodTemplateSpec};
 use k8s_openapi::api::policy::v1::Eviction;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{DeleteOptions, ObjectMeta, Preconditions};
+use kube::ResourceExt;
 use kube::api::{Api, DeleteParams, PostParams};
 use productionkafka_api::json;
 use productionkafka_decisions::model::text::first_chars;
-use productionkafka_decisions::render::DesiredObject;
+use productionkafka_decisions::render::{DesiredObject, labels};
 use productionkafka_runtime::metrics::Verb;
 
 /// Checks whether Kubernetes would admit the replacement of `pod`, and whether all objects that it mounts exist.
@@ -35,7 +37,9 @@ pub async fn dry_run_replacement(
         )));
     }
 
-    let creator = Creator::of_stateful_set(namespace, set, live.metadata.uid.unwrap_or_default());
+    let uid = live.uid().unwrap_or_default();
+    let pool = live.labels().get(labels::POOL).cloned().unwrap_or_default();
+    let creator = Creator::of_stateful_set(namespace, set, uid, PodSource::Pool(&pool));
     let wanted = wanted.and_then(template);
     let Some(template) = wanted.or_else(|| live.spec.map(|spec| spec.template)) else {
         return Ok(None);

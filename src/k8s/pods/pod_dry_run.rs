@@ -1,7 +1,7 @@
 //! Checks with a dry run whether Kubernetes would admit a pod. Admission policies also judge names, labels and owners,
 //! so the trial pod is built like the controller of its owner would build it.
 
-use super::pod_rejection::{self, PodSource, WorkloadFields};
+use super::pod_rejection::{self, PodSource};
 use super::quota;
 use crate::error::ReconcileError;
 use crate::k8s::access::Kubernetes;
@@ -10,7 +10,6 @@ use k8s_openapi::api::core::v1::{Pod, PodTemplateSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use kube::ResourceExt;
 use kube::api::{Api, PostParams};
-use productionkafka_decisions::render::labels;
 
 /// Maximum length of a rejection in a status, in characters, because webhooks may return messages of any length.
 pub const MAX_REJECTION_CHARS: usize = 400;
@@ -21,12 +20,11 @@ pub struct Creator<'a> {
     pub owner: OwnerReference,
     /// Labels that the controller adds.
     pub labels: Vec<(&'a str, String)>,
-    /// `None` for a Kafka node or an ACL Job.
-    pub workload: Option<WorkloadFields>,
+    pub source: PodSource<'a>,
 }
 
 impl<'a> Creator<'a> {
-    pub fn of_stateful_set(namespace: &'a str, name: &str, uid: String) -> Self {
+    pub fn of_stateful_set(namespace: &'a str, name: &str, uid: String, source: PodSource<'a>) -> Self {
         Self {
             namespace,
             owner: OwnerReference {
@@ -42,7 +40,7 @@ impl<'a> Creator<'a> {
                 ("statefulset.kubernetes.io/pod-name", format!("{name}-0")),
                 ("apps.kubernetes.io/pod-index", "0".to_owned()),
             ],
-            workload: None,
+            source,
         }
     }
 }
@@ -57,7 +55,7 @@ pub async fn refusal(
 ) -> Result<Option<String>, ReconcileError> {
     let namespace = creator.namespace;
     let name = creator.owner.name.clone();
-    let workload = creator.workload;
+    let source = creator.source;
     let pod = trial_pod(creator, template);
 
     let pods: Api<Pod> = Api::namespaced(kubernetes.client.clone(), namespace);
@@ -73,16 +71,8 @@ pub async fn refusal(
     match answer(&error) {
         Some((403, message)) if old_pod.is_some_and(|old_pod| quota::suffices_without(old_pod, &message)) => Ok(None),
         Some((code, message)) if is_rejection(code, &message) => {
-            let source = match (workload, pod.labels().get(labels::POOL)) {
-                (Some(fields), _) => PodSource::Workload(fields),
-                (None, Some(pool)) => PodSource::Pool(pool),
-                (None, None) => PodSource::AclJob,
-            };
-            Ok(Some(pod_rejection::explained(
-                reason(&message, &pod),
-                source,
-                MAX_REJECTION_CHARS,
-            )))
+            let cause = reason(&message, &pod);
+            Ok(Some(pod_rejection::explained(cause, source, MAX_REJECTION_CHARS)))
         }
         _ => Err(error),
     }
@@ -161,7 +151,7 @@ mod tests {
                 ..OwnerReference::default()
             },
             labels: vec![("apps.kubernetes.io/pod-index", "0".into())],
-            workload: None,
+            source: PodSource::Pool("brokers"),
         };
 
         let pod = trial_pod(creator, serde_json::from_value(template).unwrap());

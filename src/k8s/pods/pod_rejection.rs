@@ -1,30 +1,18 @@
 //! Explains why Kubernetes rejects a pod, and names the field of the resource that can change that. Pure.
 
 use productionkafka_decisions::model::text::first_chars;
-use productionkafka_decisions::render::pods::workload::{WorkloadKind, WorkloadObjects};
+use productionkafka_decisions::render::pods::workload::WorkloadKind;
 
 /// What the pod is rendered from.
 #[derive(Clone, Copy)]
 pub enum PodSource<'a> {
     Pool(&'a str),
-    Workload(WorkloadFields),
+    /// Without a template of its own, it has that of the brokers.
+    Workload {
+        kind: WorkloadKind,
+        has_template: bool,
+    },
     AclJob,
-}
-
-/// Which fields of a workload's pod its own resource has.
-#[derive(Clone, Copy)]
-pub struct WorkloadFields {
-    pub kind: WorkloadKind,
-    has_template: bool,
-}
-
-impl WorkloadFields {
-    pub const fn of(objects: &WorkloadObjects) -> Self {
-        Self {
-            kind: objects.kind,
-            has_template: objects.has_template,
-        }
-    }
 }
 
 #[derive(Clone, Copy)]
@@ -74,13 +62,15 @@ fn field(message: &str, source: PodSource<'_>) -> Option<String> {
         (PodSource::Pool(_), Subject::Image) => Some("spec.image".to_owned()),
         (PodSource::Pool(pool), Subject::Resources) => Some(format!("spec.nodePools[{pool}].resources")),
         (PodSource::Pool(pool), Subject::Template(field)) => Some(format!("spec.nodePools[{pool}].template.{field}")),
-        (PodSource::Workload(fields), _) => own_field(fields, subject).or_else(|| inherited_field(subject)),
+        (PodSource::Workload { kind, has_template }, _) => {
+            own_field(kind, has_template, subject).or_else(|| inherited_field(subject))
+        }
         (PodSource::AclJob, _) => inherited_field(subject),
     }
 }
 
-fn own_field(fields: WorkloadFields, subject: Subject) -> Option<String> {
-    let (spec, has_image) = match fields.kind {
+fn own_field(kind: WorkloadKind, has_template: bool, subject: Subject) -> Option<String> {
+    let (spec, has_image) = match kind {
         WorkloadKind::Mirror | WorkloadKind::Backup => ("spec", false),
         WorkloadKind::Connect => ("spec", true),
         WorkloadKind::MirrorMaker => ("spec.mirrorMaker", true),
@@ -89,7 +79,7 @@ fn own_field(fields: WorkloadFields, subject: Subject) -> Option<String> {
     match subject {
         Subject::Resources => Some(format!("{spec}.resources")),
         Subject::Image if has_image => Some(format!("{spec}.image")),
-        Subject::Template(field) if fields.has_template => Some(format!("{spec}.template.{field}")),
+        Subject::Template(field) if has_template => Some(format!("{spec}.template.{field}")),
         _ => None,
     }
 }
@@ -162,7 +152,7 @@ mod tests {
             ),
             (WorkloadKind::Connect, false, "image x isn't allowed", "spec.image"),
         ] {
-            let source = PodSource::Workload(WorkloadFields { kind, has_template });
+            let source = PodSource::Workload { kind, has_template };
             assert_eq!(explained(message, source, 400), format!("{message}; see {field}"));
         }
     }

@@ -3,7 +3,7 @@
 
 use super::labels::{self, Component};
 use super::pods::helper_pod::{self, File, MOUNT};
-use super::pods::{local_storage, security_context};
+use super::pods::local_storage;
 use super::{DesiredObject, ObjectKind};
 use crate::model::{Cluster, ClusterState};
 use k8s_openapi::api::batch::v1::{Job, JobSpec};
@@ -88,8 +88,7 @@ fn acl_sync_container(image: &str, bootstrap: &str, hash: &str, deadline: i64) -
     let documents = format!("{MOUNT}/{DOCUMENTS}");
     let tls = format!("{MOUNT}/tls");
     let timeout = format!("{deadline}s");
-    let words = [
-        "/productionkafka",
+    let arguments = [
         "acl-sync",
         "--bootstrap",
         bootstrap,
@@ -104,10 +103,6 @@ fn acl_sync_container(image: &str, bootstrap: &str, hash: &str, deadline: i64) -
     ];
 
     Container {
-        name: CONTAINER.into(),
-        image: Some(image.to_owned()),
-        image_pull_policy: Some("IfNotPresent".into()),
-        command: Some(words.map(str::to_owned).to_vec()),
         resources: Some(ResourceRequirements {
             requests: Some(helper_pod::amounts("64Mi", "20m")),
             // 24 000 ACLs, with as many already in Kafka, take about 40 MiB. The CPU limit is there because some
@@ -115,8 +110,9 @@ fn acl_sync_container(image: &str, bootstrap: &str, hash: &str, deadline: i64) -
             limits: Some(helper_pod::amounts("128Mi", "500m")),
             claims: None,
         }),
-        security_context: Some(security_context::container()),
+        // The termination message is a report, which no log must replace.
+        termination_message_policy: None,
         volume_mounts: Some(vec![helper_pod::mount_input()]),
-        ..Container::default()
+        ..helper_pod::container(CONTAINER, image, &arguments)
     }
 }

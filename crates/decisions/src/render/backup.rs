@@ -1,8 +1,8 @@
 //! The objects of a `KafkaBackup` or a `KafkaRestore`: its settings, its pods, and their NetworkPolicy.
 
-use super::pods::helper_pod::{self, File, MOUNT};
+use super::pods::helper_pod::{self, MOUNT, SETTINGS};
 use super::pods::workload::{Group, WorkloadInput, WorkloadKind, WorkloadObjects};
-use super::pods::{cloud_identity, containers, local_storage, security_context};
+use super::pods::{cloud_identity, local_storage};
 use super::{labels, network_policies, volumes};
 use crate::model::local_storage::RESOURCE;
 use crate::model::{Cluster, ClusterState};
@@ -14,7 +14,6 @@ use kube::{Resource, ResourceExt};
 use productionkafka_api::{BackupPods, ObjectStorage};
 use std::collections::BTreeMap;
 
-const SETTINGS: &str = "settings.json";
 /// The key of the ConfigMap with the spec that a backup's pods run with.
 pub const APPLIED_SPEC: &str = "spec.json";
 /// The volume with the keys for the bucket, and where it's mounted.
@@ -83,12 +82,7 @@ fn backup_pod_template(input: &BackupInput<'_>) -> PodTemplateSpec {
         .unwrap_or_else(|| helper_pod::inherited(input.cluster, input.state));
     base.tolerations = helper_pod::tolerations(base.tolerations);
 
-    let settings = File {
-        config_map: group.name.clone(),
-        key: SETTINGS,
-        path: SETTINGS.to_owned(),
-    };
-    let mut pod_volumes = vec![helper_pod::input(std::iter::once(settings), group.client_secret())];
+    let mut pod_volumes = vec![helper_pod::settings_input(&group.name, group.client_secret())];
     pod_volumes.push(volumes::scratch(SPOOL, SPOOL_SIZE));
     if let Some(secret) = &storage.secret_name {
         pod_volumes.push(volumes::keys(KEYS, secret));
@@ -115,6 +109,7 @@ fn backup_pod_template(input: &BackupInput<'_>) -> PodTemplateSpec {
 fn backup_container(input: &BackupInput<'_>) -> Container {
     let settings = format!("--settings={MOUNT}/{SETTINGS}");
     let tls = format!("--tls={MOUNT}/tls");
+    let arguments = ["backup-pod", &settings, &tls, "--secret", KEYS_MOUNT];
 
     let mut mounts = Vec::new();
     if input.storage.secret_name.is_some() {
@@ -127,23 +122,10 @@ fn backup_container(input: &BackupInput<'_>) -> Container {
     environment.extend(helper_pod::log_format(input.cluster));
 
     Container {
-        name: "backup".into(),
-        image: Some(input.operator_image.to_owned()),
-        image_pull_policy: Some("IfNotPresent".into()),
-        command: Some(containers::command(&[
-            "/productionkafka",
-            "backup-pod",
-            &settings,
-            &tls,
-            "--secret",
-            KEYS_MOUNT,
-        ])),
         env: Some(environment),
         resources: Some(resources(input.pods)),
-        security_context: Some(security_context::container()),
-        termination_message_policy: Some("FallbackToLogsOnError".into()),
         volume_mounts: Some(mounts),
-        ..Container::default()
+        ..helper_pod::container("backup", input.operator_image, &arguments)
     }
 }
 

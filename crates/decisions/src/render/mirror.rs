@@ -1,16 +1,15 @@
 //! The objects of a `KafkaMirror`: its settings, the pod that copies, and the NetworkPolicy of that pod.
 
-use super::pods::helper_pod::{self, File, MOUNT};
+use super::pods::helper_pod::{self, MOUNT, SETTINGS};
+use super::pods::local_storage;
 use super::pods::workload::{Group, WorkloadInput, WorkloadKind, WorkloadObjects};
-use super::pods::{local_storage, security_context};
 use super::{labels, network_policies, volumes};
 use crate::model::{Cluster, ClusterState};
-use k8s_openapi::api::core::v1::{Container, PodSpec, PodTemplateSpec};
+use k8s_openapi::api::core::v1::{Container, PodTemplateSpec};
 use kube::ResourceExt;
 use productionkafka_api::KafkaMirror;
 use std::collections::{BTreeMap, BTreeSet};
 
-const SETTINGS: &str = "settings.json";
 /// Where the pod finds the credentials for the other cluster.
 const SOURCE: &str = "/etc/source";
 /// Where it finds the certificate for its workers.
@@ -87,15 +86,11 @@ fn mirror_pod_template(input: &MirrorInput<'_>) -> PodTemplateSpec {
     let mirror = input.mirror;
     let cluster = input.cluster;
     let Group { name, labels, .. } = group(mirror);
-    let inherited = helper_pod::inherited(cluster, input.state);
+    let mut inherited = helper_pod::inherited(cluster, input.state);
+    inherited.tolerations = helper_pod::tolerations(inherited.tolerations);
     let metadata = helper_pod::metadata(inherited.clone(), labels);
 
-    let settings = File {
-        config_map: name.clone(),
-        key: SETTINGS,
-        path: SETTINGS.to_owned(),
-    };
-    let mut pod_volumes = vec![helper_pod::input(std::iter::once(settings), name)];
+    let mut pod_volumes = vec![helper_pod::settings_input(&name, name.clone())];
     if let Some(secret) = &mirror.spec.source.authentication.secret_name {
         pod_volumes.push(volumes::keys("source", secret));
     }
@@ -103,23 +98,19 @@ fn mirror_pod_template(input: &MirrorInput<'_>) -> PodTemplateSpec {
         pod_volumes.push(volumes::some_keys("workers", secret, &["ca.crt", "tls.crt", "tls.key"]));
     }
     let mut pod = helper_pod::spec(inherited, cluster, mirror_container(input), pod_volumes);
+    pod.termination_grace_period_seconds = Some(GRACE_SECONDS);
     local_storage::cover_volumes(&mut pod, mirror.spec.resources.as_ref());
 
     PodTemplateSpec {
         metadata: Some(metadata),
-        spec: Some(PodSpec {
-            termination_grace_period_seconds: Some(GRACE_SECONDS),
-            tolerations: Some(helper_pod::tolerations(pod.tolerations.clone().unwrap_or_default())),
-            ..pod
-        }),
+        spec: Some(pod),
     }
 }
 
 fn mirror_container(input: &MirrorInput<'_>) -> Container {
     let settings = format!("{MOUNT}/{SETTINGS}");
     let tls = format!("{MOUNT}/tls");
-    let words = [
-        "/productionkafka",
+    let arguments = [
         "mirror-copy",
         "--settings",
         &settings,
@@ -138,26 +129,20 @@ fn mirror_container(input: &MirrorInput<'_>) -> Container {
     }
 
     Container {
-        name: "mirror".into(),
-        image: Some(input.operator_image.to_owned()),
-        image_pull_policy: Some("IfNotPresent".into()),
-        command: Some(words.map(str::to_owned).to_vec()),
         env: helper_pod::log_format(input.cluster).map(|variable| vec![variable]),
         resources: Some(helper_pod::resources(
             input.mirror.spec.resources.as_ref(),
             helper_pod::amounts("256Mi", "1"),
         )),
-        security_context: Some(security_context::container()),
-        termination_message_policy: Some("FallbackToLogsOnError".into()),
         volume_mounts: Some(mounts),
-        ..Container::default()
+        ..helper_pod::container("mirror", input.operator_image, &arguments)
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use k8s_openapi::api::core::v1::Toleration;
+    use k8s_openapi::api::core::v1::{PodSpec, Toleration};
     use serde_json::{Value, json};
 
     fn pod(authentication: &Value, tolerations: Value) -> PodSpec {

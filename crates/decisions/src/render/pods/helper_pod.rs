@@ -2,7 +2,7 @@
 //! meets the requirements of the namespace and its Kubernetes nodes.
 
 use super::environment::variable;
-use super::{file_paths, pod_additions, security_context};
+use super::{containers, file_paths, pod_additions, security_context};
 use crate::model::{Cluster, ClusterState};
 use crate::render::labels::{ISTIO_SIDECAR, LINKERD_SIDECAR};
 use k8s_openapi::api::core::v1::{
@@ -17,6 +17,7 @@ use std::collections::BTreeMap;
 /// Where a pod finds what it reads when it starts, and the name of that volume.
 pub const MOUNT: &str = "/etc/productionkafka";
 const INPUT: &str = "input";
+pub const SETTINGS: &str = "settings.json";
 
 /// Any user id works: these pods write only to their own volumes.
 const USER: i64 = 10_001;
@@ -99,6 +100,31 @@ pub fn spec(template: PodTemplate, cluster: &Cluster, container: Container, volu
         image_pull_secrets: (!template.image_pull_secrets.is_empty()).then_some(template.image_pull_secrets),
         ..PodSpec::default()
     }
+}
+
+/// A container that runs a command of the operator's binary.
+pub fn container(name: &str, image: &str, arguments: &[&str]) -> Container {
+    Container {
+        name: name.to_owned(),
+        image: Some(image.to_owned()),
+        image_pull_policy: Some("IfNotPresent".into()),
+        command: Some(containers::command(
+            &[["/productionkafka"].as_slice(), arguments].concat(),
+        )),
+        security_context: Some(security_context::container()),
+        termination_message_policy: Some("FallbackToLogsOnError".into()),
+        ..Container::default()
+    }
+}
+
+/// The volume of a mirror or backup: the settings in its ConfigMap, and the certificate in its Secret.
+pub fn settings_input(config_map: &str, secret: String) -> Volume {
+    let settings = File {
+        config_map: config_map.to_owned(),
+        key: SETTINGS,
+        path: SETTINGS.to_owned(),
+    };
+    input(std::iter::once(settings), secret)
 }
 
 /// A file with the value of a key in a ConfigMap.

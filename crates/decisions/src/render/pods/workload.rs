@@ -50,6 +50,7 @@ pub struct WorkloadInput<'a> {
 }
 
 pub struct WorkloadObjects {
+    pub group: Group,
     pub kind: WorkloadKind,
     pub has_template: bool,
     pub replicas: i32,
@@ -153,6 +154,7 @@ impl Group {
         };
 
         WorkloadObjects {
+            group: self.clone(),
             kind: input.kind,
             has_template: input.has_template,
             replicas: input.replicas,
