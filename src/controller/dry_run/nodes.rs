@@ -28,8 +28,14 @@ pub fn describe(draft: &Draft<'_>, forecast: &Forecast, preview: &mut Preview) {
         }
     }
 
+    let starts_over = input.state.has_never_started();
     for &node in &input.state.drained {
-        let change = "is empty and is being removed".to_owned();
+        let change = match (starts_over, draft.is_new(node)) {
+            (false, _) => "is empty and is being removed",
+            (true, false) => "is deleted, because Kafka has never started; the nodes of the resource are created next",
+            (true, true) => continue,
+        };
+        let change = change.to_owned();
         preview.nodes.push(NodeChange { node, change });
     }
 

@@ -59,11 +59,18 @@ fn pools_that_never_started_can_be_renamed() {
     on_one_thread(async {
         let mut simulation = without_controllers().await;
 
-        edit_pools(&simulation, |pools| {
-            set_class(&mut pools[CONTROLLERS], "standard");
-            pools[CONTROLLERS]["name"] = json!("quorum");
-            pools[BROKERS]["name"] = json!("data");
-        });
+        let mut file = simulation.file();
+        let pools = &mut file["spec"]["nodePools"];
+        set_class(&mut pools[CONTROLLERS], "standard");
+        pools[CONTROLLERS]["name"] = json!("quorum");
+        pools[BROKERS]["name"] = json!("data");
+
+        let plan = simulation.plan(file.clone()).await;
+        assert!(
+            plan.nodes.iter().map(|change| change.node).eq([0, 1, 2, 100, 101, 102]),
+            "{plan:?}"
+        );
+        simulation.apply(&file);
 
         assert_settles(&mut simulation).await;
         assert_eq!(voters(&simulation), [200, 201, 202]);
