@@ -23,13 +23,14 @@ use productionkafka_kafka_client::errors::{BrokerError, ErrorCode};
 use productionkafka_kafka_client::views::{NewPartitions, NewTopic};
 use productionkafka_transfer::backup::settings::UNFINISHED_MARKER;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::mem::take;
 use std::sync::Arc;
 use std::time::Duration;
 
 const FIRST_RETRY: Duration = Duration::from_secs(10);
 const LONGEST_RETRY: Duration = Duration::from_mins(5);
 
-/// The changes that one reconciliation makes in Kafka.
+/// The changes that one reconciliation makes in Kafka, and Kafka's answers.
 #[derive(Default)]
 pub struct Steps {
     create: Vec<NewTopic>,
@@ -41,22 +42,12 @@ pub struct Steps {
     of: HashMap<String, Arc<KafkaTopic>>,
     /// The topics whose resources don't fit them.
     unfit: BTreeSet<String>,
-}
-
-/// The results of these changes.
-pub struct ChangeResults {
-    of: HashMap<String, Arc<KafkaTopic>>,
-    unfit: BTreeSet<String>,
     outcomes: Vec<Outcome>,
-    /// Why some changes weren't sent, or why their result is unknown.
-    problem: Option<ReconcileError>,
 }
 
 struct Outcome {
     name: String,
     result: Result<(), BrokerError>,
-    /// Beginning of the error message.
-    what: &'static str,
     /// Reason of the condition until Kafka reports the change.
     doing: TopicReason,
     edits: Vec<ConfigOp>,
@@ -65,11 +56,10 @@ struct Outcome {
 }
 
 impl Outcome {
-    fn new(name: String, result: Result<(), BrokerError>, what: &'static str, doing: TopicReason) -> Self {
+    fn new(name: String, result: Result<(), BrokerError>, doing: TopicReason) -> Self {
         Self {
             name,
             result,
-            what,
             doing,
             edits: Vec::new(),
             is_new: false,
@@ -91,69 +81,41 @@ impl Steps {
         }
     }
 
-    /// Sends the changes to Kafka.
-    pub async fn carry_out(mut self, admin: &dyn KafkaAdmin) -> ChangeResults {
-        let of = std::mem::take(&mut self.of);
-        let unfit = std::mem::take(&mut self.unfit);
-        let mut outcomes = Vec::new();
-        let problem = self.send_to_kafka(admin, &mut outcomes).await.err();
-
-        // A topic can have several outcomes, and its status reports the last one.
-        outcomes.sort_by_key(|outcome| outcome.result.is_err());
-        ChangeResults {
-            of,
-            unfit,
-            outcomes,
-            problem,
-        }
-    }
-
-    async fn send_to_kafka(
-        mut self,
-        admin: &dyn KafkaAdmin,
-        outcomes: &mut Vec<Outcome>,
-    ) -> Result<(), ReconcileError> {
+    /// Sends the changes to Kafka. After an error, the outcomes so far still count.
+    pub async fn carry_out(&mut self, admin: &dyn KafkaAdmin) -> Result<(), ReconcileError> {
         if !self.create.is_empty() {
             let mut edits: HashMap<String, Vec<ConfigOp>> = self.create.iter().map(settings).collect();
-            let created = admin.create_topics(self.create, false).await;
+            let created = admin.create_topics(take(&mut self.create), false).await;
             for (name, result) in created.map_err(in_kafka("create topics"))? {
                 let is_new = result.is_ok();
-                let edits = if is_new {
-                    edits.remove(&name).unwrap_or_default()
-                } else {
-                    Vec::new()
-                };
+                let edits = if is_new { edits.remove(&name) } else { None };
 
                 // The broker that reports partitions may not know a topic yet that the controller has created. Creating
                 // the topic again then fails, because it exists.
-                let result = result.or_else(accept_existing);
-                let outcome = Outcome::new(name, result, "create topic", TopicReason::Creating);
-                outcomes.push(Outcome {
-                    edits,
+                self.outcomes.push(Outcome {
+                    name,
+                    result: result.or_else(accept_existing),
+                    doing: TopicReason::Creating,
+                    edits: edits.unwrap_or_default(),
                     is_new,
-                    ..outcome
                 });
             }
         }
 
         if !self.partitions.is_empty() {
-            let added = admin.create_partitions(self.partitions, false).await;
+            let added = admin.create_partitions(take(&mut self.partitions), false).await;
             for (name, result) in added.map_err(in_kafka("add partitions"))? {
-                outcomes.push(Outcome::new(
-                    name,
-                    result,
-                    "add partitions to",
-                    TopicReason::AddingPartitions,
-                ));
+                let outcome = Outcome::new(name, result, TopicReason::AddingPartitions);
+                self.outcomes.push(outcome);
             }
         }
 
         let mut one_by_one = Vec::new();
-        for outcome in configure(admin, self.configure).await? {
+        for outcome in configure(admin, take(&mut self.configure)).await? {
             if outcome.result.is_err() {
                 one_by_one.extend(self.harmless.remove_entry(&outcome.name));
             }
-            outcomes.push(outcome);
+            self.outcomes.push(outcome);
         }
 
         loop {
@@ -170,7 +132,8 @@ impl Steps {
 
             // The rejection of the whole is reported.
             let results = configure(admin, changes).await?;
-            outcomes.extend(results.into_iter().filter(|outcome| outcome.result.is_ok()));
+            self.outcomes
+                .extend(results.into_iter().filter(|outcome| outcome.result.is_ok()));
         }
     }
 }
@@ -187,7 +150,7 @@ async fn configure(admin: &dyn KafkaAdmin, changes: Vec<ConfigChange>) -> Result
     for ConfigChange { resource, ops } in changes {
         let result = results.remove(&resource).unwrap_or(Ok(()));
         if let ConfigResource::Topic(name) = resource {
-            let outcome = Outcome::new(name, result, "configure topic", TopicReason::Configuring);
+            let outcome = Outcome::new(name, result, TopicReason::Configuring);
             outcomes.push(Outcome { edits: ops, ..outcome });
         }
     }
@@ -371,9 +334,9 @@ fn restore_in_progress(reconciliation: &Reconciliation<'_>, found: &ExistingTopi
 
 /// The settings that were put back after somebody had changed them in Kafka, each with its resource and a description.
 /// The difference is somebody's change only if the topic has had the present spec before.
-pub(crate) fn reverts(cache: &TopicsCache, results: &ChangeResults) -> Vec<(Arc<KafkaTopic>, String)> {
+pub(crate) fn reverts(cache: &TopicsCache, steps: &Steps) -> Vec<(Arc<KafkaTopic>, String)> {
     let of_outcome = |outcome: &Outcome| {
-        let topic = results.of.get(&outcome.name)?;
+        let topic = steps.of.get(&outcome.name)?;
         let current = cache.snapshot.topics.get(&outcome.name)?.config.as_ref()?;
         let in_place = cache.resources.get(&topic.full_name())?.in_place;
         if !topic.is_ready() && in_place != topic.metadata.generation {
@@ -384,39 +347,36 @@ pub(crate) fn reverts(cache: &TopicsCache, results: &ChangeResults) -> Vec<(Arc<
         let with_resource = notes.into_iter().map(|note| (Arc::clone(topic), note));
         Some(with_resource.collect::<Vec<_>>())
     };
-    let accepted = results.outcomes.iter().filter(|outcome| outcome.result.is_ok());
+    let accepted = steps.outcomes.iter().filter(|outcome| outcome.result.is_ok());
     accepted.filter_map(of_outcome).flatten().collect()
 }
 
 /// Remembers the result of each change. Returns the states to report.
 pub(crate) fn note_changes(
     reconciliation: &mut Reconciliation<'_>,
-    taken: ChangeResults,
+    mut steps: Steps,
     version: KafkaVersion,
-) -> Result<BTreeMap<String, ReadyState>, ReconcileError> {
+) -> BTreeMap<String, ReadyState> {
     let was_asked = |topic: &&Arc<KafkaTopic>| reconciliation.cache.of(topic).asked;
-    let repeated: BTreeSet<String> = taken
-        .of
-        .values()
-        .filter(was_asked)
-        .map(|topic| topic.full_name())
-        .collect();
+    let asked = steps.of.values().filter(was_asked);
+    let repeated: BTreeSet<String> = asked.map(|topic| topic.full_name()).collect();
 
+    // A topic can have several outcomes, and its status reports the last one.
+    steps.outcomes.sort_by_key(|outcome| outcome.result.is_err());
     let mut ready_states = BTreeMap::new();
-    for outcome in taken.outcomes {
-        let Some(topic) = taken.of.get(&outcome.name) else {
+    for outcome in steps.outcomes {
+        let Some(topic) = steps.of.get(&outcome.name) else {
             continue;
         };
 
         // An accepted change is reported when Kafka shows it, and earlier only if it had to be sent again.
-        let fits = !taken.unfit.contains(&outcome.name);
+        let fits = !steps.unfit.contains(&outcome.name);
         let ready_state = note_outcome(reconciliation, topic, outcome, fits, version);
         if ready_state.is_refused() || repeated.contains(&topic.full_name()) {
             ready_states.insert(topic.full_name(), ready_state);
         }
     }
-
-    taken.problem.map_or(Ok(ready_states), Err)
+    ready_states
 }
 
 /// Remembers the result of one change. It only counts as applied by a resource that `fits` the topic.
@@ -427,7 +387,7 @@ fn note_outcome(
     fits: bool,
     version: KafkaVersion,
 ) -> ReadyState {
-    let Outcome { name, what, doing, .. } = outcome;
+    let Outcome { name, doing, .. } = outcome;
     let Err(error) = outcome.result else {
         let mut applied = reconciliation.cache.applied(topic);
         applied.note(&outcome.edits);
@@ -450,6 +410,11 @@ fn note_outcome(
         return ReadyState::waiting(doing, "Kafka has accepted it; waiting until brokers report it");
     };
 
+    let what = match doing {
+        TopicReason::Creating => "create topic",
+        TopicReason::AddingPartitions => "add partitions to",
+        _ => "configure topic",
+    };
     let problem = match invalid_setting(topic, version) {
         Some(advice) if error.code == ErrorCode::INVALID_CONFIG => format!("{what} {name}: {error}; {advice}"),
         _ => format!("{what} {name}: {error}"),

@@ -120,19 +120,20 @@ async fn run_steps(reconciliation: &mut Reconciliation<'_>) -> Result<(), Reconc
     snapshot.read_retention(handle.admin.as_ref(), edited).await?;
 
     let mut ready_states: BTreeMap<String, ReadyState> = BTreeMap::new();
-    let steps = execute::steps(reconciliation, handle, &owners, learnt, &mut ready_states)?;
+    let mut steps = execute::steps(reconciliation, handle, &owners, learnt, &mut ready_states)?;
     let statuses = status::changed_statuses(reconciliation, ready_states);
 
     // The API server and Kafka don't wait for each other.
-    let (status_results, change_results) = futures::join!(
+    let (status_results, sent) = futures::join!(
         status::write_all(reconciliation.context, statuses),
         steps.carry_out(handle.admin.as_ref()),
     );
 
     let written = status::note_statuses(reconciliation.cache, status_results);
-    let reverts = execute::reverts(reconciliation.cache, &change_results);
+    let reverts = execute::reverts(reconciliation.cache, &steps);
     status::report_reverts(reconciliation.context, reverts).await;
-    let ready_states = execute::note_changes(reconciliation, change_results, handle.cluster.version)?;
+    let ready_states = execute::note_changes(reconciliation, steps, handle.cluster.version);
+    sent?;
     status::write_statuses(reconciliation, ready_states).await.and(written)
 }
 
