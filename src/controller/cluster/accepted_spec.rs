@@ -5,6 +5,7 @@
 //! once per accepted generation, before anything is built from it. In the status or an annotation, every read and write
 //! of the resource would carry the whole spec.
 
+use super::snapshot::objects::names_of;
 use crate::controller::context::Context;
 use crate::error::ReconcileError;
 use crate::k8s::apply::applied_cache::ObjectKey;
@@ -12,8 +13,7 @@ use crate::k8s::apply::{self, HashedObject};
 use crate::k8s::request;
 use kube::ResourceExt;
 use productionkafka_api::{ProductionKafka, ProductionKafkaSpec};
-use productionkafka_decisions::model::names::{ClusterKey, cluster_key};
-use productionkafka_decisions::model::{Cluster, ClusterNames};
+use productionkafka_decisions::model::Cluster;
 use productionkafka_decisions::render::{self, ACCEPTED, ObjectKind};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -102,12 +102,8 @@ pub async fn resource(
 }
 
 async fn read_stored_spec(context: &Context, current: &ProductionKafka) -> Result<Option<StoredSpec>, ReconcileError> {
-    let names = ClusterNames {
-        cluster: current.name_any(),
-        namespace: current.namespace().unwrap_or_default(),
-        domain: context.settings.cluster_domain.clone(),
-    };
-    let ClusterKey { namespace, .. } = cluster_key(&names);
+    let names = names_of(context, current);
+    let namespace = names.namespace.clone();
     let key = ObjectKey::new(ObjectKind::ConfigMap, &namespace, &names.accepted());
     let Some(object) = request::get(context, &key).await? else {
         return Ok(None);

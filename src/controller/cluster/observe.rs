@@ -1,6 +1,8 @@
 //! Builds the planner's input from the results of the observers, for the operator and for a dry run. It must not change
 //! anything.
 
+use super::pod_templates;
+use super::render_cache::RenderedCluster;
 use super::snapshot::kafka::KafkaReading;
 use super::snapshot::monitors::Measurements;
 use super::snapshot::objects::{ask_planner, watched};
@@ -23,6 +25,7 @@ use productionkafka_decisions::planner::cluster::snapshot::live::LiveState;
 use productionkafka_decisions::planner::cluster::snapshot::objects::{KubernetesView, WatchedObjects};
 use productionkafka_decisions::planner::cluster::snapshot::users::UsersReport;
 use productionkafka_decisions::planner::cluster::snapshot::{CertificateSnapshot, Snapshot, VolumeSnapshot};
+use productionkafka_decisions::planner::cluster::state::observed_state::as_served;
 use productionkafka_decisions::planner::connect::writers::WritingConnectors;
 use productionkafka_decisions::planner::security_controls;
 use productionkafka_decisions::render::input::Input;
@@ -78,6 +81,26 @@ impl Start {
             watched: &self.watched,
             now,
         }
+    }
+
+    /// The cluster state in which the pods keep the revisions that another version of the operator has given them. An
+    /// edit mustn't hide those, so they are compared with the cluster `before` it, if there is one.
+    pub async fn with_carried_revisions(
+        &self,
+        context: &Context,
+        before: Option<Cluster>,
+        is_stored_spec: bool,
+        render: impl FnOnce(KubernetesView<'_>) -> Arc<RenderedCluster>,
+    ) -> Result<Option<ClusterState>, ReconcileError> {
+        let pods = &self.watched.pods;
+        let before = before.map(|before| as_served(Arc::new(before), &self.state, pods));
+        let unedited = render(KubernetesView {
+            cluster: before.as_ref().unwrap_or(&self.served.cluster),
+            ..self.view(context.now())
+        });
+
+        let status = self.resource.status.as_ref();
+        pod_templates::with_carried_revisions(context, &unedited, status, pods, is_stored_spec).await
     }
 
     pub fn base<'a>(

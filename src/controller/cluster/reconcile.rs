@@ -35,7 +35,6 @@ use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
 use productionkafka_decisions::planner::cluster::snapshot::users::UsersReport;
 use productionkafka_decisions::planner::cluster::spec;
 use productionkafka_decisions::planner::cluster::spec::EffectiveSpec;
-use productionkafka_decisions::planner::cluster::state::observed_state::as_served;
 use productionkafka_decisions::planner::cluster::state::with_listeners;
 use productionkafka_decisions::planner::cluster::status::summary;
 use productionkafka_decisions::render::{self, DisruptionsAllowed, ObjectKind};
@@ -196,26 +195,21 @@ async fn reconcile_objects(
         let input = render_input(view, &addresses, &context.settings, &certs.running.serials, &withheld);
         RenderedCluster::of(&input, known)
     };
-    let mut rendered = render(start.view(context.now()), cache.rendered.take());
-    cache.rendered = Some(Arc::clone(&rendered));
-    let compared = before_edit(&start, cache).map_or_else(
-        || Arc::clone(&rendered),
-        |before| {
-            render(
-                KubernetesView {
-                    cluster: &before,
-                    ..start.view(context.now())
-                },
-                None,
-            )
-        },
+    let known = render(start.view(context.now()), cache.rendered.take());
+    cache.rendered = Some(Arc::clone(&known));
+    let carried = carry_revisions(
+        context,
+        &start,
+        |view| render(view, Some(Arc::clone(&known))),
+        cache,
+        &mut problems,
     );
-    if let Some(state) = Box::pin(carry_revisions(context, &start, &compared, cache, &mut problems)).await? {
+    let rendered = if let Some(state) = Box::pin(carried).await? {
         start.state = state;
-        rendered = render(start.view(context.now()), None);
-        cache.rendered = Some(Arc::clone(&rendered));
-    }
-    drop(compared);
+        Arc::clone(cache.rendered.insert(render(start.view(context.now()), None)))
+    } else {
+        known
+    };
 
     let base = start.base(&addresses, &rendered.revisions, context.now());
     let objects = ObjectsToApply {
@@ -296,25 +290,21 @@ async fn next_state(
     problems.or_before(state, stored)
 }
 
-/// The cluster that the last status describes, if the spec was edited since.
-fn before_edit(start: &Start, cache: &ClusterCache) -> Option<Arc<Cluster>> {
-    let (_, facts) = cache.spec.facts.as_ref()?;
-    let before = cluster_before_edit(&start.resource, facts)?;
-    Some(as_served(Arc::new(before), &start.state, &start.watched.pods))
-}
-
 /// After an upgrade of the operator, saves and returns the state in which the pods keep their revisions.
 async fn carry_revisions(
     context: &Context,
     start: &Start,
-    rendered: &RenderedCluster,
+    render: impl FnOnce(KubernetesView<'_>) -> Arc<RenderedCluster>,
     cache: &mut ClusterCache,
     problems: &mut Problems,
 ) -> Result<Option<ClusterState>, ReconcileError> {
-    let status = start.resource.status.as_ref();
-    let is_stored = cache.spec.refused.is_some() || rendered.cluster.generation != start.served.cluster.generation;
-    let carried = pod_templates::with_carried_revisions(context, rendered, status, &start.watched.pods, is_stored);
-    let Some(carried) = carried.await? else {
+    let facts = cache.spec.facts.as_ref();
+    let before = facts.and_then(|(_, facts)| cluster_before_edit(&start.resource, facts));
+    let is_edited = before
+        .as_ref()
+        .is_some_and(|before| before.generation != start.served.cluster.generation);
+    let is_stored = cache.spec.refused.is_some() || is_edited;
+    let Some(carried) = start.with_carried_revisions(context, before, is_stored, render).await? else {
         return Ok(None);
     };
 

@@ -1,5 +1,6 @@
 //! Reads what the operator would have in its watch caches, and builds the resource as it would be after it's applied.
 
+use crate::controller::cluster::snapshot::objects::list_of;
 use crate::controller::context::Context;
 use crate::error::ReconcileError;
 use crate::k8s::guarded::Guarded;
@@ -64,9 +65,8 @@ pub async fn fill(context: &Context, key: &ClusterKey, teams: &[Team]) -> Result
     children::<StatefulSet>(context, key, ObjectKind::StatefulSet).await?;
     children::<Job>(context, key, ObjectKind::Job).await?;
 
-    let pods: Api<Pod> = Api::namespaced(context.client.clone(), &key.namespace);
-    let listed = bounded("list", "Pod", &key.namespace, "", pods.list(&objects_of(key))).await?;
-    feed(listed.items, |event| drop(context.stores.pod_event(&None, event)));
+    let pods: Vec<Pod> = list_of(context, &key.namespace, &objects_of(key)).await?;
+    feed(pods, |event| drop(context.stores.pod_event(&None, event)));
 
     let namespaces: BTreeSet<&String> = teams
         .iter()
@@ -87,13 +87,13 @@ pub async fn fill(context: &Context, key: &ClusterKey, teams: &[Team]) -> Result
 }
 
 /// Without permission to list them, the preview has no ACLs or replication factors.
-async fn resources<K>(context: &Context, namespace: &str) -> Result<Vec<DeserializeGuard<K>>, ReconcileError>
+pub async fn resources<K>(context: &Context, namespace: &str) -> Result<Vec<DeserializeGuard<K>>, ReconcileError>
 where
     K: Resource<DynamicType = (), Scope = NamespaceResourceScope> + Clone + DeserializeOwned + Debug,
 {
     let api = Api::<Guarded<K>>::namespaced(context.client.clone(), namespace);
     let all = ListParams::default();
-    let listed = bounded("list", "users and topics", namespace, "", api.list(&all)).await;
+    let listed = bounded("list", "resources", namespace, "", api.list(&all)).await;
 
     let items = allowed(listed)?.map(|list| list.items).unwrap_or_default();
     Ok(items.into_iter().map(|guarded| guarded.0).collect())
@@ -128,21 +128,18 @@ fn feed<O>(objects: Vec<O>, on_event: impl Fn(Event<O>)) {
 
 /// The operator's image according to the cluster's StatefulSets. If there are none, the default image of this binary.
 pub async fn operator_image(context: &Context, key: &ClusterKey) -> Result<String, ReconcileError> {
-    let api: Api<StatefulSet> = Api::namespaced(context.client.clone(), &key.namespace);
-    let listed = bounded("list", "StatefulSet", &key.namespace, "", api.list(&objects_of(key))).await?;
+    let sets = list_of(context, &key.namespace, &objects_of(key)).await?;
 
     let image = |set: &StatefulSet| {
         let pod = set.spec.as_ref()?.template.spec.as_ref()?;
         let mut containers = pod.init_containers.iter().flatten();
         containers.find(|container| container.name == PREPARE)?.image.clone()
     };
-    let found = listed.items.iter().find_map(image);
+    let found = sets.iter().find_map(image);
     Ok(found.unwrap_or_else(|| context.settings.operator_image.clone()))
 }
 
 /// The cluster's network policies. They show some settings of the operator.
 pub async fn network_policies(context: &Context, key: &ClusterKey) -> Result<Vec<NetworkPolicy>, ReconcileError> {
-    let api: Api<NetworkPolicy> = Api::namespaced(context.client.clone(), &key.namespace);
-    let listed = bounded("list", "NetworkPolicy", &key.namespace, "", api.list(&objects_of(key))).await?;
-    Ok(listed.items)
+    list_of(context, &key.namespace, &objects_of(key)).await
 }

@@ -53,18 +53,7 @@ pub async fn draft(
     given: &ProductionKafka,
     operator_image: Option<&str>,
 ) -> Result<Preview, ReconcileError> {
-    Box::pin(draft_with_restart(context, given, operator_image, None)).await
-}
-
-/// The same, if a restart of this node were requested, too.
-pub async fn draft_with_restart(
-    context: &Context,
-    given: &ProductionKafka,
-    operator_image: Option<&str>,
-    restart: Option<i32>,
-) -> Result<Preview, ReconcileError> {
-    let restart = restart.map(|node| RestartRequest { node, is_forced: false });
-    Box::pin(draft_with_request(context, given, operator_image, restart)).await
+    Box::pin(draft_with_request(context, given, operator_image, None)).await
 }
 
 #[derive(Clone, Copy)]
@@ -92,6 +81,7 @@ impl RestartRequest {
     }
 }
 
+/// Like [`draft`], if a restart were requested, too.
 pub async fn draft_with_request(
     context: &Context,
     given: &ProductionKafka,

@@ -6,12 +6,12 @@ use crate::controller::cluster::observe::{self, Readings, Start, render_input};
 use crate::controller::cluster::render_cache::RenderedCluster;
 use crate::controller::cluster::snapshot::kafka::{KafkaObserver, KafkaReading};
 use crate::controller::cluster::snapshot::pods::PodObserver;
-use crate::controller::cluster::{format_permissions, listeners, pod_templates, state};
+use crate::controller::cluster::{format_permissions, listeners, state};
 use crate::controller::context::{Context, Settings};
 use crate::error::ReconcileError;
 use crate::k8s::request::allowed;
 use productionkafka_api::ProductionKafka;
-use productionkafka_decisions::model::{Cluster, ClusterState, ValidationFacts};
+use productionkafka_decisions::model::{Cluster, ValidationFacts};
 use productionkafka_decisions::planner::cluster::certificates::annotations::RotationRequests;
 use productionkafka_decisions::planner::cluster::certificates::bundle::ClusterCertificates;
 use productionkafka_decisions::planner::cluster::certificates::node_certificates::NodeCertificates;
@@ -22,7 +22,6 @@ use productionkafka_decisions::planner::cluster::snapshot::objects::KubernetesVi
 use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
 use productionkafka_decisions::planner::cluster::snapshot::{CertificateSnapshot, ServedCertificates};
 use productionkafka_decisions::planner::cluster::spec::zones_of;
-use productionkafka_decisions::planner::cluster::state::observed_state::as_served;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -65,7 +64,7 @@ pub async fn draft<'a>(
         let input = render_input(view, &listeners.addresses, &settings, &nodes.serials, &withheld);
         RenderedCluster::of(&input, None)
     };
-    if let Some(state) = Box::pin(carried_revisions(context, &start, before, render)).await? {
+    if let Some(state) = Box::pin(start.with_carried_revisions(context, before.cloned(), false, render)).await? {
         start.state = state;
     }
     let rendered = render(start.view(context.now()));
@@ -110,22 +109,6 @@ pub async fn draft<'a>(
         why_unreachable,
         settings,
     })
-}
-
-/// The operator is upgraded before the edit is applied, so the pods keep their revisions for the spec `before` it.
-async fn carried_revisions(
-    context: &Context,
-    start: &Start,
-    before: Option<&Cluster>,
-    render: impl Fn(KubernetesView<'_>) -> Arc<RenderedCluster>,
-) -> Result<Option<ClusterState>, ReconcileError> {
-    let pods = &start.watched.pods;
-    let before = before.map(|before| as_served(Arc::new(before.clone()), &start.state, pods));
-    let unedited = render(KubernetesView {
-        cluster: before.as_ref().unwrap_or(&start.served.cluster),
-        ..start.view(context.now())
-    });
-    pod_templates::with_carried_revisions(context, &unedited, start.resource.status.as_ref(), pods, false).await
 }
 
 /// Without the Secrets, each node is assumed to keep the certificate that it runs with.

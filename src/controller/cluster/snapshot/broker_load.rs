@@ -1,9 +1,9 @@
 //! Reads the latency, the traffic and the connections of brokers from their JMX exporters.
 
+use super::exporter;
 use crate::controller::context::Context;
 use jiff::{SignedDuration, Timestamp};
 use productionkafka_decisions::model::Cluster;
-use productionkafka_decisions::model::listeners::ports;
 use productionkafka_decisions::model::time::age::is_recent;
 use productionkafka_decisions::planner::capacity::rates::ConsumerRates;
 use productionkafka_decisions::planner::cluster::input::BaseInput;
@@ -133,11 +133,8 @@ fn interval(load: &BrokerLoad) -> SignedDuration {
 }
 
 pub async fn read(context: &Context, input: &BaseInput<'_>, id: i32, has_topics: bool) -> Option<String> {
-    let address = format!("{}:{}", input.pod(&input.node(id)?)?.host()?, ports::METRICS);
-    context
-        .connections
-        .metrics(address, path(input.cluster, has_topics), TIMEOUT)
-        .await
+    let pod = input.pod(&input.node(id)?)?;
+    exporter::read(context, pod, &metrics(input.cluster, has_topics), TIMEOUT).await
 }
 
 /// The bytes that consumers have read of each topic since the broker has started.
@@ -181,8 +178,8 @@ fn connections<'a>(text: &str, listeners: impl Iterator<Item = &'a str>) -> BTre
     listeners.filter_map(count).collect()
 }
 
-/// The traffic has lines for each topic, too. The exporter selects a counter by its name without `_total`.
-fn path(cluster: &Cluster, has_topics: bool) -> String {
+/// The traffic has lines for each topic, too.
+fn metrics(cluster: &Cluster, has_topics: bool) -> Vec<&'static str> {
     let mut metrics: Vec<&str> = Vec::new();
     if cluster.broker_limits.network.is_some() {
         metrics.extend(BYTES_IN);
@@ -194,12 +191,7 @@ fn path(cluster: &Cluster, has_topics: bool) -> String {
         metrics.extend([CONNECTIONS, OPENED_CONNECTIONS]);
     }
     metrics.extend([LATENCY, REQUESTS]);
-
-    let names: Vec<&str> = metrics
-        .into_iter()
-        .map(|name| name.trim_end_matches("_total"))
-        .collect();
-    format!("/metrics?name[]={}", names.join("&name[]="))
+    metrics
 }
 
 fn parse(text: &str, at: Timestamp) -> Option<LoadSample> {

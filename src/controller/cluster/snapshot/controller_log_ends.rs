@@ -4,9 +4,9 @@
 //!
 //! Each request costs a busy JVM seconds, so a result is used for a while. This module must not decide anything.
 
+use super::exporter;
 use crate::controller::context::Context;
 use jiff::{SignedDuration, Timestamp};
-use productionkafka_decisions::model::listeners::ports;
 use productionkafka_decisions::model::time::age::is_recent;
 use productionkafka_decisions::planner::cluster::input::BaseInput;
 use productionkafka_decisions::planner::cluster::snapshot::ControllerLogEnd;
@@ -18,9 +18,12 @@ const CACHE_LIFETIME: SignedDuration = SignedDuration::from_secs(20);
 /// A controller whose JVM has little CPU takes seconds to answer. Without an active controller there is nothing else to
 /// do anyway.
 const METRICS_TIMEOUT: Duration = Duration::from_secs(10);
-/// Prefix of the gauges of Kafka's Raft client (KIP-595, `kafka.server:type=raft-metrics`) in the exporter.
-const PREFIX: &str = "kafka_server_raft_metrics_";
-const GAUGES: [&str; 3] = ["current_epoch", "log_end_offset", "high_watermark"];
+/// Gauges of Kafka's Raft client (KIP-595, `kafka.server:type=raft-metrics`) in the exporter.
+const GAUGES: [&str; 3] = [
+    "kafka_server_raft_metrics_current_epoch",
+    "kafka_server_raft_metrics_log_end_offset",
+    "kafka_server_raft_metrics_high_watermark",
+];
 
 /// The last result, and when it was read.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -42,11 +45,7 @@ pub async fn observe(context: &Context, input: &BaseInput<'_>, last: ControllerL
     let nodes = input.cluster.controller_nodes(input.state).into_iter();
     let requests = nodes.filter_map(|node| {
         let pod = input.pod(&node).filter(|pod| pod.running && !pod.terminating)?;
-        let address = format!("{}:{}", pod.host()?, ports::METRICS);
-        let path = GAUGES.map(|gauge| format!("{PREFIX}{gauge}")).join("&name[]=");
-        let answer = context
-            .connections
-            .metrics(address, format!("/metrics?name[]={path}"), METRICS_TIMEOUT);
+        let answer = exporter::read(context, pod, &GAUGES, METRICS_TIMEOUT);
         Some(async move { read(node.id, &answer.await?) })
     });
 
@@ -69,7 +68,7 @@ fn read(id: i32, text: &str) -> Option<ControllerLogEnd> {
 
 #[expect(clippy::cast_possible_truncation, reason = "offsets and epochs are whole numbers")]
 fn gauge(text: &str, name: &str) -> Option<i64> {
-    scrape::sum(text, &format!("{PREFIX}{name}"), str::is_empty).map(|value| value as i64)
+    scrape::sum(text, name, str::is_empty).map(|value| value as i64)
 }
 
 #[cfg(test)]

@@ -6,13 +6,13 @@
 //! start of normal duration. This module must not decide anything: whether a delay blocks the rolling update is up to
 //! the planner.
 
+use super::exporter;
 use crate::controller::context::Context;
 use crate::k8s::pods::eviction;
 use crate::k8s::request::bounded;
 use jiff::SignedDuration;
 use k8s_openapi::api::core::v1::Node as WorkerNode;
 use kube::api::Api;
-use productionkafka_decisions::model::listeners::ports;
 use productionkafka_decisions::model::time::age::is_recent;
 use productionkafka_decisions::model::{Cluster, Node};
 use productionkafka_decisions::planner::cluster::input::BaseInput;
@@ -156,15 +156,8 @@ async fn read_recovery_progress(
     if !cluster.jmx_exporter || age < USUAL_START_TIME {
         return Recovery::Unknown;
     }
-    let Some(host) = pod.host() else {
-        return Recovery::Unknown;
-    };
 
-    let path = format!("/metrics?name[]={LOGS}");
-    let text = context
-        .connections
-        .metrics(format!("{host}:{}", ports::METRICS), path, METRICS_TIMEOUT)
-        .await;
+    let text = exporter::read(context, pod, &[LOGS], METRICS_TIMEOUT).await;
     text.map_or(Recovery::Unknown, |text| read(&text))
 }
 

@@ -4,14 +4,19 @@ use crate::controller::context::Context;
 use crate::error::ReconcileError;
 use crate::k8s::apply::applied_cache::ObjectKey;
 use crate::k8s::request;
-use kube::api::ListParams;
+use k8s_openapi::NamespaceResourceScope;
+use kube::api::{Api, ListParams};
 use kube::core::DynamicObject;
-use productionkafka_decisions::model::Cluster;
+use kube::{Resource, ResourceExt};
+use productionkafka_api::ProductionKafka;
 use productionkafka_decisions::model::names::ClusterKey;
+use productionkafka_decisions::model::{Cluster, ClusterNames};
 use productionkafka_decisions::planner::cluster::snapshot::objects::{
     ObjectReads, Undecided, WatchedObject, WatchedObjects,
 };
 use productionkafka_decisions::render::{ObjectKind, labels};
+use serde::de::DeserializeOwned;
+use std::fmt::Debug;
 
 pub fn watched(context: &Context, key: &ClusterKey) -> WatchedObjects {
     let objects = context
@@ -81,7 +86,31 @@ pub async fn list(
 ) -> Result<Vec<DynamicObject>, ReconcileError> {
     let namespace = &cluster.names.namespace;
     let api = request::api(context, kind, namespace);
-    let parameters = ListParams::default().labels(&format!("{}={}", labels::CLUSTER, cluster.names.cluster));
+    let parameters = of_cluster(&cluster.names.cluster);
     let list = request::bounded("list", kind.as_str(), namespace, "", api.list(&parameters)).await?;
     Ok(list.items)
+}
+
+/// Lists the objects of a kind that has a type.
+pub async fn list_of<K>(context: &Context, namespace: &str, parameters: &ListParams) -> Result<Vec<K>, ReconcileError>
+where
+    K: k8s_openapi::Resource + Resource<DynamicType = (), Scope = NamespaceResourceScope>,
+    K: Clone + DeserializeOwned + Debug,
+{
+    let api: Api<K> = Api::namespaced(context.client.clone(), namespace);
+    let list = request::bounded("list", K::KIND, namespace, "", api.list(parameters)).await?;
+    Ok(list.items)
+}
+
+/// Selects the objects with the label of this cluster.
+pub fn of_cluster(name: &str) -> ListParams {
+    ListParams::default().labels(&format!("{}={name}", labels::CLUSTER))
+}
+
+pub fn names_of(context: &Context, resource: &ProductionKafka) -> ClusterNames {
+    ClusterNames {
+        cluster: resource.name_any(),
+        namespace: resource.namespace().unwrap_or_default(),
+        domain: context.settings.cluster_domain.clone(),
+    }
 }

@@ -2,6 +2,7 @@
 //! is rejected.
 
 use super::disks::volume_claims::claims_of;
+use super::objects::{names_of, of_cluster};
 use super::zones;
 use crate::controller::cluster::state::{self, StateCache};
 use crate::controller::cluster::{accepted_spec, remaining_objects};
@@ -22,14 +23,12 @@ use productionkafka_decisions::model::validate::facts::{AcceptedSpec, ExistingNo
 use productionkafka_decisions::model::validate::listeners;
 use productionkafka_decisions::model::validate::pods::pod_template;
 use productionkafka_decisions::model::version::METADATA;
-use productionkafka_decisions::model::{ClusterNames, ClusterState, ValidationFacts, Zones};
+use productionkafka_decisions::model::{ClusterState, ValidationFacts, Zones};
 use productionkafka_decisions::pki;
 use productionkafka_decisions::planner::cluster::listeners::certificate_names::ListenerInUse;
 use productionkafka_decisions::planner::cluster::listeners::own_chain::OwnChain;
 use productionkafka_decisions::planner::cluster::snapshot::kafka::KafkaSnapshot;
-use productionkafka_decisions::render::labels::{
-    BROKER, CLUSTER as CLUSTER_LABEL, MANAGED_BY, NODE_ID, OPERATOR, POOL,
-};
+use productionkafka_decisions::render::labels::{BROKER, MANAGED_BY, NODE_ID, OPERATOR, POOL};
 use productionkafka_kafka_client::secret::SecretData;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -139,14 +138,6 @@ pub async fn gather(
         }),
         subject: Subject::Resource,
     })
-}
-
-fn names_of(context: &Context, resource: &ProductionKafka) -> ClusterNames {
-    ClusterNames {
-        cluster: resource.name_any(),
-        namespace: resource.namespace().unwrap_or_default(),
-        domain: context.settings.cluster_domain.clone(),
-    }
 }
 
 async fn node_address_types(
@@ -330,15 +321,8 @@ async fn existing(
 ) -> Result<Vec<ExistingNode>, ReconcileError> {
     let owner = resource.uid().unwrap_or_default();
     let api: Api<StatefulSet> = Api::namespaced(context.client.clone(), &key.namespace);
-    let parameters = ListParams::default().labels(&format!("{CLUSTER_LABEL}={}", key.name));
-    let list = bounded(
-        "list",
-        "StatefulSet",
-        &key.namespace,
-        "",
-        api.list_metadata(&parameters),
-    )
-    .await?;
+    let selector = of_cluster(&key.name);
+    let list = bounded("list", "StatefulSet", &key.namespace, "", api.list_metadata(&selector)).await?;
     Ok(list.items.iter().filter_map(|set| existing_node(set, &owner)).collect())
 }
 

@@ -2,6 +2,7 @@
 //! change anything.
 
 use super::disks::volume_claims;
+use super::objects;
 use crate::controller::context::Context;
 use crate::controller::resource::is_older;
 use crate::error::ReconcileError;
@@ -85,16 +86,11 @@ pub async fn follow(
     }
     *last = Some(context.now());
 
-    let names = ClusterNames {
-        cluster: key.name.clone(),
-        namespace: key.namespace.clone(),
-        domain: context.settings.cluster_domain.clone(),
-    };
     let worker_nodes = worker_nodes(context, topology).await?;
     let lookup = ZoneLookup {
         context,
         resource,
-        names: &names,
+        names: &objects::names_of(context, resource),
         topology,
         worker_nodes: worker_nodes.as_deref().unwrap_or_default(),
         claims: &volume_claims::claims_of(context, key).await?,
@@ -153,11 +149,7 @@ impl ZoneLookup<'_> {
             return Ok(BTreeMap::new());
         };
 
-        let key = ClusterKey {
-            namespace: self.names.namespace.clone(),
-            name: self.names.cluster.clone(),
-        };
-        let pods = self.context.stores.pods_of(&key);
+        let pods = self.context.stores.pods_of(&ClusterKey::of(self.resource));
         let nodes = state
             .disks
             .keys()

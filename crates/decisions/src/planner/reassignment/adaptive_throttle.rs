@@ -74,7 +74,10 @@ impl Budgets {
     }
 
     fn add(&mut self, partition: &Partition, adding: &[i32]) {
-        let Some(leader) = partition.likely_leader().filter(|_| !adding.is_empty()) else {
+        if adding.is_empty() {
+            return;
+        }
+        let Some(leader) = partition.likely_leader() else {
             return;
         };
         let produced = partition.traffic.produced;

@@ -156,7 +156,7 @@ fn next_move(broker: i32, volumes: &mut [Volume<'_>]) -> Option<LogDirMove> {
             (1..=target.free).contains(bytes) && (!overshoots || left(*bytes) < MIN_IMPROVEMENT * difference)
         });
         let best = fitting.min_by(|(_, first), (_, second)| left(first.1).total_cmp(&left(second.1)));
-        let (position, _) = best.filter(|_| difference > AIM)?;
+        let (position, _) = if difference > AIM { best? } else { return None };
 
         let (id, bytes) = source.replicas.swap_remove(position);
         source.stored -= float(bytes);

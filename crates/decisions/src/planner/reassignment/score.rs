@@ -45,7 +45,10 @@ impl Band {
             };
             whole.min(fair * MIN_SHARE)
         };
-        let max_disk = max_bytes.filter(|_| measured.disk).map_or(f64::INFINITY, float);
+        let max_disk = match max_bytes {
+            Some(bytes) if measured.disk => float(bytes),
+            _ => f64::INFINITY,
+        };
 
         Self {
             least: Load {

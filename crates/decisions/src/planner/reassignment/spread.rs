@@ -142,9 +142,18 @@ fn imbalance_notes(input: &PlannerInput, targets: &Targets<'_>, after: &ClusterL
     let unmeasured = "the traffic is low or not measured yet, so the numbers of replicas and leaders count instead";
     let notes = [
         (!measured.bytes_in && !measured.bytes_out).then(|| unmeasured.to_owned()),
-        excess("the stored bytes", |load| load.disk).filter(|_| measured.disk),
-        excess("the bytes in", |load| load.bytes_in).filter(|_| measured.bytes_in),
-        excess("the bytes out", |load| load.bytes_out).filter(|_| measured.bytes_out),
+        measured
+            .disk
+            .then(|| excess("the stored bytes", |load| load.disk))
+            .flatten(),
+        measured
+            .bytes_in
+            .then(|| excess("the bytes in", |load| load.bytes_in))
+            .flatten(),
+        measured
+            .bytes_out
+            .then(|| excess("the bytes out", |load| load.bytes_out))
+            .flatten(),
     ];
     notes.into_iter().flatten().collect()
 }

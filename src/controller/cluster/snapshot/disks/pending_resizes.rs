@@ -4,17 +4,16 @@
 //! next pod of the node. With other storage drivers the condition is only there for a moment.
 
 use super::volume_claims::{capacity, request};
+use crate::controller::cluster::snapshot::objects::{list_of, of_cluster};
 use crate::controller::context::Context;
-use crate::k8s::request::bounded;
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::ResourceExt;
-use kube::api::{Api, ListParams};
 use productionkafka_decisions::model::names::cluster_key;
 use productionkafka_decisions::model::text::first_chars;
 use productionkafka_decisions::model::{ClusterNames, quantities};
 use productionkafka_decisions::planner::cluster::snapshot::ClaimSize;
-use productionkafka_decisions::render::{ObjectKind, labels};
+use productionkafka_decisions::render::ObjectKind;
 use std::collections::BTreeMap;
 
 /// Condition of a PVC whose volume has grown and whose file system hasn't yet.
@@ -49,21 +48,16 @@ impl Resizes {
             return;
         }
 
-        let namespace = names.namespace.as_str();
-        let cluster = names.cluster.as_str();
-        let api: Api<PersistentVolumeClaim> = Api::namespaced(context.client.clone(), namespace);
-        let parameters = ListParams::default().labels(&format!("{}={cluster}", labels::CLUSTER));
-        let listed = api.list(&parameters);
-        if let Ok(listed) = bounded("list", "PersistentVolumeClaim", namespace, cluster, listed).await {
+        if let Ok(claims) = list_of(context, &names.namespace, &of_cluster(&names.cluster)).await {
             let waits = |claim: &PersistentVolumeClaim| Some((claim.name_any(), true_since(claim, RESIZE_PENDING)?));
-            self.waiting = listed.items.iter().filter_map(waits).collect();
+            self.waiting = claims.iter().filter_map(waits).collect();
             let sized = |claim: &PersistentVolumeClaim| {
                 let name = claim.name_any();
                 let size = size(claim, self.sizes.get(&name), context.now())?;
                 Some((name, size))
             };
-            self.sizes = listed.items.iter().filter_map(sized).collect();
-            self.refused_class = listed.items.iter().find_map(refused_class);
+            self.sizes = claims.iter().filter_map(sized).collect();
+            self.refused_class = claims.iter().find_map(refused_class);
             self.read = versions;
         }
     }

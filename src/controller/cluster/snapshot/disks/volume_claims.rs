@@ -1,28 +1,18 @@
 //! Lists the PVCs of a cluster.
 
+use crate::controller::cluster::snapshot::objects::{list_of, of_cluster};
 use crate::controller::context::Context;
 use crate::error::ReconcileError;
-use crate::k8s::request::bounded;
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::ResourceExt;
-use kube::api::{Api, ListParams};
 use productionkafka_decisions::model::names::ClusterKey;
 use productionkafka_decisions::model::validate::facts::Claim;
-use productionkafka_decisions::render::labels::{CLUSTER as CLUSTER_LABEL, SIZE};
+use productionkafka_decisions::render::labels::SIZE;
 use std::collections::BTreeMap;
 
 /// The cluster's PVCs that aren't being deleted, including those of former nodes.
 pub(crate) async fn claims_of(context: &Context, key: &ClusterKey) -> Result<Vec<Claim>, ReconcileError> {
-    let api: Api<PersistentVolumeClaim> = Api::namespaced(context.client.clone(), &key.namespace);
-    let parameters = ListParams::default().labels(&format!("{CLUSTER_LABEL}={}", key.name));
-    let list = bounded(
-        "list",
-        "PersistentVolumeClaim",
-        key.namespace.as_str(),
-        "",
-        api.list(&parameters),
-    )
-    .await?;
+    let all = list_of(context, &key.namespace, &of_cluster(&key.name)).await?;
 
     let claim = |claim: &PersistentVolumeClaim| {
         Some(Claim {
@@ -35,7 +25,7 @@ pub(crate) async fn claims_of(context: &Context, key: &ClusterKey) -> Result<Vec
         })
     };
     let stays = |claim: &&PersistentVolumeClaim| claim.metadata.deletion_timestamp.is_none();
-    Ok(list.items.iter().filter(stays).filter_map(claim).collect())
+    Ok(all.iter().filter(stays).filter_map(claim).collect())
 }
 
 /// The size that the PVC itself requests. A restored PVC may lack the annotation with the size in the spec.
@@ -51,20 +41,9 @@ pub(crate) fn capacity(claim: &PersistentVolumeClaim) -> Option<String> {
 
 /// Uid of each PVC of the cluster, by name. Only needed until the quorum has formed.
 pub async fn claims(context: &Context, key: &ClusterKey) -> Result<BTreeMap<String, String>, ReconcileError> {
-    let api: Api<PersistentVolumeClaim> = Api::namespaced(context.client.clone(), &key.namespace);
-    let parameters = ListParams::default().labels(&format!("{CLUSTER_LABEL}={}", key.name));
-    let list = bounded(
-        "list",
-        "PersistentVolumeClaim",
-        &key.namespace,
-        "",
-        api.list_metadata(&parameters),
-    )
-    .await?;
-
-    Ok(list
-        .items
+    let all: Vec<PersistentVolumeClaim> = list_of(context, &key.namespace, &of_cluster(&key.name)).await?;
+    let uids = all
         .iter()
-        .map(|claim| (claim.name_any(), claim.uid().unwrap_or_default()))
-        .collect())
+        .map(|claim| (claim.name_any(), claim.uid().unwrap_or_default()));
+    Ok(uids.collect())
 }

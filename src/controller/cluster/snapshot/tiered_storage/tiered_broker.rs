@@ -3,7 +3,6 @@
 use super::tiered_metrics;
 use crate::controller::context::Context;
 use futures::future::join_all;
-use productionkafka_decisions::model::listeners::ports;
 use productionkafka_decisions::model::state::observed_state::UploadedSegments;
 use productionkafka_decisions::planner::cluster::input::ClusterInput;
 use productionkafka_decisions::planner::cluster::snapshot::tiered_storage::BrokerTiering;
@@ -78,7 +77,7 @@ impl BrokerCheck<'_> {
 
     async fn metrics(&self) -> Option<TieredMetrics> {
         let pod = self.input.pod(&self.input.node(self.broker)?)?;
-        tiered_metrics::read(self.context, &format!("{}:{}", pod.host()?, ports::METRICS)).await
+        tiered_metrics::read(self.context, pod).await
     }
 
     async fn read_tiered_replicas(

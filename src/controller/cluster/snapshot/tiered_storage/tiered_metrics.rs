@@ -1,6 +1,8 @@
 //! Reads a broker's metrics of tiered storage.
 
+use crate::controller::cluster::snapshot::exporter;
 use crate::controller::context::Context;
+use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
 use productionkafka_decisions::planner::cluster::snapshot::tiered_storage::UploadSample;
 use productionkafka_decisions::planner::cluster::snapshot::tiered_work::{Counts, TieredMetrics};
 use productionkafka_runtime::scrape::{by_label, by_topic};
@@ -22,21 +24,17 @@ const STATE_ERRORS: &str = "kafka_server_brokertopicmetrics_buildremotelogauxsta
 const ACTIVE_SEGMENTS: &str = "kafka_log_active_segment_offset";
 
 /// It takes three requests, because the size of each answer is limited.
-pub async fn read(context: &Context, address: &str) -> Option<TieredMetrics> {
-    let uploads = request(context, address, &[UPLOADED, UPLOAD_ERRORS, SEGMENTS_TO_UPLOAD]).await?;
-    let others = request(
-        context,
-        address,
-        &[
-            FETCH_ERRORS,
-            DELETE_ERRORS,
-            SEGMENTS_TO_DELETE,
-            STATE_LOADS,
-            STATE_ERRORS,
-        ],
-    )
-    .await?;
-    let segments = request(context, address, &[ACTIVE_SEGMENTS]).await?;
+pub async fn read(context: &Context, pod: &KafkaPod) -> Option<TieredMetrics> {
+    let uploads = exporter::read(context, pod, &[UPLOADED, UPLOAD_ERRORS, SEGMENTS_TO_UPLOAD], TIMEOUT).await?;
+    let others = [
+        FETCH_ERRORS,
+        DELETE_ERRORS,
+        SEGMENTS_TO_DELETE,
+        STATE_LOADS,
+        STATE_ERRORS,
+    ];
+    let others = exporter::read(context, pod, &others, TIMEOUT).await?;
+    let segments = exporter::read(context, pod, &[ACTIVE_SEGMENTS], TIMEOUT).await?;
 
     Some(TieredMetrics {
         uploads: upload_samples(&uploads),
@@ -48,13 +46,6 @@ pub async fn read(context: &Context, address: &str) -> Option<TieredMetrics> {
         state_errors: counts(by_topic(&others, STATE_ERRORS)),
         active_segments: counts(by_label(&segments, ACTIVE_SEGMENTS, "partition")),
     })
-}
-
-async fn request(context: &Context, address: &str, names: &[&str]) -> Option<String> {
-    // The exporter selects a counter by its name without `_total`.
-    let names: Vec<&str> = names.iter().map(|name| name.trim_end_matches("_total")).collect();
-    let path = format!("/metrics?name[]={}", names.join("&name[]="));
-    context.connections.metrics(address.to_owned(), path, TIMEOUT).await
 }
 
 #[expect(clippy::cast_possible_truncation, reason = "the values are whole numbers")]

@@ -28,10 +28,11 @@ const MIN_INTERVAL: SignedDuration = SignedDuration::from_hours(6);
 
 /// The latest request that is due, of a user or of the operator.
 pub fn last_request(input: &ClusterInput) -> Option<Timestamp> {
-    let is_automatic = input.cluster.rebalance != RebalancePolicy::OnRequest;
+    if input.cluster.rebalance == RebalancePolicy::OnRequest {
+        return requested_by_user(input);
+    }
     let saved = input.state.observed.automatic_rebalance.as_ref();
-    let own = saved.and_then(|saved| saved.requested).filter(|_| is_automatic);
-    own.max(requested_by_user(input))
+    saved.and_then(|saved| saved.requested).max(requested_by_user(input))
 }
 
 fn requested_by_user(input: &ClusterInput) -> Option<Timestamp> {
@@ -41,7 +42,10 @@ fn requested_by_user(input: &ClusterInput) -> Option<Timestamp> {
 
 /// Why the present rebalance begins no further moves. One that a user has requested doesn't wait.
 pub fn hold(input: &ClusterInput) -> Option<&'static str> {
-    obstacle(input).filter(|_| last_request(input) != requested_by_user(input))
+    if last_request(input) == requested_by_user(input) {
+        return None;
+    }
+    obstacle(input)
 }
 
 fn obstacle(input: &ClusterInput) -> Option<&'static str> {

@@ -98,7 +98,7 @@ pub fn choose(
 /// A rebalance evens out the volumes of each broker once all replicas are on their brokers.
 fn moves_within_brokers(placement: &PlannerInput, planned: &Plan, moves: &mut ReplicaMoves) -> Vec<LogDirMove> {
     let is_due = moves.goal.goal == Some(RebalanceGoal::Spread) && planned.is_empty() && placement.ongoing.is_empty();
-    let Some(left) = moves.progress.left.as_mut().filter(|_| is_due) else {
+    let (true, Some(left)) = (is_due, &mut moves.progress.left) else {
         return Vec::new();
     };
 
