@@ -72,13 +72,8 @@ enum VerifyError {
     Read(String, #[source] kube::Error),
 }
 
-struct Verified {
-    name: String,
-    outcomes: Vec<Outcome>,
-}
-
 pub async fn run(args: Args) -> ExitCode {
-    let Verified { name, outcomes } = match verify(&args).await {
+    let (name, outcomes) = match verify(&args).await {
         Ok(verified) => verified,
         Err(error) => return output::exit(Err::<(), _>(error)),
     };
@@ -95,13 +90,14 @@ pub async fn run(args: Args) -> ExitCode {
     if failed { ExitCode::from(3) } else { ExitCode::SUCCESS }
 }
 
-async fn verify(args: &Args) -> Result<Verified, VerifyError> {
+/// Returns the cluster's name, and the outcome of each control.
+async fn verify(args: &Args) -> Result<(String, Vec<Outcome>), VerifyError> {
     let client = args.kube.client().await?;
     let namespace = client.default_namespace().to_owned();
     let name = args.name.resolve(&client).await?;
 
     let outcomes = judge(&observe_live_objects(&client, &namespace, &name, args).await?);
-    Ok(Verified { name, outcomes })
+    Ok((name, outcomes))
 }
 
 async fn observe_live_objects(

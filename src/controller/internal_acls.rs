@@ -149,7 +149,8 @@ async fn create_missing(
     Ok(())
 }
 
-fn first_error(outcomes: Outcomes<AclBinding>) -> Result<(), ReconcileError> {
+/// Fails if Kafka has rejected any of the ACLs.
+pub fn first_error(outcomes: Outcomes<AclBinding>) -> Result<(), ReconcileError> {
     for (acl, outcome) in outcomes {
         outcome.map_err(|error| ReconcileError::Content {
             kind: "ACL",

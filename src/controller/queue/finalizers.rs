@@ -5,8 +5,8 @@ use super::requeue::{PENDING_REQUEST_INTERVAL, RECHECK_INTERVAL, Requeue};
 use crate::controller::context::Context;
 use crate::error::{ErrorCategory, ReconcileError};
 use crate::k8s::finalizers::{self, Finalizer};
-use crate::k8s::resource_status::Written;
 use jiff::Timestamp;
+use productionkafka_api::KafkaResource;
 use productionkafka_api::TeamResource;
 use productionkafka_decisions::planner::ready_state::ReadyState;
 use productionkafka_decisions::planner::reasons::CommonReason;
@@ -30,7 +30,7 @@ pub struct Attempts<K> {
 
 /// Writes at most `limit` finalizers: first those that were never tried, then those whose last failure is oldest. Fails
 /// only if this process isn't the leader.
-pub async fn write_next<K: Written>(
+pub async fn write_next<K: KafkaResource>(
     context: &Context,
     finalizer: &'static str,
     mut due: Vec<DueFinalizer<K>>,

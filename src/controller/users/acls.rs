@@ -18,7 +18,6 @@ use crate::k8s::resource_cache::Completeness;
 use kube::ResourceExt;
 use productionkafka_api::{TeamResource, UserRole};
 use productionkafka_decisions::model::names::ClusterKey;
-use productionkafka_decisions::planner::ready_state::ReadyState;
 use productionkafka_decisions::planner::topics;
 use productionkafka_decisions::planner::users::acl::batches::PrincipalAcls;
 use productionkafka_decisions::planner::users::acl::neighbours::{self, Neighbours};
@@ -28,7 +27,7 @@ use productionkafka_decisions::planner::users::acl::user_acls::{
 use productionkafka_decisions::planner::users::acl::{AclDocument, partial};
 use productionkafka_decisions::planner::users::known::RunningJob;
 use productionkafka_decisions::render::{self, ObjectKind};
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// Wait before the next check of a running Job. Normally an event reports its end; this is for a missed event.
@@ -131,19 +130,14 @@ async fn existing_topics(
 }
 
 /// Determines the ACLs of each user, under each of its names in Kafka.
-pub(super) fn compute_grants(
-    reconciliation: &mut Reconciliation<'_>,
-    handle: &ClusterHandle,
-    refused: &HashMap<String, ReadyState>,
-) {
+pub(super) fn compute_grants(reconciliation: &mut Reconciliation<'_>, handle: &ClusterHandle) {
     let cache = &mut *reconciliation.cache;
     let snapshot = cache.snapshot.as_ref();
     for user in &reconciliation.staying {
-        let name = user.full_name();
-        let Some(cached) = cache.users.get_mut(&name) else {
+        let Some(cached) = cache.users.get_mut(&user.full_name()) else {
             continue;
         };
-        if cached.status.is_settled || refused.contains_key(&name) {
+        if cached.status.is_settled || cached.access.is_withheld {
             continue;
         }
 
@@ -171,7 +165,6 @@ pub(super) fn request_observation(reconciliation: &mut Reconciliation<'_>) {
 pub(super) async fn write_acls(
     reconciliation: &mut Reconciliation<'_>,
     handle: &ClusterHandle,
-    refused: &HashMap<String, ReadyState>,
     is_full: bool,
 ) -> Result<(), ReconcileError> {
     let Some(snapshot) = &reconciliation.cache.snapshot else {
@@ -183,7 +176,7 @@ pub(super) async fn write_acls(
     let knows_all_users = |namespace: &str| reconciliation.context.stores.knows_all_users(namespace);
     let prunes = |principal: &str| reconciliation.prunes(handle) && is_prunable(principal, &facts, knows_all_users);
 
-    let mut missing = missing_acls(users, refused, is_full);
+    let mut missing = missing_acls(users, is_full);
     let orphaned = orphaned_acls(users, &facts, snapshot, &missing.kept, prunes);
     missing.principals.extend(orphaned);
 
@@ -243,7 +236,7 @@ async fn run_acl_jobs(
 
     cache.is_clean = false;
     let grants: Vec<PrincipalAcls> = next.into_iter().cloned().collect();
-    let documents = AclDocument::split(&grants, |grant| missing.bindings(grant));
+    let documents = AclDocument::split(&grants, |grant| missing.bindings(grant, &cache.users, &cache.acls));
     let texts: Vec<String> = documents.iter().map(AclDocument::to_json).collect();
     let hash = AclDocument::hash_of_all(documents);
     let name = handle.cluster.names.acl_job(&hash);

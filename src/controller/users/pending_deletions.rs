@@ -1,9 +1,10 @@
 //! Finishes the deletion of users that were deleted while their cluster had no resource, as by `helm uninstall`. Their
 //! access is still on the volumes. A ConfigMap lists them until a new resource has adopted the cluster.
 
+use super::change::carry_out;
 use super::deletion::first_problem;
 use super::reconciliation::Reconciliation;
-use super::{quotas, refresh, revoked_certificates, scram};
+use super::{refresh, revoked_certificates};
 use crate::controller::cluster::deletion_protection;
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
@@ -147,7 +148,7 @@ async fn revoke_access(
     let principals = deleted.iter().map(|user| format!("User:{}", user.name)).collect();
     reconciliation.cache.snapshot = None;
     refresh::refresh(admin, reconciliation.cache, None, &principals, context.now()).await?;
-    let Some(mut snapshot) = reconciliation.cache.snapshot.take() else {
+    let Some(snapshot) = reconciliation.cache.snapshot.take() else {
         return Ok(Attempt {
             remaining: deleted.iter().map(|user| user.name.clone()).collect(),
             rejection: None,
@@ -175,16 +176,9 @@ async fn revoke_access(
                 .filter_map(|outcome| Some(outcome.err()?.to_string())),
         );
     }
-    rejections.extend(
-        scram::carry_out(admin, &context.environment, change.scram, &mut snapshot)
-            .await?
-            .into_values(),
-    );
-    rejections.extend(
-        quotas::carry_out(admin, change.quotas, &mut snapshot)
-            .await?
-            .into_values(),
-    );
+    let of_change = carry_out(reconciliation, handle, change, snapshot).await?;
+    rejections.extend(of_change.into_iter().map(|(_, why)| why));
+    reconciliation.cache.snapshot = None;
 
     let rejection = rejections.first().map(|error| {
         format!(

@@ -21,9 +21,10 @@ use crate::k8s::resource_cache::{Completeness, Selection};
 use productionkafka_api::{KafkaResource, KafkaUser, TeamResource};
 use productionkafka_decisions::model::names::ClusterKey;
 use productionkafka_decisions::planner::ready_state::ReadyState;
-use productionkafka_decisions::planner::users::admission::AdmissionInput;
-use productionkafka_decisions::planner::users::plan::{self, UsersInput, UsersPlan};
+use productionkafka_decisions::planner::users::input::UsersInput;
+use productionkafka_decisions::planner::users::plan::{self, UsersPlan};
 use productionkafka_decisions::planner::users::principals::{FINALIZER, has_finalizer};
+use productionkafka_decisions::planner::users::reverts::of_acls;
 use productionkafka_decisions::planner::users::teams::{SortedUsers, sort_users};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -131,13 +132,11 @@ async fn run_steps(reconciliation: &mut Reconciliation<'_>, key: &ClusterKey) ->
     let is_full = observation.is_full;
 
     let plan = plan::plan(&UsersInput {
-        admission: AdmissionInput {
-            users: reconciliation.users(),
-            facts: cluster_facts(handle),
-            snapshot: reconciliation.cache.snapshot.as_ref(),
-            has_unread_resource: reconciliation.completeness == Completeness::Unknown,
-            unrevoked: &unrevoked,
-        },
+        users: reconciliation.users(),
+        facts: cluster_facts(handle),
+        snapshot: reconciliation.cache.snapshot.as_ref(),
+        has_unread_resource: reconciliation.completeness == Completeness::Unknown,
+        unrevoked: &unrevoked,
         is_full,
         prunes: reconciliation.prunes(handle),
     });
@@ -179,24 +178,28 @@ async fn apply(
     plan: &UsersPlan,
     observation: &Observation,
 ) -> Result<BTreeMap<String, ReadyState>, ReconcileError> {
-    let refused = plan.refused();
     let is_full = observation.is_full;
 
     // Deleted users come first, because keys and ACL Jobs of the others may take long.
     revocation::revoke(reconciliation, handle).await?;
 
     // Kafka is changed to match the Secrets, and only for users whose status records that they are applied.
-    let mut ready_states = secret_updates::prepare(reconciliation, handle, refused, is_full).await?;
+    let mut ready_states = secret_updates::prepare(reconciliation, handle, plan.refused(), is_full).await?;
     // A user's Secret says which names it has in Kafka, and each name gets quotas and ACLs.
-    acls::compute_grants(reconciliation, handle, refused);
-    change::change_kafka(reconciliation, handle, refused, is_full, &mut ready_states).await?;
+    acls::compute_grants(reconciliation, handle);
+    change::change_kafka(reconciliation, handle, is_full, &mut ready_states).await?;
 
     // Before the ACLs, without which no consumer can start a group.
     share_groups::configure(reconciliation, handle).await;
-    reverts::report_acls(reconciliation, handle, &observation.changed_acls).await;
-    acls::write_acls(reconciliation, handle, refused, is_full).await?;
+    let put_back = of_acls(
+        reconciliation.users(),
+        &cluster_facts(handle),
+        &observation.changed_acls,
+    );
+    reverts::report(reconciliation.context, put_back).await;
+    acls::write_acls(reconciliation, handle, is_full).await?;
     // After the steps that need the observation, because a correction drops it.
-    teams::correct_acls(reconciliation, handle, &handle.key).await?;
+    teams::correct_acls(reconciliation, handle).await?;
 
     // Last, so that it sees what was revoked, which Jobs were started, and which successors have taken over.
     deletion::remove_finalizers(reconciliation).await?;

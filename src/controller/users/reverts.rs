@@ -1,24 +1,12 @@
 //! Publishes an event for what the operator puts back in Kafka, so that whoever has changed it can see why it's gone.
 
-use super::reconciliation::{CHUNK, Reconciliation, cluster_facts};
-use crate::controller::cluster::handle::ClusterHandle;
+use super::reconciliation::CHUNK;
 use crate::controller::context::Context;
 use crate::controller::events::publish_event_of;
 use crate::k8s::bulk;
 use kube::Resource as _;
 use kube::runtime::events::EventType;
-use productionkafka_decisions::planner::users::acl::user_acls::AclsByPrincipal;
-use productionkafka_decisions::planner::users::reverts::{self, Revert};
-
-/// `changed`: see [`reverts::of_acls`].
-pub(super) async fn report_acls(
-    reconciliation: &Reconciliation<'_>,
-    handle: &ClusterHandle,
-    changed: &AclsByPrincipal,
-) {
-    let found = reverts::of_acls(reconciliation.users(), &cluster_facts(handle), changed);
-    report(reconciliation.context, found).await;
-}
+use productionkafka_decisions::planner::users::reverts::Revert;
 
 /// Logs all of them, and publishes a limited number.
 pub(super) async fn report(context: &Context, mut reverts: Vec<Revert>) {

@@ -4,8 +4,8 @@
 //! This module must only delete ACLs that Kafka has for certain, and that no Job may be changing. For all others, and
 //! if Kafka rejects a deletion, an ACL Job follows.
 
+use super::change::carry_out;
 use super::reconciliation::Reconciliation;
-use super::{quotas, scram};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::error::ReconcileError;
 use productionkafka_decisions::planner::users::acl::batches::AclState;
@@ -33,24 +33,13 @@ pub(super) async fn revoke(
         reconciliation.requeue.sooner(Duration::ZERO);
     }
 
-    let admin = handle.admin.as_ref();
-    carry_out(
-        admin,
-        revocations,
-        &mut reconciliation.cache.acls.in_kafka,
-        &mut snapshot,
-    )
-    .await;
-    let scram_result = scram::carry_out(admin, &reconciliation.context.environment, change.scram, &mut snapshot).await;
-    let quota_result = quotas::carry_out(admin, change.quotas, &mut snapshot).await;
-
-    // After a failure it's unknown what was written, so Kafka is observed again.
-    reconciliation.cache.snapshot = (scram_result.is_ok() && quota_result.is_ok()).then_some(snapshot);
-    scram_result.and(quota_result).map(drop)
+    let in_kafka = &mut reconciliation.cache.acls.in_kafka;
+    delete_acls(handle.admin.as_ref(), revocations, in_kafka, &mut snapshot).await;
+    carry_out(reconciliation, handle, change, snapshot).await.map(drop)
 }
 
 /// Deletes the ACLs, and records that in `known` and `snapshot`.
-async fn carry_out(
+async fn delete_acls(
     admin: &dyn KafkaAdmin,
     revocations: Vec<Revocation>,
     known: &mut AclState,

@@ -24,7 +24,7 @@ use productionkafka_decisions::planner::users::credentials::due_secrets::{
 use productionkafka_decisions::planner::users::credentials::{CredentialsAction, DesiredSecret};
 use productionkafka_decisions::planner::users::foreign_access::Others;
 use productionkafka_decisions::planner::users::known::{KnownSecret, KnownUser};
-use productionkafka_decisions::planner::users::ownership::{self, Before};
+use productionkafka_decisions::planner::users::ownership;
 use productionkafka_decisions::planner::users::principals::name_of;
 use productionkafka_decisions::planner::users::snapshot::UsersSnapshot;
 use productionkafka_decisions::planner::users::succession;
@@ -51,13 +51,10 @@ pub async fn prepare(
     refused: &HashMap<String, ReadyState>,
     is_full: bool,
 ) -> Result<BTreeMap<String, ReadyState>, ReconcileError> {
-    let due = due_users(reconciliation, handle, refused, is_full);
+    let due = due_users(reconciliation, handle, is_full);
     let checks = carry_out(reconciliation, handle, due).await;
 
-    let mut ready_states: BTreeMap<String, ReadyState> = refused
-        .iter()
-        .map(|(name, ready_state)| (name.clone(), ready_state.clone()))
-        .collect();
+    let mut ready_states: BTreeMap<String, ReadyState> = refused.clone().into_iter().collect();
     for check in checks {
         note_secret(reconciliation, handle, check, &mut ready_states)?;
     }
@@ -180,12 +177,7 @@ async fn carry_out(
 }
 
 /// Users whose Secret has to be checked.
-fn due_users(
-    reconciliation: &mut Reconciliation<'_>,
-    handle: &ClusterHandle,
-    refused: &HashMap<String, ReadyState>,
-    is_full: bool,
-) -> Vec<Arc<KafkaUser>> {
+fn due_users(reconciliation: &mut Reconciliation<'_>, handle: &ClusterHandle, is_full: bool) -> Vec<Arc<KafkaUser>> {
     note_rotations(reconciliation);
 
     let context = reconciliation.context;
@@ -194,7 +186,6 @@ fn due_users(
         users: reconciliation.users(),
         facts: cluster_facts(handle),
         snapshot,
-        refused,
         is_full,
         has_deletion_markers: &|user, secret| has_deletion_markers(context, user, secret),
         longest_retry: LONGEST_RETRY,
@@ -310,7 +301,7 @@ async fn write_secret_and_ownership(
     context: &Context,
     ClusterUser { handle, user }: ClusterUser<'_>,
     cached: &mut KnownUser,
-    before: Option<Before>,
+    before: Option<Others>,
     action: CredentialsAction,
 ) -> Result<Option<ReadyState>, ReconcileError> {
     match action {
@@ -330,13 +321,13 @@ async fn write_secret_and_ownership(
 
     let Some(before) = before else { return Ok(None) };
     // What Kafka has may already belong to the resource: the watch may not have delivered the status that says so.
-    let recorded = if before.others.is_empty() {
+    let recorded = if before.is_empty() {
         None
     } else {
         live_others(context, user).await?
     };
 
-    cached.ownership.others = Some(recorded.unwrap_or(before.others));
+    cached.ownership.others = Some(recorded.unwrap_or(before));
     let written = status::report_applied(context, user, cached).await;
     if written.is_err() {
         cached.ownership.others = None;

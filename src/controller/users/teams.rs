@@ -2,17 +2,16 @@
 
 use super::reconciliation::Reconciliation;
 use crate::controller::cluster::handle::ClusterHandle;
+use crate::controller::internal_acls::first_error;
 use crate::error::{ReconcileError, in_kafka};
-use productionkafka_decisions::model::names::ClusterKey;
 use productionkafka_decisions::planner::users::teams::{Corrections, corrections};
 
 /// Corrects the ACLs of teams' users. One request either deletes or creates ACLs, and deletions come first.
 pub(super) async fn correct_acls(
     reconciliation: &mut Reconciliation<'_>,
     handle: &ClusterHandle,
-    key: &ClusterKey,
 ) -> Result<(), ReconcileError> {
-    let mirrors = reconciliation.context.stores.mirrors_of(key);
+    let mirrors = reconciliation.context.stores.mirrors_of(&handle.key);
     let mirrored: Vec<_> = mirrors.iter().flat_map(|mirror| mirror.spec.copies()).collect();
     let Corrections { deleted, created } = corrections(
         reconciliation.users(),
@@ -31,14 +30,5 @@ pub(super) async fn correct_acls(
     // The next reconciliation observes Kafka again, and does the rest.
     reconciliation.cache.snapshot = None;
 
-    for (acl, outcome) in request.await.map_err(in_kafka("correct ACLs of teams"))? {
-        outcome.map_err(|error| ReconcileError::Content {
-            kind: "ACL",
-            namespace: String::new(),
-            name: acl.principal,
-            problem: error.to_string(),
-        })?;
-    }
-
-    Ok(())
+    first_error(request.await.map_err(in_kafka("correct ACLs of teams"))?)
 }

@@ -1,30 +1,19 @@
 //! Decides whose spec is applied, as a whole or in part. Any other user keeps what it has.
 
 use super::credentials::open_connections;
-use super::input::{ClusterFacts, Users};
+use super::input::UsersInput;
 use super::ownership;
 use super::principals::{bindings_of, name_of};
-use super::snapshot::UsersSnapshot;
 use super::teams::team_rejection;
 use super::validation::{self, UserFindings};
 use crate::planner::ready_state::{self, ReadyState};
 use crate::planner::reasons::UserReason;
 use productionkafka_api::{KafkaUser, TeamResource};
-use std::collections::{BTreeSet, HashMap};
-
-pub struct AdmissionInput<'a> {
-    pub users: Users<'a>,
-    pub facts: ClusterFacts<'a>,
-    pub snapshot: Option<&'a UsersSnapshot>,
-    /// A resource of the namespace was never read.
-    pub has_unread_resource: bool,
-    /// Names in Kafka of users that were deleted without their cluster, and still have access.
-    pub unrevoked: &'a BTreeSet<String>,
-}
+use std::collections::HashMap;
 
 /// The problems of all users. Of several reasons to refuse a user, it gets the first: an unrevoked name, its spec, its
 /// team, a postponed adoption. `predecessors`: the deleted user that each has to wait for, if any.
-pub fn findings(input: &AdmissionInput<'_>, predecessors: &HashMap<String, String>) -> UserFindings {
+pub fn findings(input: &UsersInput<'_>, predecessors: &HashMap<String, String>) -> UserFindings {
     let users = input.users;
     let mut findings = validation::of(users, &input.facts, predecessors);
 
@@ -57,13 +46,13 @@ pub fn findings(input: &AdmissionInput<'_>, predecessors: &HashMap<String, Strin
 
 /// While a resource of the namespace can't be read, no new one gets a user that exists in Kafka: it may belong to that
 /// resource.
-fn postponed_adoption(input: &AdmissionInput<'_>, user: &KafkaUser) -> Option<ReadyState> {
+fn postponed_adoption(input: &UsersInput<'_>, user: &KafkaUser) -> Option<ReadyState> {
     let is_postponed = input.has_unread_resource && ownership::is_adoption(input.users, user, input.snapshot?);
     is_postponed.then(ready_state::owner_unknown)
 }
 
 /// The state of a user that asks for more than a deleted one of its name has had, whose connections may still be open.
-fn of_open_connections(input: &AdmissionInput<'_>, user: &KafkaUser) -> Option<ReadyState> {
+fn of_open_connections(input: &UsersInput<'_>, user: &KafkaUser) -> Option<ReadyState> {
     let reservation = input.users.get(user)?.succession.reservation.as_ref()?;
     let name = name_of(user);
     if reservation.covers(&bindings_of(user, &name)) {
@@ -109,10 +98,12 @@ mod tests {
             world.add_new(user("shop/shop-app", patch));
             world.add_to_kafka(acl("shop-app", "shop.old"));
 
-            let input = AdmissionInput {
+            let input = UsersInput {
                 users: world.users(),
                 facts: world.facts(),
                 snapshot: Some(&world.snapshot),
+                is_full: false,
+                prunes: false,
                 has_unread_resource,
                 unrevoked: &is_unrevoked.then(|| "shop-app".to_owned()).into_iter().collect(),
             };

@@ -5,13 +5,12 @@ use super::input::{ClusterFacts, Users};
 use super::known::KnownUser;
 use super::snapshot::UsersSnapshot;
 use crate::model::principals::{BACKUP, NODE, RESTORE};
-use crate::planner::ready_state::ReadyState;
 use crate::planner::teams;
 use crate::planner::users::acl::batches::PrincipalAcls;
 use crate::planner::users::quotas as quota;
 use productionkafka_api::{KafkaUser, TeamResource};
 use productionkafka_kafka_client::QuotaChange;
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
 
 /// Entities whose quotas change in one request.
 pub const QUOTA_BATCH: usize = 500;
@@ -36,10 +35,9 @@ pub fn next_changes(
     users: Users<'_>,
     facts: &ClusterFacts<'_>,
     snapshot: &UsersSnapshot,
-    refused: &HashMap<String, ReadyState>,
     is_full: bool,
 ) -> ChangeBatch {
-    let mut batch = changes_of_users(users, facts, snapshot, refused, is_full);
+    let mut batch = changes_of_users(users, facts, snapshot, is_full);
     batch.change.quotas.extend(default_quota_changes(facts, snapshot));
 
     if let Some(bytes_per_second) = facts.throttle {
@@ -78,44 +76,32 @@ fn changes_of_users(
     users: Users<'_>,
     facts: &ClusterFacts<'_>,
     snapshot: &UsersSnapshot,
-    refused: &HashMap<String, ReadyState>,
     is_full: bool,
 ) -> ChangeBatch {
-    let mut change = AccessChange::default();
+    let mut batch = ChangeBatch::default();
     for user in users.staying {
-        let name = user.full_name();
-        let Some(known) = users.known.get(&name) else {
+        let Some(known) = users.get(user).filter(|known| known.needs_comparison(is_full)) else {
             continue;
         };
-        let needs_comparison = known.gets_access() && (is_full || !known.status.is_settled);
-        if !needs_comparison || refused.contains_key(&name) {
-            continue;
-        }
 
         // Kafka must not get a password that the Secret may not have.
         if known.secret.inputs_hash.is_some() {
             let of_user = scram_change(user, &known.secret, snapshot);
-            change.scram.writes.extend(of_user.writes);
-            change.scram.deletions.extend(of_user.deletions);
+            batch.change.scram.writes.extend(of_user.writes);
+            batch.change.scram.deletions.extend(of_user.deletions);
         }
 
         let limits = facts.cluster.default_user_quotas.as_ref();
         if user.team().is_none() || teams::quota_rejection(user, limits).is_none() {
-            change.quotas.extend(quota_changes(user, known, snapshot));
+            batch.change.quotas.extend(quota_changes(user, known, snapshot));
         }
 
-        if change.scram.writes.len() >= SCRAM_BATCH {
-            return ChangeBatch {
-                change,
-                is_at_limit: true,
-            };
+        if batch.change.scram.writes.len() >= SCRAM_BATCH {
+            batch.is_at_limit = true;
+            break;
         }
     }
-
-    ChangeBatch {
-        change,
-        is_at_limit: false,
-    }
+    batch
 }
 
 fn quota_changes(user: &KafkaUser, known: &KnownUser, snapshot: &UsersSnapshot) -> Vec<QuotaChange> {
@@ -134,7 +120,6 @@ fn quota_changes(user: &KafkaUser, known: &KnownUser, snapshot: &UsersSnapshot) 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::planner::reasons::UserReason;
     use crate::planner::users::tests::{Edit, World, user};
     use serde_json::json;
 
@@ -162,9 +147,8 @@ mod tests {
             world.add_applied(app).access.grants = vec![PrincipalAcls::none("User:app")];
             edit(&mut world);
 
-            let refusal = ("app".to_owned(), ReadyState::refused(UserReason::Invalid, ""));
-            let refused = is_refused.then_some(refusal).into_iter().collect();
-            let change = changes_of_users(world.users(), &world.facts(), &world.snapshot, &refused, is_full).change;
+            world.known_mut("app").access.is_withheld = is_refused;
+            let change = changes_of_users(world.users(), &world.facts(), &world.snapshot, is_full).change;
             assert_eq!(
                 [change.scram.writes.len(), change.quotas.len()],
                 [expected; 2],

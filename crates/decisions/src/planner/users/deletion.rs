@@ -84,7 +84,7 @@ fn revocations_of(
 
     let revocation = |name: String| {
         let principal = format!("User:{name}");
-        let all = wanted_acls(user, known_user, known, &name);
+        let all = wanted_acls(user, known_user, known, &principal);
         let left = lasting_acls(user, others, &name);
         let acls: BTreeSet<AclBinding> = all.difference(&left).cloned().collect();
 

@@ -1,15 +1,31 @@
-//! What the decisions about users are based on, besides the observation of Kafka.
+//! What the decisions about users are based on.
 
 use super::foreign_access::Others;
 use super::known::{KnownAcls, KnownUser};
+use super::snapshot::UsersSnapshot;
 use crate::model::Cluster;
 use crate::model::listeners::listener_changes::ListenerRecords;
 use crate::model::principals::Principals;
 use crate::model::settings::client_tuning::Partitioner;
 use productionkafka_api::{KafkaUser, TeamResource};
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
+
+/// All that the plan depends on.
+pub struct UsersInput<'a> {
+    pub users: Users<'a>,
+    pub facts: ClusterFacts<'a>,
+    pub snapshot: Option<&'a UsersSnapshot>,
+    /// Kafka was observed just now, and everything is compared with it.
+    pub is_full: bool,
+    /// ACLs and quotas that no resource lists are deleted.
+    pub prunes: bool,
+    /// A resource of the namespace was never read.
+    pub has_unread_resource: bool,
+    /// Names in Kafka of users that were deleted without their cluster, and still have access.
+    pub unrevoked: &'a BTreeSet<String>,
+}
 
 /// The users of a cluster, and what is known of them.
 #[derive(Clone, Copy)]

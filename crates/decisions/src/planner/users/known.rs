@@ -30,10 +30,16 @@ pub struct KnownUser {
 }
 
 impl KnownUser {
-    /// Whether the user gets its ACLs and quotas, unless its whole spec is rejected. They don't wait for the Secret of a
-    /// user that exists in Kafka: a removed role must take effect although a password is missing.
+    /// Whether the user gets its ACLs and quotas. They don't wait for the Secret of a user that exists in Kafka: a removed
+    /// role must take effect although a password is missing.
     pub const fn gets_access(&self) -> bool {
-        self.secret.inputs_hash.is_some() || (self.ownership.others.is_some() && self.retries.stuck_at.is_some())
+        let is_stuck = self.ownership.others.is_some() && self.retries.stuck_at.is_some();
+        !self.access.is_withheld && (self.secret.inputs_hash.is_some() || is_stuck)
+    }
+
+    /// Whether its access has to be compared with Kafka. `is_full`: that is due for all users.
+    pub const fn needs_comparison(&self, is_full: bool) -> bool {
+        self.gets_access() && (is_full || !self.status.is_settled)
     }
 }
 

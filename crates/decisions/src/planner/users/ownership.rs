@@ -16,43 +16,23 @@ use productionkafka_kafka_client::AclBinding;
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
-/// What Kafka has of a user before a resource is applied to it.
-#[derive(Clone, Debug, Default)]
-pub struct Before {
-    pub others: Others,
-}
-
 /// Whether certificates with another name have replaced the first one.
 pub fn is_renamed(user: &KafkaUser) -> bool {
     let reported = user.status.as_ref().and_then(|status| status.principal.as_ref());
     reported.is_some_and(|reported| *reported != principal_of(user))
 }
 
-impl Before {
-    /// `predecessor`: another resource for the same principal, which was applied and is being deleted, and what doesn't
-    /// belong to it. `name`: the one under which Kafka has the user.
-    fn of(user: &KafkaUser, name: &str, snapshot: &UsersSnapshot, predecessor: Option<(&KafkaUser, &Others)>) -> Self {
-        let observed = snapshot.acls.get(&format!("User:{name}")).into_iter().flatten();
-        let acls = observed.map(|acl| AclBinding {
-            principal: principal_of(user),
-            ..acl.clone()
-        });
-        let values = snapshot.quotas.get(&quotas::entity(name));
-        let quotas = values.into_iter().flat_map(|values| values.keys().cloned());
-        let mut others = Others {
-            acls: acls.collect(),
-            quotas: quotas.collect(),
-        };
-
-        if let Some((former, kept)) = predecessor {
-            others = others.without_own(former);
-            others.acls.extend(kept.acls.iter().cloned());
-            others.quotas.retain(|key| kept.quotas.contains(key));
-        }
-
-        Self {
-            others: others.without_own(user),
-        }
+/// The ACLs and quotas that Kafka has under this name, as if they were under the user's first.
+fn observed_access(user: &KafkaUser, name: &str, snapshot: &UsersSnapshot) -> Others {
+    let observed = snapshot.acls.get(&format!("User:{name}")).into_iter().flatten();
+    let acls = observed.map(|acl| AclBinding {
+        principal: principal_of(user),
+        ..acl.clone()
+    });
+    let values = snapshot.quotas.get(&quotas::entity(name));
+    Others {
+        acls: acls.collect(),
+        quotas: values.into_iter().flat_map(|values| values.keys().cloned()).collect(),
     }
 }
 
@@ -146,29 +126,37 @@ pub fn access_before(
     snapshot: Option<&UsersSnapshot>,
     predecessors: &HashMap<String, Arc<KafkaUser>>,
     prunes: bool,
-) -> Option<Before> {
+) -> Option<Others> {
     if users.is_applied(user) {
         return None;
     }
-
-    let former = predecessors.get(&name_of(user));
-    let former = former.and_then(|former| Some((former.as_ref(), users.others_of(former)?)));
-
     let snapshot = snapshot?;
-    let name = name_in_generation(user, adopted_generation(users, user, snapshot).unwrap_or(1));
-    let mut before = Before::of(user, &name, snapshot, former);
     if prunes {
-        before.others = Others::default();
+        return Some(Others::default());
+    }
+
+    let name = name_in_generation(user, adopted_generation(users, user, snapshot).unwrap_or(1));
+    let mut others = observed_access(user, &name, snapshot);
+
+    // Of what a deleted resource for the same principal leaves behind, only that stays which wasn't its own.
+    let former = predecessors.get(&name_of(user)).map(Arc::as_ref);
+    if let Some(former) = former
+        && let Some(kept) = users.others_of(former)
+    {
+        others = others.without_own(former);
+        others.acls.extend(kept.acls.iter().cloned());
+        others.quotas.retain(|key| kept.quotas.contains(key));
     }
 
     // The operator has written these denials for an earlier resource. As ACLs of others, they would never be lifted.
-    for resource in [user].into_iter().chain(former.map(|(former, _)| former)) {
+    for resource in [user].into_iter().chain(former) {
         let generated = Reach::of_spec(&resource.spec, &principal_of(user)).denials(&users.acls.neighbours);
-        before.others.acls.retain(|acl| !generated.contains(acl));
+        others.acls.retain(|acl| !generated.contains(acl));
     }
-    let closed = &users.acls.closed_topics;
-    before.others.acls.retain(|acl| !fence::is_denial(acl, closed));
-    Some(before)
+    others
+        .acls
+        .retain(|acl| !fence::is_denial(acl, &users.acls.closed_topics));
+    Some(others.without_own(user))
 }
 
 /// For a new resource whose user has had a rotation: the number of the last certificate that has ACLs in Kafka. A
@@ -224,7 +212,7 @@ mod tests {
             let app = user("app", &reading("listed"));
             let predecessors = predecessors_by_name(world.users());
             let before = access_before(world.users(), &app, Some(&world.snapshot), &predecessors, prunes).unwrap();
-            assert_eq!(topics(&before.others.acls), expected);
+            assert_eq!(topics(&before.acls), expected);
         }
     }
 
@@ -245,7 +233,7 @@ mod tests {
         let app = &world.staying[0];
         assert_eq!(adopted_generation(world.users(), app, &world.snapshot), Some(3));
         let before = access_before(world.users(), app, Some(&world.snapshot), &HashMap::new(), false).unwrap();
-        assert_eq!(before.others.acls, BTreeSet::from([acl("app", "by-hand")]));
+        assert_eq!(before.acls, BTreeSet::from([acl("app", "by-hand")]));
     }
 
     #[test]

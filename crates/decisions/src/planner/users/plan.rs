@@ -1,24 +1,16 @@
 //! The plan for all users of a cluster: what belongs to whom, who has to wait, and whose spec is applied. All that the
 //! controller then writes for a user follows from it. Pure.
 
-use super::admission::{self, AdmissionInput};
 use super::foreign_access::Others;
+use super::input::UsersInput;
 use super::known::{KnownUser, PartialSpec};
 use super::validation::UserFindings;
-use super::{ownership, succession};
+use super::{admission, ownership, succession};
 use crate::planner::ready_state::ReadyState;
 use crate::planner::teams;
 use productionkafka_api::{KafkaUser, TeamResource};
 use std::collections::HashMap;
 use std::sync::Arc;
-
-pub struct UsersInput<'a> {
-    pub admission: AdmissionInput<'a>,
-    /// Kafka was observed just now, and everything is compared with it.
-    pub is_full: bool,
-    /// ACLs and quotas that no resource lists are deleted.
-    pub prunes: bool,
-}
 
 /// The decisions, by the full names of the users.
 pub struct UsersPlan {
@@ -30,7 +22,7 @@ pub struct UsersPlan {
 }
 
 pub fn plan(input: &UsersInput<'_>) -> UsersPlan {
-    let users = input.admission.users;
+    let users = input.users;
     let changed_others = |user: &Arc<KafkaUser>| {
         let before = users.others_of(user).filter(|others| !others.is_empty())?;
         let after = remaining_others(input, user, before);
@@ -41,17 +33,17 @@ pub fn plan(input: &UsersInput<'_>) -> UsersPlan {
     let predecessors = succession::awaited_predecessors(users);
     UsersPlan {
         others: all.filter_map(changed_others).collect(),
-        findings: admission::findings(&input.admission, &predecessors),
+        findings: admission::findings(input, &predecessors),
         predecessors,
     }
 }
 
 fn remaining_others(input: &UsersInput<'_>, user: &KafkaUser, others: &Others) -> Others {
-    let compared = if input.is_full { input.admission.snapshot } else { None };
+    let compared = if input.is_full { input.snapshot } else { None };
     let mut remaining = ownership::remaining_others(user, others, compared, input.prunes);
 
     // Of the ACLs that a team's user had before its resource, it keeps only those that the team may grant.
-    if let Some(team) = teams::team_of(user, &input.admission.facts.cluster.teams) {
+    if let Some(team) = teams::team_of(user, &input.facts.cluster.teams) {
         remaining.acls.retain(|acl| teams::allows(team, acl));
     }
     remaining
@@ -100,13 +92,11 @@ mod tests {
         });
 
         let plan = plan(&UsersInput {
-            admission: AdmissionInput {
-                users: world.users(),
-                facts: world.facts(),
-                snapshot: Some(&world.snapshot),
-                has_unread_resource: false,
-                unrevoked: &BTreeSet::new(),
-            },
+            users: world.users(),
+            facts: world.facts(),
+            snapshot: Some(&world.snapshot),
+            has_unread_resource: false,
+            unrevoked: &BTreeSet::new(),
             is_full: false,
             prunes: false,
         });

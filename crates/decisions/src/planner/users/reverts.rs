@@ -101,10 +101,11 @@ pub fn of_acls(users: Users<'_>, facts: &ClusterFacts<'_>, changed: &AclsByPrinc
 
     let mut reverts = Vec::new();
     for (name, (user, known)) in steady_users(users) {
-        let Some(found) = changed.get(&format!("User:{name}")) else {
+        let principal = format!("User:{name}");
+        let Some(found) = changed.get(&principal) else {
             continue;
         };
-        let wanted = wanted_acls(user, known, users.acls, &name);
+        let wanted = wanted_acls(user, known, users.acls, &principal);
         if wanted == *found {
             continue;
         }

@@ -3,6 +3,7 @@
 //! of a single group, without a default for the cluster (`GroupConfig`). Other types of groups ignore them. Pure.
 
 use super::input::{ClusterFacts, Users};
+use super::known::KnownUser;
 use crate::planner::teams;
 use productionkafka_api::{AclOperation, AclPermission, AclResourceType, KafkaUser, PatternType, RoleType, UserRole};
 use productionkafka_kafka_client::{ConfigEntry, ConfigOp, ConfigSource};
@@ -21,10 +22,7 @@ pub fn named_groups<'a>(users: Users<'a>, facts: &ClusterFacts<'a>) -> BTreeSet<
     let mut groups: BTreeSet<&str> = anonymous_roles.filter_map(of_role).collect();
 
     for user in users.staying {
-        let has_access = users
-            .get(user)
-            .is_some_and(|known| known.gets_access() && !known.access.is_withheld);
-        if has_access {
+        if users.get(user).is_some_and(KnownUser::gets_access) {
             // A team must not change the groups of others.
             let team = teams::team_of(user.as_ref(), &cluster.teams);
             let is_allowed = |group: &&str| team.is_none_or(|team| teams::is_within(group, &team.group_prefixes));

@@ -2,7 +2,7 @@
 
 use super::credentials::credentials_input::{rotation_overlap, rotation_request};
 use super::known::{KnownAcls, KnownSecret, KnownUser};
-use super::principals::{bindings_of, mtls_names, name_in_generation, name_of};
+use super::principals::{bindings_of, mtls_names, name_in_generation, name_of, principal_of};
 use crate::model::names;
 use crate::model::stars;
 use crate::planner::ready_state::ReadyState;
@@ -52,7 +52,7 @@ pub fn state_of_grants(acls: &KnownAcls, user: &KafkaUser, known: &KnownUser) ->
 fn denied_topics(acls: &KnownAcls, user: &KafkaUser, known: &KnownUser) -> Option<String> {
     const MAX_NAMES: usize = 5;
 
-    let denials = neighbour_denials(user, known, &acls.neighbours);
+    let denials = neighbour_denials(user, known, acls, &principal_of(user));
     let unusable = denials
         .iter()
         .filter(|acl| acl.resource_type == AclResourceType::Topic && acl.operation == AclOperation::All);
@@ -120,7 +120,7 @@ pub fn user_status(
     let name = name.or_else(reported).unwrap_or_else(|| name_of(user));
 
     let others = known.ownership.others.as_ref();
-    let is_unchanged = !known.gets_access() || known.access.is_withheld || known.access.needs_observation();
+    let is_unchanged = !known.gets_access() || known.access.needs_observation();
     let (acls, acl_count) = if others.is_none() {
         (Vec::new(), None)
     } else if is_unchanged || !known.access.is_in_kafka {

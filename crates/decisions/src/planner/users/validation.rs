@@ -50,13 +50,6 @@ pub struct UserFindings {
     pub tolerated: HashMap<String, Finding>,
 }
 
-/// Whether a deleted user's certificate has, or may have, the name that this user asks for in Kafka.
-fn is_blocked(user: &KafkaUser, users: &HashMap<String, KnownUser>) -> bool {
-    users
-        .get(&user.full_name())
-        .is_some_and(|known| known.succession.is_blocked())
-}
-
 /// Names in Kafka of all users that may have them.
 pub fn allowed_names(staying: &[Arc<KafkaUser>], users: &HashMap<String, KnownUser>) -> HashSet<String> {
     let may_have_name = |user: &&Arc<KafkaUser>| {
@@ -107,7 +100,8 @@ fn owners_of_names(users: Users<'_>) -> HashMap<String, &Arc<KafkaUser>> {
     let age = |user: &KafkaUser| (is_newcomer(user), user.creation_timestamp(), user.full_name());
 
     let mut owners: HashMap<String, &Arc<KafkaUser>> = HashMap::new();
-    for user in users.staying.iter().filter(|user| !is_blocked(user, users.known)) {
+    let is_blocked = |user: &KafkaUser| users.get(user).is_some_and(|known| known.succession.is_blocked());
+    for user in users.staying.iter().filter(|user| !is_blocked(user)) {
         let owner = owners.entry(name_of(user)).or_insert(user);
         if age(user) < age(owner) {
             *owner = user;

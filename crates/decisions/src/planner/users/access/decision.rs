@@ -2,6 +2,7 @@
 
 use crate::model::settings::log_levels::AUTHORIZER;
 use crate::model::text::log_line;
+use crate::planner::users::acl::supported_operations::implies;
 use productionkafka_kafka_client::{AclBinding, AclOperation, AclPatternType, AclPermission, AclResourceType};
 use serde::Serialize;
 use std::net::IpAddr;
@@ -125,12 +126,6 @@ impl Access {
 
     /// Whether the ACL, as an Allow, covers it. Other operations imply those that describe.
     pub fn is_covered_by(&self, acl: &AclBinding) -> bool {
-        use AclOperation::{All, Alter, AlterConfigs, Delete, Describe, DescribeConfigs, Read, Write};
-
-        let is_implied = matches!(
-            (acl.operation, self.operation),
-            (All, _) | (Read | Write | Delete | Alter, Describe) | (AlterConfigs, DescribeConfigs)
-        );
-        (is_implied || acl.operation == self.operation) && self.is_named_by(acl)
+        implies(acl.operation, self.operation) && self.is_named_by(acl)
     }
 }

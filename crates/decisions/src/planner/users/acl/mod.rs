@@ -14,7 +14,7 @@ pub mod partial;
 mod report;
 mod roles;
 mod rule;
-mod supported_operations;
+pub(super) mod supported_operations;
 pub mod user_acls;
 
 pub use diff::Diff;

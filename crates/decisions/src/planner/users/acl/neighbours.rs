@@ -3,13 +3,12 @@
 //! prefix gets a Deny: the longer prefix of another application, and each topic that isn't named like an internal one.
 //! Pure.
 
+use super::supported_operations::implies;
 use super::{bindings, roles};
 use crate::model::Cluster;
 use crate::planner::teams;
 use productionkafka_api::{KafkaUser, KafkaUserSpec, RoleType, TeamResource, UserRole};
-use productionkafka_kafka_client::AclOperation::{
-    All, Alter, AlterConfigs, Delete, Describe, DescribeConfigs, Read, Write,
-};
+use productionkafka_kafka_client::AclOperation::All;
 use productionkafka_kafka_client::{
     AclBinding, AclOperation, AclPatternType, AclPermission, AclResourceType, PartitionsView,
 };
@@ -247,15 +246,6 @@ fn within<'a>(names: &'a BTreeSet<String>, prefixes: &BTreeSet<String>) -> BTree
         found.extend(from_prefix.take_while(|name| name.starts_with(prefix)));
     }
     found
-}
-
-/// As Kafka's `StandardAuthorizer` decides it for an Allow.
-fn implies(allowed: AclOperation, asked: AclOperation) -> bool {
-    allowed == asked
-        || matches!(
-            (allowed, asked),
-            (All, _) | (Read | Write | Delete | Alter, Describe) | (AlterConfigs, DescribeConfigs)
-        )
 }
 
 #[cfg(test)]

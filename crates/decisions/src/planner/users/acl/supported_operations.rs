@@ -37,3 +37,12 @@ pub const fn operations(resource: AclResourceType) -> &'static [AclOperation] {
         AclResourceType::User => &[All, CreateTokens, DescribeTokens],
     }
 }
+
+/// Whether an Allow of one operation covers another, as Kafka's `StandardAuthorizer` decides it.
+pub fn implies(allowed: AclOperation, asked: AclOperation) -> bool {
+    allowed == asked
+        || matches!(
+            (allowed, asked),
+            (All, _) | (Read | Write | Delete | Alter, Describe) | (AlterConfigs, DescribeConfigs)
+        )
+}

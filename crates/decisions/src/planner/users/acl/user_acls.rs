@@ -1,21 +1,17 @@
 //! Decides which ACLs each principal should have, and finds the principals for which Kafka has others.
 
 use crate::model::principals::{self, ACL_JOB, ANONYMOUS, EVERYONE, MIRROR, Principals};
-use crate::planner::ready_state::ReadyState;
 use crate::planner::teams;
 use crate::planner::users::acl::batches::PrincipalAcls;
-use crate::planner::users::acl::neighbours::{Neighbours, Reach, internal_prefix};
+use crate::planner::users::acl::neighbours::{Reach, internal_prefix};
 use crate::planner::users::acl::{bindings, fence};
-use crate::planner::users::foreign_access::Others;
 use crate::planner::users::input::{ClusterFacts, Users};
 use crate::planner::users::known::{KnownAcls, KnownUser};
 use crate::planner::users::ownership::lasting_acls;
-use crate::planner::users::principals::{
-    has_finalizer, mtls_names, name_in_generation, name_of, names_in_kafka, principal_of,
-};
+use crate::planner::users::principals::{has_finalizer, mtls_names, name_in_generation, name_of, names_in_kafka};
 use crate::planner::users::snapshot::UsersSnapshot;
 use crate::planner::users::validation::allowed_names;
-use productionkafka_api::{KafkaUser, Pattern, TeamResource, UserAuthenticationType};
+use productionkafka_api::{KafkaUser, TeamResource, UserAuthenticationType};
 use productionkafka_kafka_client::AclBinding;
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
@@ -25,100 +21,65 @@ pub type AclsByPrincipal = HashMap<String, BTreeSet<AclBinding>>;
 /// Principals whose ACLs have to change. The ACLs themselves are only computed for those that fit into the next Job.
 pub struct OutdatedPrincipals {
     pub principals: Vec<PrincipalAcls>,
-    owners: HashMap<String, Owner>,
+    /// The user that each of them belongs to.
+    owners: HashMap<String, Arc<KafkaUser>>,
     /// ACLs that stay when their resource is deleted.
     pub kept: AclsByPrincipal,
-    /// Topics to which users can't write.
-    closed: Vec<Pattern>,
-    neighbours: Neighbours,
-}
-
-/// The user that a principal belongs to.
-struct Owner {
-    user: Arc<KafkaUser>,
-    others: Option<Others>,
-    partial_acls: Option<BTreeSet<AclBinding>>,
 }
 
 impl OutdatedPrincipals {
-    pub fn bindings(&self, grant: &PrincipalAcls) -> BTreeSet<AclBinding> {
-        match self.owners.get(&grant.principal) {
-            Some(owner) if grant.size > 0 => {
-                let sources = AclSources {
-                    user: &owner.user,
-                    others: owner.others.as_ref(),
-                    partial_acls: owner.partial_acls.as_ref(),
-                };
-                sources.all(&grant.principal, &self.closed, &self.neighbours)
-            }
-            _ => self.kept.get(&grant.principal).cloned().unwrap_or_default(),
+    pub fn bindings(
+        &self,
+        grant: &PrincipalAcls,
+        users: &HashMap<String, KnownUser>,
+        acls: &KnownAcls,
+    ) -> BTreeSet<AclBinding> {
+        if grant.size > 0
+            && let Some(user) = self.owners.get(&grant.principal)
+            && let Some(known) = users.get(&user.full_name())
+        {
+            return wanted_acls(user, known, acls, &grant.principal);
         }
+        self.kept.get(&grant.principal).cloned().unwrap_or_default()
     }
 }
 
-/// What the ACLs of a user follow from.
-#[derive(Clone, Copy)]
-struct AclSources<'a> {
-    user: &'a KafkaUser,
-    others: Option<&'a Others>,
-    /// They replace those of the spec.
-    partial_acls: Option<&'a BTreeSet<AclBinding>>,
+/// The ACLs that the resource lists, and those that were there before it.
+fn listed_acls(user: &KafkaUser, known: &KnownUser, principal: &str) -> BTreeSet<AclBinding> {
+    let for_principal = |acl: &AclBinding| AclBinding {
+        principal: principal.to_owned(),
+        ..acl.clone()
+    };
+
+    let mut all = match known.access.partial_acls() {
+        Some(partial) => partial.iter().map(for_principal).collect(),
+        None => bindings::bindings(&user.spec, principal),
+    };
+    let of_others = known.ownership.others.iter().flat_map(|others| &others.acls);
+    all.extend(of_others.map(for_principal));
+    all
 }
 
-impl<'a> AclSources<'a> {
-    fn of(user: &'a KafkaUser, known: &'a KnownUser) -> Self {
-        Self {
-            user,
-            others: known.ownership.others.as_ref(),
-            partial_acls: known.access.partial_acls(),
-        }
-    }
-
-    /// Those that the resource lists, and those that were there before it.
-    fn listed(self, principal: &str) -> BTreeSet<AclBinding> {
-        let mut all = match self.partial_acls {
-            Some(_) => BTreeSet::new(),
-            None => bindings::bindings(&self.user.spec, principal),
-        };
-        let others = self.others.map(|others| &others.acls);
-        all.extend(
-            self.partial_acls
-                .into_iter()
-                .chain(others)
-                .flatten()
-                .map(|acl| AclBinding {
-                    principal: principal.to_owned(),
-                    ..acl.clone()
-                }),
-        );
-        all
-    }
-
-    fn neighbour_denials(self, principal: &str, neighbours: &Neighbours) -> BTreeSet<AclBinding> {
-        let spec = &self.user.spec;
-        if spec.roles.iter().all(|role| internal_prefix(role).is_none()) {
-            return BTreeSet::new();
-        }
-        Reach::of_user(spec, principal, self.listed(principal)).denials(neighbours)
-    }
-
-    fn all(self, principal: &str, closed: &[Pattern], neighbours: &Neighbours) -> BTreeSet<AclBinding> {
-        let mut all = self.listed(principal);
-        all.extend(self.neighbour_denials(principal, neighbours));
-        all.extend(fence::denials(principal, &all, closed));
-        all
-    }
-}
-
-/// All ACLs that Kafka should have under this name: those that the resource lists, those that were there before it, and
-/// the denials for topics that are closed or belong to others.
-pub fn wanted_acls(user: &KafkaUser, known: &KnownUser, acls: &KnownAcls, name: &str) -> BTreeSet<AclBinding> {
-    AclSources::of(user, known).all(&format!("User:{name}"), &acls.closed_topics, &acls.neighbours)
+/// All ACLs that Kafka should have for a principal of the user: the listed ones, and the denials for topics that are
+/// closed or belong to others.
+pub fn wanted_acls(user: &KafkaUser, known: &KnownUser, acls: &KnownAcls, principal: &str) -> BTreeSet<AclBinding> {
+    let mut all = listed_acls(user, known, principal);
+    all.extend(neighbour_denials(user, known, acls, principal));
+    all.extend(fence::denials(principal, &all, &acls.closed_topics));
+    all
 }
 
 /// The ACLs that keep the prefixes of the user's roles away from the names of others.
-pub fn neighbour_denials(user: &KafkaUser, known: &KnownUser, neighbours: &Neighbours) -> BTreeSet<AclBinding> {
-    AclSources::of(user, known).neighbour_denials(&principal_of(user), neighbours)
+pub fn neighbour_denials(
+    user: &KafkaUser,
+    known: &KnownUser,
+    acls: &KnownAcls,
+    principal: &str,
+) -> BTreeSet<AclBinding> {
+    if user.spec.roles.iter().all(|role| internal_prefix(role).is_none()) {
+        return BTreeSet::new();
+    }
+    Reach::of_user(&user.spec, principal, listed_acls(user, known, principal)).denials(&acls.neighbours)
 }
 
 /// The user's ACLs under each of its names. A user with certificates has two names during a rotation.
@@ -128,7 +89,10 @@ pub fn grants_of(
     acls: &KnownAcls,
     snapshot: Option<&UsersSnapshot>,
 ) -> Vec<PrincipalAcls> {
-    let grant = |name: String| PrincipalAcls::of(&format!("User:{name}"), &wanted_acls(user, known, acls, &name));
+    let grant = |name: String| {
+        let principal = format!("User:{name}");
+        PrincipalAcls::of(&principal, &wanted_acls(user, known, acls, &principal))
+    };
 
     // While the Secret can't be written, a rotation must not go on: no name gains or loses all its ACLs.
     if user.spec.authentication.kind == UserAuthenticationType::Mtls && known.secret.inputs_hash.is_none() {
@@ -157,40 +121,22 @@ pub fn grants_of(
 }
 
 /// The ACLs of users that Kafka isn't known to have.
-pub fn missing_acls(users: Users<'_>, refused: &HashMap<String, ReadyState>, is_full: bool) -> OutdatedPrincipals {
+pub fn missing_acls(users: Users<'_>, is_full: bool) -> OutdatedPrincipals {
     let mut missing = OutdatedPrincipals {
         principals: Vec::new(),
         owners: HashMap::new(),
         kept: kept_acls(users),
-        closed: users.acls.closed_topics.clone(),
-        neighbours: users.acls.neighbours.clone(),
     };
 
     for user in users.staying {
-        let name = user.full_name();
-        let Some(known) = users
-            .known
-            .get(&name)
-            .filter(|known| known.gets_access() && !known.access.needs_observation())
-        else {
+        let is_due = |known: &&KnownUser| known.needs_comparison(is_full) && !known.access.needs_observation();
+        let Some(known) = users.get(user).filter(is_due) else {
             continue;
         };
-        if refused.contains_key(&name) || (known.status.is_settled && !is_full) {
-            continue;
-        }
 
-        for grant in known
-            .access
-            .grants
-            .iter()
-            .filter(|grant| !users.acls.in_kafka.has(grant))
-        {
-            let owner = Owner {
-                user: Arc::clone(user),
-                others: known.ownership.others.clone(),
-                partial_acls: known.access.partial_acls().cloned(),
-            };
-            missing.owners.insert(grant.principal.clone(), owner);
+        let grants = known.access.grants.iter();
+        for grant in grants.filter(|grant| !users.acls.in_kafka.has(grant)) {
+            missing.owners.insert(grant.principal.clone(), Arc::clone(user));
             missing.principals.push(grant.clone());
         }
     }

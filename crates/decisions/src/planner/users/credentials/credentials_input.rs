@@ -6,8 +6,8 @@ use super::stored_credentials::StoredCredentials;
 use crate::model::quantities;
 use crate::pki::{CertificateAuthority, Leaf, LeafRequest};
 use crate::planner::users::credentials::credential_rotation::{Facts, Phase};
+use crate::planner::users::foreign_access::Others;
 use crate::planner::users::input::ClusterFacts;
-use crate::planner::users::ownership::Before;
 use jiff::Timestamp;
 use productionkafka_api::{KafkaUser, UserAuthenticationType};
 use productionkafka_kafka_client::ScramCredential;
@@ -63,7 +63,7 @@ pub struct ObservedUser {
     /// Since when Kafka has been observed to have everything that the current phase of the rotation needs.
     pub in_place_since: Option<Timestamp>,
     /// What Kafka had before the operator managed the user; `None` if the operator manages it already.
-    pub before: Option<Before>,
+    pub before: Option<Others>,
     /// The user's credentials in Kafka. Their iteration counts show the password that each of them holds.
     pub credentials: Vec<ScramCredential>,
 }

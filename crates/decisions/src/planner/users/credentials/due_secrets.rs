@@ -4,7 +4,6 @@ use super::credentials_input::{rotation_overlap, rotation_request};
 use super::login_method;
 use super::scram::scram_change;
 use crate::model::time::backoff::is_waiting;
-use crate::planner::ready_state::ReadyState;
 use crate::planner::users::credentials::credential_rotation::Phase;
 use crate::planner::users::input::{ClusterFacts, Users};
 use crate::planner::users::known::{KnownAcls, KnownSecret, KnownUser};
@@ -13,7 +12,6 @@ use crate::planner::users::principals::has_finalizer;
 use crate::planner::users::snapshot::UsersSnapshot;
 use jiff::Timestamp;
 use productionkafka_api::{KafkaUser, TeamResource, UserAuthenticationType};
-use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -21,7 +19,6 @@ pub struct DueInput<'a> {
     pub users: Users<'a>,
     pub facts: ClusterFacts<'a>,
     pub snapshot: Option<&'a UsersSnapshot>,
-    pub refused: &'a HashMap<String, ReadyState>,
     /// Everything is compared with Kafka.
     pub is_full: bool,
     /// Whether the ConfigMaps exist that Kubernetes deletes together with the user's Secret and with its copy.
@@ -44,11 +41,7 @@ pub fn due_secrets(input: &DueInput<'_>, limit: usize) -> DueSecrets {
     let mut due = Vec::new();
     let mut has_unobserved = false;
     for user in input.users.staying.iter().filter(|user| has_finalizer(user)) {
-        let name = user.full_name();
-        if input.refused.contains_key(&name) {
-            continue;
-        }
-        let Some(known) = input.users.known.get(&name) else {
+        let Some(known) = input.users.get(user).filter(|known| !known.access.is_withheld) else {
             continue;
         };
         if !ownership::is_observed(&known.ownership, input.snapshot) {
@@ -159,7 +152,6 @@ mod tests {
             users: world.users(),
             facts: world.facts(),
             snapshot: Some(&world.snapshot),
-            refused: &HashMap::new(),
             is_full: false,
             has_deletion_markers: &|_, _| false,
             longest_retry: Duration::from_mins(1),
