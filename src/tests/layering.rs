@@ -466,9 +466,8 @@ fn the_cluster_controller_and_the_dry_run_decide_nothing() {
 }
 
 /// The results of the planner of users, and what only its decisions create.
-const DECISIONS_ABOUT_USERS: [&str; 21] = [
+const DECISIONS_ABOUT_USERS: [&str; 20] = [
     "AccessChange",
-    "Before",
     "ChangeBatch",
     "Corrections",
     "CredentialsAction",
