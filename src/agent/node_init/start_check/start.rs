@@ -10,7 +10,7 @@ use crate::agent::node_init::args::ConfigureArgs;
 use crate::agent::node_init::disks::log_directories::METADATA_PARTITION;
 use crate::agent::node_init::disks::{format, trim};
 use crate::agent::node_init::properties::NodeConfig;
-use crate::agent::node_init::{NodeInitError, own_vote};
+use crate::agent::node_init::{NodeInitError, config_files, own_vote};
 use productionkafka_decisions::model::start_check::{self, StartBlock, StartCheck};
 use productionkafka_decisions::planner::start_check::broker_start::{
     REASONS_PREFIX, REPORT_PREFIX, StartObstacle, WAIT_ENDED, WaitReasons,
@@ -252,10 +252,7 @@ fn read_boot_id() -> Option<String> {
 fn read_start_check(path: &Path) -> Result<StartCheck, NodeInitError> {
     match fs::read(path).and_then(|bytes| Ok(serde_json::from_slice(&bytes)?)) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(StartCheck::default()),
-        result => result.map_err(|source| NodeInitError::ReadConfig {
-            path: path.to_owned(),
-            source,
-        }),
+        result => result.map_err(|source| config_files::unreadable(path, source)),
     }
 }
 

@@ -1,7 +1,7 @@
 //! Throttles and denies writes while volumes are nearly full. The operator sends the ACLs itself, because a Job would take
 //! too long to start.
 
-use super::executor::Executor;
+use super::executor::{Executor, all_accepted};
 use crate::controller::internal_acls;
 use crate::error::{ReconcileError, in_kafka};
 use productionkafka_decisions::model::disks::throttled_writes::{DeniedWrites, ThrottledWrites};
@@ -33,18 +33,12 @@ pub async fn unthrottle(executor: &mut Executor<'_>, changes: &[QuotaChange]) ->
 }
 
 async fn alter_quotas(admin: &dyn KafkaAdmin, changes: &[QuotaChange]) -> Result<(), KafkaError> {
-    let mut rejection = None;
+    let mut result = Ok(());
     for batch in changes.chunks(QUOTAS_PER_REQUEST) {
         let outcomes = admin.alter_client_quotas(batch.to_vec(), false).await?;
-        rejection = rejection.or(outcomes.into_values().find_map(Result::err));
+        result = result.and(all_accepted("AlterClientQuotas", outcomes));
     }
-
-    let Some(error) = rejection else { return Ok(()) };
-    Err(KafkaError::Broker {
-        api: "AlterClientQuotas",
-        address: "the cluster".to_owned(),
-        error,
-    })
+    result
 }
 
 pub async fn deny(

@@ -363,31 +363,22 @@ fn follow_log_dirs(log_dirs: &mut BTreeMap<i32, Vec<LogDirSpace>>, partition: &r
 
 /// Gives partitions other replicas, which are all in sync.
 fn reassign_partitions(input: &mut ClusterInput, targets: &BTreeMap<PartitionId, Vec<i32>>) {
-    let assign_target = |topic: &str, partition, replicas: &mut Vec<i32>, isr: &mut Vec<i32>| {
+    let target_of = |topic: &str, partition| {
         let topic = topic.to_owned();
-        let target = targets.get(&PartitionId { topic, partition })?;
-        replicas.clone_from(target);
-        isr.clone_from(target);
-        Some(target)
+        targets.get(&PartitionId { topic, partition })
     };
 
     for partition in kafka(input).partitions.iter_mut().flat_map(|view| &mut view.partitions) {
-        if let Some(target) = assign_target(
-            &partition.topic,
-            partition.partition,
-            &mut partition.replicas,
-            &mut partition.isr,
-        ) {
+        if let Some(target) = target_of(&partition.topic, partition.partition) {
+            partition.replicas.clone_from(target);
+            partition.isr.clone_from(target);
             partition.leader = target.first().copied();
         }
     }
     for partition in input.live.kafka.iter_mut().flat_map(|view| &mut view.partitions) {
-        if let Some(target) = assign_target(
-            &partition.topic,
-            partition.partition,
-            &mut partition.replicas,
-            &mut partition.isr,
-        ) {
+        if let Some(target) = target_of(&partition.topic, partition.partition) {
+            partition.replicas.clone_from(target);
+            partition.isr.clone_from(target);
             partition.leader = target.first().copied();
             partition.reassigning = false;
             partition.adding.clear();
