@@ -44,13 +44,11 @@ enum CopyError {
 
 /// Runs until the pod is stopped.
 pub async fn run(args: Args) -> ExitCode {
-    match Box::pin(copy(args)).await {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => {
-            print_error(&error);
-            ExitCode::FAILURE
-        }
-    }
+    let Err(error) = Box::pin(copy(args)).await else {
+        return ExitCode::SUCCESS;
+    };
+    print_error(&error);
+    ExitCode::FAILURE
 }
 
 async fn copy(args: Args) -> Result<(), CopyError> {

@@ -93,43 +93,32 @@ pub async fn run(args: Args) -> Result<(), BackupError> {
     }
 }
 
-fn open_bucket(
-    BucketArgs {
-        url,
-        endpoint,
-        region,
-        account,
-        ca,
-        ..
-    }: BucketArgs,
-) -> Result<Bucket, BackupError> {
+fn open_bucket(place: BucketArgs) -> Result<Bucket, BackupError> {
     // The library reads no profiles. It would use the identity of this computer instead, or wait for one in vain.
     let is_set = |variable: &str| std::env::var_os(variable).is_some();
-    if url.starts_with("s3:") && is_set("AWS_PROFILE") && !is_set("AWS_ACCESS_KEY_ID") {
+    if place.url.starts_with("s3:") && is_set("AWS_PROFILE") && !is_set("AWS_ACCESS_KEY_ID") {
         return Err(BackupError::Invalid(
             "AWS_PROFILE isn't read: run `eval \"$(aws configure export-credentials --format env)\"` first".to_owned(),
         ));
     }
 
     let mut credentials = Credentials::default();
-    if let Some(path) = ca {
+    if let Some(path) = place.ca {
         credentials.ca = std::fs::read_to_string(&path)
             .map_err(|error| BackupError::Invalid(format!("read {}: {error}", path.display())))?;
     }
 
-    Bucket::open(
-        &ObjectStorage {
-            url,
-            endpoint,
-            region,
-            account,
-            secret_name: None,
-            service_account_name: None,
-            kms_key_id: None,
-            proxy: None,
-        },
-        &credentials,
-    )
+    let storage = ObjectStorage {
+        url: place.url,
+        endpoint: place.endpoint,
+        region: place.region,
+        account: place.account,
+        secret_name: None,
+        service_account_name: None,
+        kms_key_id: None,
+        proxy: None,
+    };
+    Bucket::open(&storage, &credentials)
 }
 
 fn no_backup(bucket: &Bucket) -> BackupError {

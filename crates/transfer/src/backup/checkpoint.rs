@@ -258,6 +258,12 @@ impl Checkpoint {
         })
     }
 
+    /// All partitions, including those that aren't saved yet.
+    pub fn partition_ids(&self) -> impl Iterator<Item = TopicPartition> {
+        let topics = self.topics.iter();
+        topics.flat_map(|(name, topic)| (0..topic.partition_count).map(move |number| TopicPartition::new(name, number)))
+    }
+
     pub fn partition(&self, id: &TopicPartition) -> Option<&Partition> {
         self.topics.get(&id.topic)?.partitions.get(&id.partition)
     }
@@ -284,11 +290,8 @@ impl Checkpoint {
     /// Everything that was written before this time is saved. `None` while that isn't known of every partition.
     pub fn complete_until(&self) -> Option<Timestamp> {
         let mut times = Vec::new();
-        for topic in self.topics.values() {
-            for number in 0..topic.partition_count {
-                let partition = topic.partitions.get(&number)?;
-                times.push(partition.complete_until?);
-            }
+        for id in self.partition_ids() {
+            times.push(self.partition(&id)?.complete_until?);
         }
 
         Some(times.into_iter().min().unwrap_or(self.time))

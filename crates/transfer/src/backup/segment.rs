@@ -83,15 +83,12 @@ impl Segment {
         let path = self.path(directory);
         let url = bucket.url_of(&path);
 
-        let records = if self.is_gap() {
-            Bytes::new()
-        } else {
-            bucket.get(&path).await?
-        };
-        if let Some(checksum) = self.checksum
-            && checksum != crc32c::crc32c(&records)
-        {
-            return Err(BackupError::Damaged(url));
+        let mut records = Bytes::new();
+        if let Some(checksum) = self.checksum {
+            records = bucket.get(&path).await?;
+            if checksum != crc32c::crc32c(&records) {
+                return Err(BackupError::Damaged(url));
+            }
         }
 
         // Only committed batches are saved, so no transaction is open or aborted.
@@ -264,10 +261,9 @@ pub fn coverage(segments: &[Segment], offsets: Range<i64>, url: &str) -> Coverag
         }
         candidates.retain(|segment| segment.next > at);
 
-        let next_start = match later.peek() {
-            Some(segment) => segment.first.min(offsets.end),
-            None => offsets.end,
-        };
+        let next_start = later
+            .peek()
+            .map_or(offsets.end, |segment| segment.first.min(offsets.end));
 
         // A gap can overlap records that a pod had saved but not noted. So records are preferred, and a gap only
         // counts up to the start of the next segment.

@@ -112,11 +112,8 @@ impl Settings {
     pub fn saves_topic(&self, name: &str) -> bool {
         let has_connect_offsets = name.starts_with("__connect-") && name.strip_suffix(".offset").is_some();
         let is_selected = |pattern: &Pattern| selects(pattern, name) || (pattern.name == "*" && has_connect_offsets);
-        self.topics.iter().any(is_selected) && !self.excludes(name)
-    }
-
-    pub fn excludes(&self, topic: &str) -> bool {
-        self.exclude_topics.iter().any(|excluded| excluded.matches(topic))
+        let is_excluded = self.exclude_topics.iter().any(|excluded| excluded.matches(name));
+        self.topics.iter().any(is_selected) && !is_excluded
     }
 
     /// The operator's own groups are left out, because mirrors commit offsets of another cluster in them.

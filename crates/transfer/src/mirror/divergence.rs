@@ -5,7 +5,7 @@ use super::position;
 use super::report::problems::{Problem, Severity};
 use super::scan::{self, Scan};
 use super::settings::own_name;
-use productionkafka_kafka_client::log::log_client::{Log, by_leader};
+use productionkafka_kafka_client::log::log_client::by_leader;
 use productionkafka_kafka_client::{KafkaError, TopicPartition};
 use std::collections::BTreeMap;
 
@@ -30,19 +30,15 @@ impl Divergence {
     pub async fn check(&mut self, clients: &Clients, peer: &str) -> Result<DivergenceCheck, KafkaError> {
         let mut logs = Vec::new();
         let mut uncompared = Vec::new();
-        for (name, topic) in clients.target.layout(None).await?.topics {
-            if clients.settings.original_of(&name).is_none() {
+        let metadata = clients.target.layout(None).await?;
+        for (name, topic) in &metadata.topics {
+            if clients.settings.original_of(name).is_none() {
                 continue;
             }
-            for (index, layout) in topic.partitions {
-                let partition = TopicPartition::new(name.clone(), index);
-                match layout.leader {
-                    Some(leader) => logs.push(Log {
-                        partition,
-                        topic: topic.id,
-                        leader,
-                    }),
-                    None => uncompared.push(not_compared(&partition, "it has no leader here")),
+            for id in topic.partitions.keys().map(|number| TopicPartition::new(name, *number)) {
+                match metadata.log(&id) {
+                    Some(log) => logs.push(log),
+                    None => uncompared.push(not_compared(&id, "it has no leader here")),
                 }
             }
         }

@@ -2,7 +2,7 @@
 
 use super::clients::Clients;
 use super::peer::{Mirrors, Observation, PeerWatch, SourceCluster};
-use super::report::notices::{self, NoticeReport};
+use super::report::notices;
 use super::report::problems::{Problem, SOURCE, Severity};
 use super::report::report_topic::ReportError;
 use super::report::reporter::Reporter;
@@ -494,12 +494,12 @@ impl Mirror {
         let is_copying =
             matches!(self.work, Work::Copying(_)) && self.clients.settings.spec.role == MirrorRole::Standby;
         let is_brief = notice == Notice::SourceGone && !is_gone && !is_wrong_source && is_copying;
-        let NoticeReport { phase, next } = notices::describe(if is_brief { Notice::Copying } else { notice });
+        let shown = if is_brief { Notice::Copying } else { notice };
 
         let is_caught_up = report
             .complete_until
             .is_some_and(|until| now.duration_since(until) < MAX_MIRRORING_LAG);
-        report.phase = match phase {
+        report.phase = match notices::phase(shown) {
             Some(phase) => phase,
             None if is_caught_up => MirrorPhase::Mirroring,
             None => MirrorPhase::CatchingUp,
@@ -511,7 +511,7 @@ impl Mirror {
         report.next = match &report.blocks_switch {
             Some(problem) if is_blocked => format!("fix: {problem}"),
             _ if report.awaits_write_block => notices::AWAITS_WRITE_BLOCK.to_owned(),
-            _ => next.to_owned(),
+            _ => notices::next_action(shown).to_owned(),
         };
     }
 }

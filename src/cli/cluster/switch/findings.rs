@@ -51,11 +51,7 @@ impl Findings {
     /// Adds the problems of a check, or `success` if there are none.
     pub fn report(&mut self, check: Check, problems: Vec<String>, success: String) {
         if problems.is_empty() {
-            self.all.push(Finding {
-                check,
-                outcome: Outcome::Ok,
-                message: success,
-            });
+            self.add(check, Outcome::Ok, success);
         }
         for problem in problems {
             self.fail(check, problem);
@@ -68,17 +64,17 @@ impl Findings {
         } else {
             Outcome::Failed
         };
-        self.all.push(Finding {
-            check,
-            outcome,
-            message,
-        });
+        self.add(check, outcome, message);
     }
 
     pub fn warn(&mut self, check: Check, message: String) {
+        self.add(check, Outcome::Warning, message);
+    }
+
+    fn add(&mut self, check: Check, outcome: Outcome, message: String) {
         self.all.push(Finding {
             check,
-            outcome: Outcome::Warning,
+            outcome,
             message,
         });
     }
@@ -90,13 +86,8 @@ impl Findings {
 
 impl fmt::Display for Findings {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for Finding {
-            check,
-            outcome,
-            message,
-        } in &self.all
-        {
-            writeln!(out, "{outcome:<8} {check:<12} {message}")?;
+        for finding in &self.all {
+            writeln!(out, "{:<8} {:<12} {}", finding.outcome, finding.check, finding.message)?;
         }
         Ok(())
     }

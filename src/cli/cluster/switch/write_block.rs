@@ -62,24 +62,13 @@ pub async fn give_up(old: &OldCluster, record: &mut Record) -> Result<(), Comman
 }
 
 pub async fn reopen(brokers: &Brokers, former: &FormerLimits) -> Result<(), CommandError> {
-    alter(
-        brokers,
-        former
-            .brokers
-            .iter()
-            .map(|(id, value)| limit_change(ConfigResource::Broker(*id), value.clone()))
-            .collect(),
-    )
-    .await?;
-    alter(
-        brokers,
-        former
-            .topics
-            .iter()
-            .map(|(name, value)| limit_change(ConfigResource::Topic(name.clone()), value.clone()))
-            .collect(),
-    )
-    .await?;
+    let of_broker = |(id, value): (&i32, &Option<String>)| limit_change(ConfigResource::Broker(*id), value.clone());
+    alter(brokers, former.brokers.iter().map(of_broker).collect()).await?;
+
+    let topics = former.topics.clone().into_iter();
+    let of_topics = topics.map(|(name, value)| limit_change(ConfigResource::Topic(name), value));
+    alter(brokers, of_topics.collect()).await?;
+
     reload_transactions(brokers).await
 }
 
@@ -135,29 +124,18 @@ async fn set_limit(old: &OldCluster, record: &mut Record, limit: usize) -> Resul
 
     let mut topic_changes = Vec::new();
     for (resource, entry) in read_size_limits(brokers, topics.chain(all_brokers()).collect()).await? {
-        let own_value = |source| {
-            if entry.source == source {
-                entry.value.clone()
-            } else {
-                None
-            }
-        };
+        let own_value = |source| (entry.source == source).then(|| entry.value.clone()).flatten();
+        let former = &mut record.limits;
         match &resource {
             ConfigResource::Broker(id) => {
-                record
-                    .limits
-                    .brokers
-                    .entry(*id)
-                    .or_insert(own_value(ConfigSource::DynamicBroker));
+                let value = own_value(ConfigSource::DynamicBroker);
+                former.brokers.entry(*id).or_insert(value);
             }
             ConfigResource::Topic(name) => {
-                if let Some(value) = topic_limit(name, &entry, limit) {
-                    record
-                        .limits
-                        .topics
-                        .entry(name.clone())
-                        .or_insert(own_value(ConfigSource::DynamicTopic));
-                    topic_changes.push(limit_change(resource, Some(value.to_string())));
+                if let Some(wanted) = topic_limit(name, &entry, limit) {
+                    let value = own_value(ConfigSource::DynamicTopic);
+                    former.topics.entry(name.clone()).or_insert(value);
+                    topic_changes.push(limit_change(resource, Some(wanted.to_string())));
                 }
             }
             ConfigResource::ClusterDefault | ConfigResource::Group(_) | ConfigResource::Loggers(_) => {}
@@ -167,13 +145,8 @@ async fn set_limit(old: &OldCluster, record: &mut Record, limit: usize) -> Resul
 
     let value = Some(limit.to_string());
     alter(brokers, topic_changes).await?;
-    alter(
-        brokers,
-        all_brokers()
-            .map(|broker| limit_change(broker, value.clone()))
-            .collect(),
-    )
-    .await?;
+    let broker_changes = all_brokers().map(|broker| limit_change(broker, value.clone()));
+    alter(brokers, broker_changes.collect()).await?;
 
     wait(async || {
         let reported = read_size_limits(brokers, all_brokers().collect()).await?;

@@ -38,15 +38,12 @@ impl<'a> Planner<'a> {
         for (id, partition) in base.partitions() {
             let has_open_transaction = base.cut(&id).is_some_and(|cut| !cut.open.is_empty());
             let selection = Selection {
-                directory: partition.directory(&id),
-                generation: partition.generation,
                 offsets: partition.start..partition.end,
                 certain_end: partition.end,
                 saved_end: partition.next,
                 stale_since: base.stale_since(partition),
-                moment: timeline.moment,
                 has_transactions: partition.has_transactions || has_open_transaction,
-                cut: None,
+                ..Selection::empty(&id, partition, timeline.moment)
             };
             partitions.insert(id, selection);
         }
@@ -57,11 +54,8 @@ impl<'a> Planner<'a> {
             topics: base.topics,
             partitions,
             gaps: base.problems,
-            notes: Vec::new(),
-            empty_successors: BTreeMap::new(),
-            excluded: BTreeMap::new(),
             share_groups: base.share_groups,
-            has_whole_transactions: false,
+            ..Plan::default()
         };
         let is_final = timeline.is_at_checkpoint() && plan.partitions.values().all(Selection::is_complete);
         Self {

@@ -6,6 +6,7 @@ use jiff::Timestamp;
 use productionkafka_kafka_client::TopicPartition;
 use std::collections::BTreeMap;
 
+#[derive(Default)]
 pub struct Plan {
     /// The time of the checkpoint with the groups' offsets. It is at or before the restore point.
     pub checkpoint: Timestamp,

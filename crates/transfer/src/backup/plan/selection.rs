@@ -26,7 +26,7 @@ pub struct Selection {
 }
 
 impl Selection {
-    /// For a partition that the base checkpoint doesn't have.
+    /// Selects none of the partition's records yet.
     pub(super) fn empty(id: &TopicPartition, partition: &Partition, moment: Timestamp) -> Self {
         Self {
             directory: partition.directory(id),

@@ -3,9 +3,10 @@
 
 use super::restore_plan::Plan;
 use super::selection::Selection;
-use crate::backup::checkpoint::{Checkpoint, Partition, PartitionCut, Transactions};
+use crate::backup::checkpoint::{Checkpoint, Partition, PartitionCut, Topic, Transactions};
 use jiff::Timestamp;
 use productionkafka_kafka_client::TopicPartition;
+use std::collections::BTreeMap;
 
 /// The most checkpoints that are tried, from the restore point backwards. That is a day with the default interval.
 pub const MAX_TRIED: usize = 288;
@@ -58,11 +59,7 @@ impl CutSearch {
         plan.notes.insert(0, left_out_note(time));
 
         for (id, selection) in &mut plan.partitions {
-            let is_same_topic = has_same_topic(
-                &checkpoint,
-                &id.topic,
-                plan.topics.get(&id.topic).map(|topic| &topic.id),
-            );
+            let is_same_topic = has_same_topic(&checkpoint, &plan.topics, &id.topic);
             let saved = checkpoint.partition(id).zip(checkpoint.cut(id));
 
             match saved {
@@ -93,15 +90,14 @@ fn left_out_note(time: Timestamp) -> String {
     )
 }
 
-fn has_same_topic(checkpoint: &Checkpoint, name: &str, topic_id: Option<&String>) -> bool {
-    checkpoint.topics.get(name).map(|topic| &topic.id) == topic_id
+fn has_same_topic(checkpoint: &Checkpoint, planned: &BTreeMap<String, Topic>, name: &str) -> bool {
+    checkpoint.topics.get(name).map(|topic| &topic.id) == planned.get(name).map(|topic| &topic.id)
 }
 
 /// Why the bucket doesn't have a partition's part of the cut.
 fn obstacle(plan: &Plan, checkpoint: &Checkpoint, id: &TopicPartition, selection: &Selection) -> Option<String> {
     let topic = checkpoint.topics.get(&id.topic)?;
-    let topic_id = plan.topics.get(&id.topic).map(|topic| &topic.id);
-    if !has_same_topic(checkpoint, &id.topic, topic_id) || id.partition >= topic.partition_count {
+    if !has_same_topic(checkpoint, &plan.topics, &id.topic) || id.partition >= topic.partition_count {
         return None;
     }
 

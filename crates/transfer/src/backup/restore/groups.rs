@@ -19,7 +19,11 @@ pub enum Stage {
     AfterRecords,
 }
 
-fn saved_positions<'a>(plan: &'a Plan, id: &TopicPartition) -> impl Iterator<Item = (&'a String, &'a GroupPosition)> {
+/// The groups that had committed an offset in a saved partition.
+pub fn saved_positions<'a>(
+    plan: &'a Plan,
+    id: &TopicPartition,
+) -> impl Iterator<Item = (&'a String, &'a GroupPosition)> {
     let groups = plan.topics.get(&id.topic).into_iter().flat_map(|topic| &topic.groups);
     groups.filter_map(|(group, positions)| Some((group, positions.get(&id.partition)?)))
 }

@@ -1,6 +1,7 @@
 //! Finds out what a restore will write, what blocks each topic, and what will differ. The dry run and the restore
 //! both use this, so they agree. It changes nothing.
 
+use super::groups;
 use super::topic_settings::{self, ClusterDefaults};
 use super::topics::{self, ExistingTopic};
 use crate::backup::bucket::Bucket;
@@ -248,11 +249,8 @@ impl Previewer<'_> {
 
             topic.status.records += partition.records;
             topic.status.bytes += partition.bytes;
-            topic.oldest_timestamp = topic
-                .oldest_timestamp
-                .into_iter()
-                .chain(partition.oldest_timestamp)
-                .min();
+            let timestamps = [topic.oldest_timestamp, partition.oldest_timestamp];
+            topic.oldest_timestamp = timestamps.into_iter().flatten().min();
 
             if !topic.is_finished() {
                 for error in &partition.missing {
@@ -297,14 +295,8 @@ impl Previewer<'_> {
 
     /// Whether these are records of a repartition topic that Kafka Streams doesn't need any more.
     fn was_processed(&self, id: &TopicPartition, piece: &Piece) -> bool {
-        let groups = self
-            .plan
-            .topics
-            .get(&id.topic)
-            .into_iter()
-            .flat_map(|topic| topic.groups.values());
-        let mut positions = groups.filter_map(|positions| positions.get(&id.partition));
-        is_repartition_topic(&id.topic) && positions.all(|position| position.offset >= piece.offsets.end)
+        let mut committed = groups::saved_positions(self.plan, id);
+        is_repartition_topic(&id.topic) && committed.all(|(_, position)| position.offset >= piece.offsets.end)
     }
 
     async fn add_existing_topics(&self, metadata: &ClusterMetadata, preview: &mut Preview) {
@@ -385,19 +377,14 @@ impl Previewer<'_> {
     ) -> Result<(), KafkaError> {
         let mut active = BTreeSet::new();
         for broker in metadata.brokers.iter().filter_map(|broker| broker.node_id) {
-            let groups = self.clients.admin.list_groups(broker).await?;
-            active.extend(
-                groups
-                    .into_iter()
-                    .filter(|group| group.has_members)
-                    .map(|group| group.name),
-            );
+            let listed = self.clients.admin.list_groups(broker).await?.into_iter();
+            active.extend(listed.filter(|group| group.has_members).map(|group| group.name));
         }
 
         for (name, saved) in self.plan.topics.iter().filter(|(_, saved)| self.is_waiting(saved)) {
             for group in saved.groups.keys().map(|group| self.request.target(group)) {
                 if active.contains(&group) {
-                    preview.block(name, super::groups::has_members(&group));
+                    preview.block(name, groups::has_members(&group));
                 }
             }
         }

@@ -202,12 +202,7 @@ impl Pod<'_> {
     }
 
     fn own_partitions(&self, state: &Checkpoint) -> Vec<TopicPartition> {
-        let mut own = Vec::new();
-        for (name, topic) in &state.topics {
-            let ids = (0..topic.partition_count).map(|number| TopicPartition::new(name, number));
-            own.extend(ids.filter(|id| self.owns(id)));
-        }
-        own
+        state.partition_ids().filter(|id| self.owns(id)).collect()
     }
 
     /// The Secret is read each time, so changed keys need no restart.

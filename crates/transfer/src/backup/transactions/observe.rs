@@ -107,11 +107,7 @@ impl Beginning {
             return Ok(Cuts::new());
         }
 
-        let mut saved = Vec::new();
-        for (name, topic) in &state.topics {
-            let ids = (0..topic.partition_count).map(|number| TopicPartition::new(name, number));
-            saved.extend(ids.filter_map(|id| metadata.log(&id)));
-        }
+        let saved: Vec<Log> = state.partition_ids().filter_map(|id| metadata.log(&id)).collect();
 
         let observe = async {
             let starts = offsets(clients, Edge::Start, &saved).await?;

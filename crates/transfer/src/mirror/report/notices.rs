@@ -7,24 +7,20 @@ use productionkafka_api::MirrorPhase;
 pub const AWAITS_WRITE_BLOCK: &str =
     "wait: the other cluster has to reject writes, and then its last records are copied";
 
-/// The part of a report that follows from a notice.
-pub struct NoticeReport {
-    /// `None` if it depends on how much is copied.
-    pub phase: Option<MirrorPhase>,
-    /// What the mirror waits for, or what somebody has to do.
-    pub next: &'static str,
-}
-
-pub fn describe(notice: Notice) -> NoticeReport {
-    let phase = match notice {
+/// `None` if the phase depends on how much is copied.
+pub const fn phase(notice: Notice) -> Option<MirrorPhase> {
+    match notice {
         Notice::Copying => None,
         Notice::Leading | Notice::Drill | Notice::TwoPrimaries => Some(MirrorPhase::Primary),
         Notice::NobodyLeads | Notice::OtherLeads | Notice::Draining | Notice::Claiming => Some(MirrorPhase::Promoting),
         Notice::SourceGone => Some(MirrorPhase::WaitingForSource),
         Notice::Replaced => Some(MirrorPhase::Replaced),
-    };
+    }
+}
 
-    let next = match notice {
+/// What the mirror waits for, or what somebody has to do.
+pub const fn next_action(notice: Notice) -> &'static str {
+    match notice {
         Notice::Copying => "copying new records as they are written",
         Notice::Leading => "applications write here",
         Notice::Drill => {
@@ -49,7 +45,5 @@ pub fn describe(notice: Notice) -> NoticeReport {
              records, set spec.promotion.loss: Accept and change spec.promotion.request"
         }
         Notice::TwoPrimaries => "fix: both clusters accept writes; set spec.role: Standby for one of them",
-    };
-
-    NoticeReport { phase, next }
+    }
 }

@@ -76,12 +76,10 @@ async fn find_gaps(shared: &SessionContext) -> Vec<Problem> {
     let mut problems = Vec::new();
     for ((id, snapshot), range) in snapshots.into_iter().zip(ranges.into_values()) {
         let is_delegated = state.delegated.contains(&id.topic);
-        let Some(partition) = state.partitions.get_mut(&id) else {
+        let partition = state.partitions.get_mut(&id);
+        let Some(partition) = partition.filter(|partition| partition.serial == snapshot.serial) else {
             continue;
         };
-        if partition.serial != snapshot.serial {
-            continue;
-        }
 
         match range {
             Ok(range) => {

@@ -162,12 +162,10 @@ async fn delete_target_records(shared: &SessionContext, leader: i32, mut deletio
 }
 
 fn note_deleted(state: &mut State, deletion: &Deletion, log_start_offset: i64) {
-    let Some(partition) = state.partitions.get_mut(&deletion.id) else {
+    let partition = state.partitions.get_mut(&deletion.id);
+    let Some(partition) = partition.filter(|partition| partition.serial == deletion.serial) else {
         return;
     };
-    if partition.serial != deletion.serial {
-        return;
-    }
 
     partition.target.start = partition.target.start.max(log_start_offset);
     if let Some(deleted_until) = deletion.point.deleted_until() {

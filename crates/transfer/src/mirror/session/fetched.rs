@@ -55,14 +55,11 @@ pub fn take(
     let mut taken = FetchResult::default();
     let mut is_behind = false;
     for id in ids {
-        let Some(partition) = state.partitions.get_mut(id) else {
+        // After a rewind or a change of the leader, these records may not be the next ones.
+        let partition = state.partitions.get_mut(id);
+        let Some(partition) = partition.filter(|partition| partition.ticket == Some(response.ticket)) else {
             continue;
         };
-
-        // After a rewind or a change of the leader, these records may not be the next ones.
-        if partition.ticket != Some(response.ticket) {
-            continue;
-        }
         partition.ticket = None;
 
         match outcomes.remove(id) {

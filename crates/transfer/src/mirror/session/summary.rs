@@ -131,13 +131,9 @@ fn complete_until(state: &State, listing: &SourceTopics) -> Option<Timestamp> {
 /// The topics with the most records that aren't copied.
 fn furthest_behind(missing: &BTreeMap<&str, i64>) -> Vec<TopicBehind> {
     let mut behind = Vec::new();
-    for (&topic, &records) in missing {
-        if records > 0 {
-            behind.push(TopicBehind {
-                topic: topic.to_owned(),
-                records,
-            });
-        }
+    for (&topic, &records) in missing.iter().filter(|(_, records)| **records > 0) {
+        let topic = topic.to_owned();
+        behind.push(TopicBehind { topic, records });
     }
 
     behind.sort_by_key(|topic| std::cmp::Reverse(topic.records));
@@ -151,10 +147,7 @@ fn is_after(time: Option<Timestamp>, other: Timestamp, margin: SignedDuration) -
 }
 
 fn is_drained(state: &State, lag: &Lag) -> bool {
-    let Some((drain, since)) = state.drain else {
-        return false;
-    };
-    let Some(followed) = state.followed else {
+    let (Some((drain, since)), Some(followed)) = (state.drain, state.followed) else {
         return false;
     };
 

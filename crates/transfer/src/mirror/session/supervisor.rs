@@ -120,12 +120,8 @@ impl Supervisor {
 
         let leaders = {
             let state = self.shared.state();
-            by_leader(
-                state
-                    .partitions
-                    .values()
-                    .filter_map(|partition| partition.target.reachable()),
-            )
+            let partitions = state.partitions.values();
+            by_leader(partitions.filter_map(|partition| partition.target.reachable()))
         };
         running.offsets.read(&self.shared.clients, &leaders).await?;
 
@@ -186,11 +182,10 @@ impl Supervisor {
             }
         }
 
-        if changed.is_empty() {
-            Ok(())
-        } else {
-            self.store_positions(changed).await
+        if !changed.is_empty() {
+            self.store_positions(changed).await?;
         }
+        Ok(())
     }
 
     /// Returns whether the position has to be stored.
