@@ -167,14 +167,8 @@ pub async fn correct(
         body.insert("metadata".to_owned(), preconditions);
     }
 
-    send_patch(
-        kubernetes,
-        "correct",
-        key,
-        &merge_parameters(MANAGER),
-        Patch::Merge(&body),
-    )
-    .await?;
+    let parameters = merge_parameters(MANAGER);
+    send_patch(kubernetes, "correct", key, &parameters, Patch::Merge(&body)).await?;
     Ok(())
 }
 
