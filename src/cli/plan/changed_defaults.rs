@@ -4,8 +4,8 @@
 use super::topics_and_users::list;
 use crate::controller::mirror::ownership;
 use crate::error::ReconcileError;
-use crate::k8s::resource_status::Written;
 use kube::ResourceExt;
+use productionkafka_api::KafkaResource;
 use productionkafka_api::{
     KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaResource as _, KafkaRestore, KafkaTopic, KafkaUser,
     MirrorRole, ProductionKafka, TeamResource, Tls,
@@ -212,7 +212,7 @@ impl Dependents {
 }
 
 /// Names the affected resources, if there are any.
-fn line<K: Written>(resources: &[K], is_affected: impl Fn(&K) -> bool, change: &str) -> Option<String> {
+fn line<K: KafkaResource>(resources: &[K], is_affected: impl Fn(&K) -> bool, change: &str) -> Option<String> {
     let affected = resources.iter().filter(|resource| is_affected(resource));
     let names: Vec<String> = affected.map(ResourceExt::name_any).collect();
     if names.is_empty() {
@@ -220,7 +220,7 @@ fn line<K: Written>(resources: &[K], is_affected: impl Fn(&K) -> bool, change: &
     }
 
     let names = short_list(names.into_iter(), MAX_LISTED_NAMES).join(", ");
-    Some(format!("{} {names}: {change}", K::named_kind()))
+    Some(format!("{} {names}: {change}", K::KIND))
 }
 
 #[cfg(test)]

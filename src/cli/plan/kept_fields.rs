@@ -3,9 +3,9 @@
 use crate::cli::kubernetes::field_managers;
 use crate::cli::output;
 use crate::k8s::request::bounded;
-use crate::k8s::resource_status::Written;
 use kube::ResourceExt as _;
 use kube::api::{Api, ApiResource, DynamicObject, ListParams};
+use productionkafka_api::KafkaResource;
 use productionkafka_api::{KafkaTopic, KafkaUser, ProductionKafka};
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -20,8 +20,8 @@ fn text<'a>(document: &'a Value, pointer: &str) -> Option<&'a str> {
     document.pointer(pointer)?.as_str().filter(|text| !text.is_empty())
 }
 
-async fn add_of_kind<K: Written>(client: &kube::Client, documents: &mut [&mut Value]) {
-    let kind = K::named_kind();
+async fn add_of_kind<K: KafkaResource>(client: &kube::Client, documents: &mut [&mut Value]) {
+    let kind = K::KIND;
     let mut by_namespace: BTreeMap<String, Vec<&mut Value>> = BTreeMap::new();
     for document in documents
         .iter_mut()

@@ -7,10 +7,10 @@ use crate::cli::validate::problem::{Problems, ResourceId, Severity};
 use crate::cli::validate::resources::{OfKind, Resources};
 use crate::error::ReconcileError;
 use crate::k8s::request::bounded;
-use crate::k8s::resource_status::Written;
 use jiff::Timestamp;
 use kube::ResourceExt as _;
 use kube::api::{Api, ListParams};
+use productionkafka_api::KafkaResource;
 use productionkafka_api::{KafkaTopic, KafkaUser, ProductionKafka};
 use productionkafka_decisions::model::Finding;
 use productionkafka_decisions::model::names::ClusterKey;
@@ -86,15 +86,15 @@ fn name(resources: &Resources, id: ResourceId) -> String {
         .unwrap_or_default()
 }
 
-pub(super) async fn list<K: Written>(client: &kube::Client, namespace: &str) -> Result<Vec<K>, ReconcileError> {
+pub(super) async fn list<K: KafkaResource>(client: &kube::Client, namespace: &str) -> Result<Vec<K>, ReconcileError> {
     let api: Api<K> = Api::namespaced(client.clone(), namespace);
-    let listed = bounded("list", K::named_kind(), namespace, "", api.list(&ListParams::default())).await?;
+    let listed = bounded("list", K::KIND, namespace, "", api.list(&ListParams::default())).await?;
     Ok(listed.items)
 }
 
 /// The existing resources with the same names, or else with the same names in Kafka. It sends one request for each
 /// namespace.
-async fn find_live_resources<K: Written>(
+async fn find_live_resources<K: KafkaResource>(
     client: &kube::Client,
     wanted: &OfKind<K>,
     in_kafka: impl Fn(&K) -> (ClusterKey, String),
@@ -169,12 +169,12 @@ impl Comparison {
     }
 
     /// A renamed resource is new, but changes what the former one has made in Kafka.
-    fn with_takeover<K: Written>(&mut self, live: &K, wanted: &K, mut change: ResourceChange) -> ResourceChange {
+    fn with_takeover<K: KafkaResource>(&mut self, live: &K, wanted: &K, mut change: ResourceChange) -> ResourceChange {
         if live.name_any() != wanted.name_any() {
             change.is_new = true;
             self.warnings.push(format!(
                 "{} {} has the same name in Kafka as {}, so it reports NameTaken until that resource is deleted",
-                K::named_kind(),
+                K::KIND,
                 wanted.name_any(),
                 live.name_any()
             ));
