@@ -292,7 +292,9 @@ spec:
                     pattern: ^https?://([-.a-zA-Z0-9]+|\[[0-9a-fA-F:]+\])(:[0-9]{1,5})?(/[-._/a-zA-Z0-9]*)?$
                     type: string
                   kmsKeyId:
-                    description: "Id, ARN or alias of the AWS KMS key that encrypts new objects (SSE-KMS). Default: the encryption of the bucket."
+                    description: |-
+                      Id, ARN or alias of the AWS KMS key that encrypts new objects (SSE-KMS). Default: the encryption of the bucket. Not
+                      allowed in a KafkaRestore.
                     maxLength: 2048
                     minLength: 1
                     nullable: true
@@ -1703,6 +1705,7 @@ spec:
                 description: >-
                   Everything that was written before this time is in the bucket, except for what
                   `problems` names.
+                format: date-time
                 nullable: true
                 type: string
               conditions:
@@ -1712,6 +1715,7 @@ spec:
                   properties:
                     lastTransitionTime:
                       description: When the status last changed (RFC 3339).
+                      format: date-time
                       type: string
                     message:
                       description: Reason for people.
@@ -1742,14 +1746,23 @@ spec:
                   - type
                   type: object
                 type: array
+                x-kubernetes-list-map-keys:
+                - type
+                x-kubernetes-list-type: map
               lastLossAt:
                 description: When records were last found to be missing, if that is within `retention`.
+                format: date-time
                 nullable: true
                 type: string
               nextAction:
                 description: What happens next, or what you have to do.
                 nullable: true
                 type: string
+              nothingCreated:
+                description: >-
+                  The operator has created nothing for this resource yet, so `spec.cluster` can
+                  still be corrected.
+                type: boolean
               observedGeneration:
                 description: Generation of the spec that this status describes.
                 format: int64
@@ -1764,6 +1777,7 @@ spec:
                 type: array
               restorableFrom:
                 description: The earliest `until` of a KafkaRestore.
+                format: date-time
                 nullable: true
                 type: string
               retention:
@@ -1800,6 +1814,7 @@ spec:
                 type: array
               verifiedAt:
                 description: When every pod had last read samples of its objects back, and found them intact.
+                format: date-time
                 nullable: true
                 type: string
             type: object
@@ -1815,10 +1830,10 @@ spec:
           rule: >-
             (has(self.spec.cluster) == has(oldSelf.spec.cluster) &&
             (!has(self.spec.cluster) || self.spec.cluster == oldSelf.spec.cluster)) || (has(oldSelf.status) &&
-            has(oldSelf.status.conditions) && size(oldSelf.status.conditions) > 0 &&
-            oldSelf.status.conditions[0].type == 'Ready' && oldSelf.status.conditions[0].status == 'False'
-            && has(oldSelf.status.nextAction) && oldSelf.status.nextAction.startsWith('there
-            is no ProductionKafka') && !has(oldSelf.status.completeUntil))
+            has(oldSelf.status.observedGeneration) && oldSelf.status.observedGeneration > 0 &&
+            has(oldSelf.status.nothingCreated) && oldSelf.status.nothingCreated)
+    selectableFields:
+    - jsonPath: .spec.cluster
     served: true
     storage: true
     subresources:

@@ -97,6 +97,7 @@ spec:
                   properties:
                     lastTransitionTime:
                       description: When the status last changed (RFC 3339).
+                      format: date-time
                       type: string
                     message:
                       description: Reason for people.
@@ -127,6 +128,9 @@ spec:
                   - type
                   type: object
                 type: array
+                x-kubernetes-list-map-keys:
+                - type
+                x-kubernetes-list-type: map
               nextAction:
                 description: What happens next, or what you have to do.
                 nullable: true
@@ -144,7 +148,9 @@ spec:
                 nullable: true
                 type: string
               restarts:
-                description: How often the operator has restarted failed tasks.
+                description: >-
+                  How often the operator has restarted failed tasks. Absent until the workers
+                  have the connector.
                 format: int64
                 nullable: true
                 type: integer
@@ -209,9 +215,10 @@ spec:
           rule: >-
             (has(self.spec.connect) == has(oldSelf.spec.connect) &&
             (!has(self.spec.connect) || self.spec.connect == oldSelf.spec.connect)) || (has(oldSelf.status) &&
-            has(oldSelf.status.conditions) && size(oldSelf.status.conditions) > 0 &&
-            oldSelf.status.conditions[0].type == 'Ready' && oldSelf.status.conditions[0].status == 'False'
-            && !has(oldSelf.status.restarts))
+            has(oldSelf.status.observedGeneration) && oldSelf.status.observedGeneration > 0 &&
+            !has(oldSelf.status.restarts))
+    selectableFields:
+    - jsonPath: .spec.connect
     served: true
     storage: true
     subresources:

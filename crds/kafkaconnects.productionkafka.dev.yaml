@@ -1832,6 +1832,30 @@ spec:
                     - name
                     x-kubernetes-list-type: map
                 type: object
+              trustedCertificates:
+                description: |-
+                  CAs that the workers trust besides the public ones of their image, for example that of a database. When one of these
+                  Secrets changes, the workers restart one at a time.
+                items:
+                  properties:
+                    key:
+                      default: ca.crt
+                      description: Its key with one or more certificates as PEM. Only this key is mounted.
+                      maxLength: 253
+                      minLength: 1
+                      pattern: ^[a-zA-Z0-9_][-._a-zA-Z0-9]*$
+                      type: string
+                    secretName:
+                      description: Secret in the same namespace.
+                      maxLength: 253
+                      minLength: 1
+                      pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
+                      type: string
+                  required:
+                  - secretName
+                  type: object
+                maxItems: 16
+                type: array
               version:
                 default: "4.4.0"
                 description: Kafka version of the workers. It may differ from that of the brokers.
@@ -1854,6 +1878,7 @@ spec:
                   properties:
                     lastTransitionTime:
                       description: When the status last changed (RFC 3339).
+                      format: date-time
                       type: string
                     message:
                       description: Reason for people.
@@ -1884,10 +1909,18 @@ spec:
                   - type
                   type: object
                 type: array
+                x-kubernetes-list-map-keys:
+                - type
+                x-kubernetes-list-type: map
               nextAction:
                 description: What happens next, or what you have to do.
                 nullable: true
                 type: string
+              nothingCreated:
+                description: >-
+                  The operator has created nothing for this resource yet, so `spec.cluster` can
+                  still be corrected.
+                type: boolean
               observedGeneration:
                 description: Generation of the spec that this status describes.
                 format: int64
@@ -1942,11 +1975,10 @@ spec:
           rule: >-
             (has(self.spec.cluster) == has(oldSelf.spec.cluster) &&
             (!has(self.spec.cluster) || self.spec.cluster == oldSelf.spec.cluster)) || (has(oldSelf.status) &&
-            has(oldSelf.status.conditions) && size(oldSelf.status.conditions) > 0 &&
-            oldSelf.status.conditions[0].type == 'Ready' && oldSelf.status.conditions[0].status == 'False'
-            && has(oldSelf.status.nextAction) && oldSelf.status.nextAction.startsWith('there
-            is no ProductionKafka') && !has(oldSelf.status.plugins) &&
-            oldSelf.status.replicas == 0)
+            has(oldSelf.status.observedGeneration) && oldSelf.status.observedGeneration > 0 &&
+            has(oldSelf.status.nothingCreated) && oldSelf.status.nothingCreated)
+    selectableFields:
+    - jsonPath: .spec.cluster
     served: true
     storage: true
     subresources:

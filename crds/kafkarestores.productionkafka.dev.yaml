@@ -311,7 +311,9 @@ spec:
                     pattern: ^https?://([-.a-zA-Z0-9]+|\[[0-9a-fA-F:]+\])(:[0-9]{1,5})?(/[-._/a-zA-Z0-9]*)?$
                     type: string
                   kmsKeyId:
-                    description: "Id, ARN or alias of the AWS KMS key that encrypts new objects (SSE-KMS). Default: the encryption of the bucket."
+                    description: |-
+                      Id, ARN or alias of the AWS KMS key that encrypts new objects (SSE-KMS). Default: the encryption of the bucket. Not
+                      allowed in a KafkaRestore.
                     maxLength: 2048
                     minLength: 1
                     nullable: true
@@ -1705,10 +1707,8 @@ spec:
             - topics
             type: object
             x-kubernetes-validations:
-            - message: "what is restored can only be changed in a dry run: create another KafkaRestore"
-              rule: "oldSelf.dryRun || (!self.dryRun && self.storage.url == oldSelf.storage.url && self.topics == oldSelf.topics && self.groups == oldSelf.groups && (has(self.until) ? has(oldSelf.until) && self.until == oldSelf.until : !has(oldSelf.until)) && (has(self.prefix) ? self.prefix : '') == (has(oldSelf.prefix) ? oldSelf.prefix : ''))"
-            - message: "endAtCheckpoint can only be changed in a dry run: create another KafkaRestore"
-              rule: "oldSelf.dryRun || (has(self.endAtCheckpoint) ? has(oldSelf.endAtCheckpoint) && self.endAtCheckpoint == oldSelf.endAtCheckpoint : !has(oldSelf.endAtCheckpoint))"
+            - message: "storage.kmsKeyId only encrypts new objects, and a restore writes none: remove it"
+              rule: "!has(self.storage.kmsKeyId)"
           status:
             default:
               observedGeneration: -1
@@ -1718,6 +1718,7 @@ spec:
                 description: >-
                   Time of the checkpoint from which the committed offsets come, and at which
                   transactions end.
+                format: date-time
                 nullable: true
                 type: string
               conditions:
@@ -1727,6 +1728,7 @@ spec:
                   properties:
                     lastTransitionTime:
                       description: When the status last changed (RFC 3339).
+                      format: date-time
                       type: string
                     message:
                       description: Reason for people.
@@ -1757,6 +1759,9 @@ spec:
                   - type
                   type: object
                 type: array
+                x-kubernetes-list-map-keys:
+                - type
+                x-kubernetes-list-type: map
               nextAction:
                 description: What happens next, or what you have to do.
                 nullable: true
@@ -1768,6 +1773,11 @@ spec:
                 items:
                   type: string
                 type: array
+              nothingCreated:
+                description: >-
+                  The operator has created nothing for this resource yet, so every field can
+                  still be corrected.
+                type: boolean
               observedGeneration:
                 description: Generation of the spec that this status describes.
                 format: int64
@@ -1876,10 +1886,16 @@ spec:
           rule: >-
             (has(self.spec.cluster) == has(oldSelf.spec.cluster) &&
             (!has(self.spec.cluster) || self.spec.cluster == oldSelf.spec.cluster)) || (has(oldSelf.status) &&
-            has(oldSelf.status.conditions) && size(oldSelf.status.conditions) > 0 &&
-            oldSelf.status.conditions[0].type == 'Ready' && oldSelf.status.conditions[0].status == 'False'
-            && has(oldSelf.status.nextAction) && oldSelf.status.nextAction.startsWith('there
-            is no ProductionKafka') && !has(oldSelf.status.phase))
+            has(oldSelf.status.observedGeneration) && oldSelf.status.observedGeneration > 0 &&
+            has(oldSelf.status.nothingCreated) && oldSelf.status.nothingCreated)
+        - fieldPath: .spec.dryRun
+          message: "what is restored can only be changed in a dry run: create another KafkaRestore"
+          rule: "(oldSelf.spec.dryRun || (!self.spec.dryRun && self.spec.storage.url == oldSelf.spec.storage.url && self.spec.topics == oldSelf.spec.topics && self.spec.groups == oldSelf.spec.groups && (has(self.spec.until) ? has(oldSelf.spec.until) && self.spec.until == oldSelf.spec.until : !has(oldSelf.spec.until)) && (has(self.spec.prefix) ? self.spec.prefix : '') == (has(oldSelf.spec.prefix) ? oldSelf.spec.prefix : ''))) || (has(oldSelf.status) && has(oldSelf.status.observedGeneration) && oldSelf.status.observedGeneration > 0 && has(oldSelf.status.nothingCreated) && oldSelf.status.nothingCreated)"
+        - fieldPath: .spec.endAtCheckpoint
+          message: "endAtCheckpoint can only be changed in a dry run: create another KafkaRestore"
+          rule: "(oldSelf.spec.dryRun || (has(self.spec.endAtCheckpoint) ? has(oldSelf.spec.endAtCheckpoint) && self.spec.endAtCheckpoint == oldSelf.spec.endAtCheckpoint : !has(oldSelf.spec.endAtCheckpoint))) || (has(oldSelf.status) && has(oldSelf.status.observedGeneration) && oldSelf.status.observedGeneration > 0 && has(oldSelf.status.nothingCreated) && oldSelf.status.nothingCreated)"
+    selectableFields:
+    - jsonPath: .spec.cluster
     served: true
     storage: true
     subresources:

@@ -119,6 +119,7 @@ spec:
                   properties:
                     lastTransitionTime:
                       description: When the status last changed (RFC 3339).
+                      format: date-time
                       type: string
                     message:
                       description: Reason for people.
@@ -149,6 +150,9 @@ spec:
                   - type
                   type: object
                 type: array
+                x-kubernetes-list-map-keys:
+                - type
+                x-kubernetes-list-type: map
               observedGeneration:
                 description: Generation of the spec that this status describes.
                 format: int64
@@ -178,7 +182,7 @@ spec:
                 nullable: true
                 type: string
               topicName:
-                description: Name of the topic in Kafka.
+                description: Name of the topic in Kafka. Absent until Kafka has it.
                 nullable: true
                 type: string
               underReplicated:
@@ -197,36 +201,33 @@ spec:
           rule: >-
             (has(self.spec.cluster) == has(oldSelf.spec.cluster) &&
             (!has(self.spec.cluster) || self.spec.cluster == oldSelf.spec.cluster)) || (has(oldSelf.status) &&
-            has(oldSelf.status.conditions) && size(oldSelf.status.conditions) > 0 &&
-            oldSelf.status.conditions[0].type == 'Ready' && oldSelf.status.conditions[0].status == 'False'
-            && !has(oldSelf.status.topicId) && !has(oldSelf.status.appliedConfig))
+            has(oldSelf.status.observedGeneration) && oldSelf.status.observedGeneration > 0 &&
+            !has(oldSelf.status.topicId) && !has(oldSelf.status.appliedConfig))
         - fieldPath: .spec.clusterNamespace
           message: "clusterNamespace can't be changed: delete the resource and create it again"
           rule: >-
             (has(self.spec.clusterNamespace) == has(oldSelf.spec.clusterNamespace) &&
             (!has(self.spec.clusterNamespace) || self.spec.clusterNamespace ==
-            oldSelf.spec.clusterNamespace)) || (has(oldSelf.status) && has(oldSelf.status.conditions) &&
-            size(oldSelf.status.conditions) > 0 && oldSelf.status.conditions[0].type == 'Ready' &&
-            oldSelf.status.conditions[0].status == 'False' && !has(oldSelf.status.topicId) &&
+            oldSelf.spec.clusterNamespace)) || (has(oldSelf.status) && has(oldSelf.status.observedGeneration) &&
+            oldSelf.status.observedGeneration > 0 && !has(oldSelf.status.topicId) &&
             !has(oldSelf.status.appliedConfig))
         - fieldPath: .spec.topicName
           message: "topicName can't be changed: create another KafkaTopic"
           rule: >-
             (has(self.spec.topicName) == has(oldSelf.spec.topicName) &&
             (!has(self.spec.topicName) || self.spec.topicName == oldSelf.spec.topicName)) ||
-            (has(oldSelf.status) && has(oldSelf.status.conditions) && size(oldSelf.status.conditions) > 0 &&
-            oldSelf.status.conditions[0].type == 'Ready' && oldSelf.status.conditions[0].status
-            == 'False' && !has(oldSelf.status.topicId) && !has(oldSelf.status.appliedConfig))
+            (has(oldSelf.status) && has(oldSelf.status.observedGeneration) && oldSelf.status.observedGeneration
+            > 0 && !has(oldSelf.status.topicId) && !has(oldSelf.status.appliedConfig))
         - fieldPath: .spec.partitions
           message: "partitions can't be lowered: Kafka can't take partitions away without losing their records"
           rule: >-
             (!has(self.spec.partitions) || !has(oldSelf.spec.partitions) ||
             self.spec.partitions >= oldSelf.spec.partitions || (has(oldSelf.status) &&
             has(oldSelf.status.partitions) && self.spec.partitions >= oldSelf.status.partitions)) ||
-            (has(oldSelf.status) && has(oldSelf.status.conditions) && size(oldSelf.status.conditions) > 0
-            && oldSelf.status.conditions[0].type == 'Ready' &&
-            oldSelf.status.conditions[0].status == 'False' && !has(oldSelf.status.topicId) &&
-            !has(oldSelf.status.appliedConfig))
+            (has(oldSelf.status) && has(oldSelf.status.observedGeneration) &&
+            oldSelf.status.observedGeneration > 0 && !has(oldSelf.status.topicId) && !has(oldSelf.status.appliedConfig))
+    selectableFields:
+    - jsonPath: .spec.cluster
     served: true
     storage: true
     subresources:

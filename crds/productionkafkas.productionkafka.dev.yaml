@@ -223,7 +223,6 @@ spec:
                   maxUnavailable: 1
                   minInSyncReplicas: 2
                   replicationFactor: 3
-                  uncleanLeaderElection: false
                 description: >-
                   Replication and placement. With the defaults, no acknowledged write is lost
                   when one broker is lost.
@@ -276,8 +275,7 @@ spec:
                     minimum: 1.0
                     type: integer
                   uncleanLeaderElection:
-                    default: false
-                    description: "`unclean.leader.election.enable`. Not available yet: it would lose acknowledged writes."
+                    description: "`unclean.leader.election.enable`. It can only be false, because it would lose acknowledged writes."
                     type: boolean
                 type: object
                 x-kubernetes-validations:
@@ -3584,9 +3582,10 @@ spec:
                       type: string
                     type: array
                   writes:
-                    description: "`Denied` while `protectDisks` rejects writes, otherwise `Open`. Absent with `protectDisks: false`."
+                    description: "`Throttled` or `Denied` while `protectDisks` limits writes, otherwise `Open`. Absent with `protectDisks: false`."
                     enum:
                     - Open
+                    - Throttled
                     - Denied
                     - null
                     nullable: true
@@ -3596,6 +3595,26 @@ spec:
                 description: The cause of `nextAction` in one word, for programs.
                 nullable: true
                 type: string
+              certificateProblems:
+                description: >-
+                  The parts of the message of `CertificatesValid`, while the certificate of a
+                  listener is missing a name.
+                nullable: true
+                properties:
+                  missingNames:
+                    description: >-
+                      One message for each such listener. Clients that check host names can't connect
+                      to it.
+                    items:
+                      type: string
+                    type: array
+                  others:
+                    description: What else is wrong with certificates.
+                    nullable: true
+                    type: string
+                required:
+                - missingNames
+                type: object
               clusterId:
                 description: Kafka's id of the cluster.
                 nullable: true
@@ -3607,6 +3626,7 @@ spec:
                   properties:
                     lastTransitionTime:
                       description: When the status last changed (RFC 3339).
+                      format: date-time
                       type: string
                     message:
                       description: Reason for people.
@@ -3637,15 +3657,71 @@ spec:
                   - type
                   type: object
                 type: array
+                x-kubernetes-list-map-keys:
+                - type
+                x-kubernetes-list-type: map
               dataLoss:
-                description: The last loss of records or topics, until it is acknowledged.
+                description: The losses of records or topics, until they are acknowledged.
                 nullable: true
                 properties:
+                  entries:
+                    description: The losses, the certain ones first. There are at most 50 for each reason.
+                    items:
+                      description: A loss in one topic.
+                      properties:
+                        certain:
+                          description: If it is false, only the producers can tell whether records are missing.
+                          type: boolean
+                        offsets:
+                          description: The offsets that are lost at least.
+                          nullable: true
+                          properties:
+                            first:
+                              description: The first lost offset.
+                              format: int64
+                              type: integer
+                            last:
+                              description: The last offset that is known to be lost.
+                              format: int64
+                              type: integer
+                          required:
+                          - first
+                          - last
+                          type: object
+                        partitions:
+                          description: >-
+                            The partitions. Absent if the whole topic is lost, or if there are more than
+                            100.
+                          items:
+                            format: int32
+                            type: integer
+                          type: array
+                        reason:
+                          description: What the operator has noticed.
+                          enum:
+                          - TopicLost
+                          - LogTruncated
+                          - NewVolume
+                          - UncleanElection
+                          type: string
+                        topic:
+                          description: Name of the topic, or its id if Kafka hasn't described it.
+                          type: string
+                      required:
+                      - certain
+                      - reason
+                      - topic
+                      type: object
+                    type: array
+                  hasMore:
+                    description: There are more losses than entries. The operator's log has them.
+                    type: boolean
                   message:
-                    description: What is lost at least.
+                    description: The entries as a sentence.
                     type: string
                   noticedAt:
-                    description: When the operator noticed it (RFC 3339).
+                    description: When the operator noticed the last one (RFC 3339).
+                    format: date-time
                     type: string
                 required:
                 - message
@@ -3823,6 +3899,12 @@ spec:
                       description: Failure domain of the node.
                       nullable: true
                       type: string
+                    reason:
+                      description: |-
+                        For programs, if the node doesn't start: `Unschedulable`, `VolumeFull`, `RecordsAtRisk`, `BrokerAbsent` or
+                        `QuorumRecovering`.
+                      nullable: true
+                      type: string
                     revision:
                       description: Hash of the configuration that the pod runs.
                       nullable: true
@@ -3982,7 +4064,8 @@ spec:
                           format: int32
                           type: integer
                         lastCaughtUp:
-                          description: When it last had all committed records, if it is behind now.
+                          description: When it last had all committed records, if it is behind now (RFC 3339).
+                          format: date-time
                           nullable: true
                           type: string
                       required:
@@ -4017,10 +4100,12 @@ spec:
                     type: integer
                   expected:
                     description: Expected end at the present pace (RFC 3339).
+                    format: date-time
                     nullable: true
                     type: string
                   finished:
                     description: When it ended (RFC 3339).
+                    format: date-time
                     nullable: true
                     type: string
                   goal:
@@ -4070,6 +4155,7 @@ spec:
                     type: integer
                   since:
                     description: When it began (RFC 3339).
+                    format: date-time
                     type: string
                 required:
                 - bytesLeft
@@ -4162,6 +4248,7 @@ spec:
                       properties:
                         asked:
                           description: Time of the request (RFC 3339).
+                          format: date-time
                           type: string
                         node:
                           description: Node id.
@@ -4174,6 +4261,11 @@ spec:
                     type: array
                   blockedBy:
                     description: What the next restart waits for, at most 10 entries and a count.
+                    items:
+                      type: string
+                    type: array
+                  blockedReasons:
+                    description: The reasons of the first entries of `blockedBy`, each in one word, for programs.
                     items:
                       type: string
                     type: array
@@ -4199,6 +4291,7 @@ spec:
                     type: array
                   currentSince:
                     description: When the operator decided to replace `current` (RFC 3339).
+                    format: date-time
                     nullable: true
                     type: string
                   leadersElectedAt:
@@ -4233,6 +4326,7 @@ spec:
                     type: boolean
                   since:
                     description: When the phase began (RFC 3339).
+                    format: date-time
                     nullable: true
                     type: string
                   soaking:
@@ -4244,6 +4338,7 @@ spec:
                     type: integer
                   soakingSince:
                     description: Since when it leads its partitions again (RFC 3339).
+                    format: date-time
                     nullable: true
                     type: string
                   target:
@@ -4311,7 +4406,13 @@ spec:
                     type: string
                   since:
                     description: Since when all nodes run it (RFC 3339).
+                    format: date-time
                     type: string
+                  unrequested:
+                    description: >-
+                      The resource was created with the default version over volumes of an older
+                      Kafka, so the operator raises no level.
+                    type: boolean
                   version:
                     description: Version that all nodes run.
                     type: string

@@ -1709,14 +1709,16 @@ spec:
             - source
             - topics
             type: object
-            x-kubernetes-validations:
-            - message: "topicPrefix can't be changed: create another KafkaMirror"
-              rule: "(has(self.topicPrefix) ? self.topicPrefix : '') == (has(oldSelf.topicPrefix) ? oldSelf.topicPrefix : '')"
           status:
             default:
               observedGeneration: -1
             nullable: true
             properties:
+              awaitsWriteBlock:
+                description: >-
+                  The mirror takes over as soon as the source cluster rejects writes. Nothing
+                  else blocks it.
+                type: boolean
               behind:
                 description: Topics with the most records that aren't copied yet, at most ten.
                 items:
@@ -1734,6 +1736,7 @@ spec:
                 type: array
               completeUntil:
                 description: Everything that was written to the source cluster before this time is here.
+                format: date-time
                 nullable: true
                 type: string
               conditions:
@@ -1743,6 +1746,7 @@ spec:
                   properties:
                     lastTransitionTime:
                       description: When the status last changed (RFC 3339).
+                      format: date-time
                       type: string
                     message:
                       description: Reason for people.
@@ -1773,6 +1777,9 @@ spec:
                   - type
                   type: object
                 type: array
+                x-kubernetes-list-map-keys:
+                - type
+                x-kubernetes-list-type: map
               copied:
                 description: How many topics, partitions and consumer groups are copied.
                 nullable: true
@@ -1798,6 +1805,7 @@ spec:
                 description: >-
                   When the records of the source cluster were last counted. A failover also loses
                   everything that was written later.
+                format: date-time
                 nullable: true
                 type: string
               epoch:
@@ -1831,6 +1839,11 @@ spec:
                 description: What happens next, or what you have to do.
                 nullable: true
                 type: string
+              nothingCreated:
+                description: >-
+                  The operator has created nothing for this resource yet, so `spec.cluster` and
+                  `spec.topicPrefix` can still be corrected.
+                type: boolean
               observedGeneration:
                 description: Generation of the spec that this status describes.
                 format: int64
@@ -1910,10 +1923,18 @@ spec:
           rule: >-
             (has(self.spec.cluster) == has(oldSelf.spec.cluster) &&
             (!has(self.spec.cluster) || self.spec.cluster == oldSelf.spec.cluster)) || (has(oldSelf.status) &&
-            has(oldSelf.status.conditions) && size(oldSelf.status.conditions) > 0 &&
-            oldSelf.status.conditions[0].type == 'Ready' && oldSelf.status.conditions[0].status == 'False'
-            && has(oldSelf.status.nextAction) && oldSelf.status.nextAction.startsWith('there
-            is no ProductionKafka'))
+            has(oldSelf.status.observedGeneration) && oldSelf.status.observedGeneration > 0 &&
+            has(oldSelf.status.nothingCreated) && oldSelf.status.nothingCreated)
+        - fieldPath: .spec.topicPrefix
+          message: "topicPrefix can't be changed: create another KafkaMirror"
+          rule: >-
+            (has(self.spec.topicPrefix) == has(oldSelf.spec.topicPrefix) &&
+            (!has(self.spec.topicPrefix) || self.spec.topicPrefix == oldSelf.spec.topicPrefix)) ||
+            (has(oldSelf.status) && has(oldSelf.status.observedGeneration) &&
+            oldSelf.status.observedGeneration > 0 && has(oldSelf.status.nothingCreated) &&
+            oldSelf.status.nothingCreated)
+    selectableFields:
+    - jsonPath: .spec.cluster
     served: true
     storage: true
     subresources:

@@ -413,8 +413,8 @@ spec:
                 type: integer
               acls:
                 description: |-
-                  ACLs of `acls` and `roles`, such as `Allow Read Topic payments from *`. At most 50 are listed. While a rule is
-                  invalid, these are the ones that the user gets instead.
+                  ACLs of `acls` and `roles` that Kafka has, such as `Allow Read Topic payments from *`. At most 50 are listed. While a
+                  rule is invalid, these are the ones that the user gets instead.
                 items:
                   type: string
                 type: array
@@ -430,6 +430,7 @@ spec:
                   properties:
                     lastTransitionTime:
                       description: When the status last changed (RFC 3339).
+                      format: date-time
                       type: string
                     message:
                       description: Reason for people.
@@ -460,6 +461,9 @@ spec:
                   - type
                   type: object
                 type: array
+                x-kubernetes-list-map-keys:
+                - type
+                x-kubernetes-list-type: map
               knownRequest:
                 description: |-
                   `spec.authentication.rotation.request` when the operator found a password in Kafka that this resource doesn't know.
@@ -495,7 +499,7 @@ spec:
                 nullable: true
                 type: string
               principal:
-                description: Kafka principal, `User:name`.
+                description: Kafka principal, `User:name`. Absent until the operator manages the user.
                 nullable: true
                 type: string
               rotation:
@@ -534,17 +538,15 @@ spec:
           rule: >-
             (has(self.spec.cluster) == has(oldSelf.spec.cluster) &&
             (!has(self.spec.cluster) || self.spec.cluster == oldSelf.spec.cluster)) || (has(oldSelf.status) &&
-            has(oldSelf.status.conditions) && size(oldSelf.status.conditions) > 0 &&
-            oldSelf.status.conditions[0].type == 'Ready' && oldSelf.status.conditions[0].status == 'False'
-            && !has(oldSelf.status.applied) && !has(oldSelf.status.secret))
+            has(oldSelf.status.observedGeneration) && oldSelf.status.observedGeneration > 0 &&
+            !has(oldSelf.status.applied) && !has(oldSelf.status.secret))
         - fieldPath: .spec.clusterNamespace
           message: "clusterNamespace can't be changed: delete the resource and create it again"
           rule: >-
             (has(self.spec.clusterNamespace) == has(oldSelf.spec.clusterNamespace) &&
             (!has(self.spec.clusterNamespace) || self.spec.clusterNamespace ==
-            oldSelf.spec.clusterNamespace)) || (has(oldSelf.status) && has(oldSelf.status.conditions) &&
-            size(oldSelf.status.conditions) > 0 && oldSelf.status.conditions[0].type == 'Ready' &&
-            oldSelf.status.conditions[0].status == 'False' && !has(oldSelf.status.applied) &&
+            oldSelf.spec.clusterNamespace)) || (has(oldSelf.status) && has(oldSelf.status.observedGeneration) &&
+            oldSelf.status.observedGeneration > 0 && !has(oldSelf.status.applied) &&
             !has(oldSelf.status.secret))
         - fieldPath: .spec.authentication.type
           message: "authentication.type can't be changed: create a KafkaUser with another name, move the application to its Secret, then delete this one"
@@ -552,8 +554,7 @@ spec:
             (has(self.spec.authentication.type) == has(oldSelf.spec.authentication.type) &&
             (!has(self.spec.authentication.type) || self.spec.authentication.type ==
             oldSelf.spec.authentication.type)) || (has(oldSelf.status) &&
-            has(oldSelf.status.conditions) && size(oldSelf.status.conditions) > 0 && oldSelf.status.conditions[0].type
-            == 'Ready' && oldSelf.status.conditions[0].status == 'False' &&
+            has(oldSelf.status.observedGeneration) && oldSelf.status.observedGeneration > 0 &&
             !has(oldSelf.status.applied) && !has(oldSelf.status.secret))
         - fieldPath: .spec.authentication.principalName
           message: "authentication.principalName can't be changed: delete the KafkaUser and create it again"
@@ -561,10 +562,10 @@ spec:
             (has(self.spec.authentication.principalName) ==
             has(oldSelf.spec.authentication.principalName) && (!has(self.spec.authentication.principalName) ||
             self.spec.authentication.principalName == oldSelf.spec.authentication.principalName)) ||
-            (has(oldSelf.status) && has(oldSelf.status.conditions) &&
-            size(oldSelf.status.conditions) > 0 && oldSelf.status.conditions[0].type == 'Ready' &&
-            oldSelf.status.conditions[0].status == 'False' && !has(oldSelf.status.applied) &&
-            !has(oldSelf.status.secret))
+            (has(oldSelf.status) && has(oldSelf.status.observedGeneration) &&
+            oldSelf.status.observedGeneration > 0 && !has(oldSelf.status.applied) && !has(oldSelf.status.secret))
+    selectableFields:
+    - jsonPath: .spec.cluster
     served: true
     storage: true
     subresources:
