@@ -64,7 +64,10 @@ pub fn repair(kind: &str, resource: &mut Value, source: &mut Source) -> Vec<Stri
 
     loop {
         let found = validation_findings(kind, resource).unwrap_or_else(|why| {
-            violations.push(why);
+            // What violates the schema can't be parsed either.
+            if violations.is_empty() {
+                violations.push(why);
+            }
             Vec::new()
         });
         let Some(removed) = found

@@ -5,7 +5,7 @@ use clap::Command;
 #[derive(Debug, clap::Args)]
 #[command(
     after_help = "For `kubectl productionkafka`, put a link to this program named kubectl_complete-productionkafka on \
-                  your PATH instead."
+                  your PATH instead.\n\nExit codes: 0 success; 1 an error."
 )]
 pub struct Args {
     /// The shell that reads the script.

@@ -240,7 +240,8 @@ fn harm_of_setting(difference: &Difference, brokers: &Config) -> Option<&'static
         let inherited = || Some(RetentionSetting::of_topic_key(key)?.value_in(brokers));
         value.clone().or_else(inherited).unwrap_or_default()
     };
-    let (old, new) = (in_force(&difference.old), in_force(&difference.new));
+    let old = in_force(&difference.old);
+    let new = in_force(&difference.new);
 
     let keeps_less = RetentionSetting::of_topic_key(key).is_some_and(|setting| setting.keeps_less(&new, &old));
     let gains_deletion = new.contains("delete") && !old.contains("delete");

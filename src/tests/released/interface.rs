@@ -22,6 +22,11 @@ const HARMLESS: &[&str] = &[
     "KafkaBackup v1alpha1.spec.retention: `default` was \"30d\" and is null",
     // It only recorded that a reference was exempt from a rule. `CHANGELOG.md` has the step for such users.
     "KafkaUser v1alpha1.status.passwordFrom: the field is gone",
+    // It did nothing. `CHANGELOG.md` has the step.
+    "KafkaRestore v1alpha1.spec: a new rule may reject what was accepted: !has(self.storage.kmsKeyId)",
+    // A missing `uncleanLeaderElection` means false.
+    r#""uncleanLeaderElection":false} and is {"maxUnavailable":1,"minInSyncReplicas":2,"replicationFactor":3}"#,
+    "spec.highAvailability.uncleanLeaderElection: `default` was false and is null",
 ];
 
 fn read(path: &str) -> String {

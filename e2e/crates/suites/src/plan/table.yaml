@@ -37,7 +37,7 @@ suites:
     code: [copies/backup.rs]
     harness: [setups/mirror_program.rs]
     sources: [src/agent/backup.rs, crates/transfer/src/backup, src/cli/backup.rs, crates/kafka-client/src,
-      crates/transfer/src/mirror, src/tests/released/backups, e2e/programs/go/gcs, e2e/programs/go/versitygw,
+      crates/transfer/src/mirror, crates/transfer/src/stored, src/tests/released/backups, e2e/programs/go/gcs, e2e/programs/go/versitygw,
       e2e/programs/mirror/Main.java, e2e/programs/mirror/backup, e2e/programs/mirror/harness, e2e/programs/mirror/pom.xml,
       e2e/programs/neighbours/python/bookings.py,
       e2e/crates/local-cluster/src/build/test_programs/mirror.rs]
@@ -87,7 +87,7 @@ suites:
     code: [copies/connect]
     harness: [setups/debezium.rs, setups/own_cluster.rs, tools/operator_process.rs]
     sources: [src/agent/plugin, src/agent/worker_probe.rs, crates/api/src/connect.rs, crates/api/src/connector.rs,
-      crates/api/src/plugin.rs, src/cli/connector.rs, crates/transfer/src/connect, src/controller/connect, src/controller/workers,
+      crates/api/src/plugin.rs, src/cli/connector.rs, crates/transfer/src/connect, src/controller/connect, src/controller/workload,
       crates/decisions/src/planner/connect, crates/decisions/src/render/pods/helper_pod.rs, crates/decisions/src/render/workers,
       examples/connect.yaml, examples/dev.yaml, e2e/programs/connect, e2e/crates/local-cluster/src/build/test_programs/servers.rs]
 
@@ -241,8 +241,8 @@ suites:
     code: [copies/mirror]
     harness: [setups/mirror_program.rs, tools/operator_kills.rs]
     sources: [crates/transfer/Cargo.toml, crates/transfer/proptest-regressions, crates/transfer/src/lib.rs,
-      crates/api/src/mirror.rs, src/cli/mirror, src/cli/mirror.rs, src/controller/lost_pod.rs, src/controller/mirror,
-      src/controller/workers, crates/transfer/src/mirror, crates/decisions/src/render/pods/helper_pod.rs,
+      crates/api/src/mirror.rs, src/cli/mirror, src/cli/mirror.rs, src/controller/mirror,
+      src/controller/workload, crates/transfer/src/mirror, crates/decisions/src/render/pods/helper_pod.rs,
       crates/decisions/src/render/mirror.rs, examples/mirror.yaml, docs/runbooks/mirror.md]
 
   mirror-faults:
@@ -277,7 +277,7 @@ suites:
     minutes: 8
     code: [monitoring/observability]
     harness: [tools/dashboard_queries.rs, tools/prometheus.rs]
-    sources: [src/agent/node_tuning.rs, src/cli/capacity.rs, src/cli/plan, src/controller/cluster/metrics.rs,
+    sources: [src/agent/node_tuning.rs, src/cli/capacity.rs, src/cli/plan, src/controller/gauges,
       src/controller/dry_run, crates/decisions/src/planner/capacity, crates/decisions/src/planner/cluster/forecast,
       crates/decisions/src/planner/cluster/status, crates/decisions/src/render/settings/jmx_exporter.rs,
       crates/runtime/src/metrics, crates/runtime/src/scrape.rs, charts/productionkafka/dashboards, charts/productionkafka/rules,
