@@ -265,10 +265,13 @@ fn a_backup_without_its_pod_is_not_ready_although_its_last_report_is_recent() {
         says(simulation, BACKUPS, "all", "Ready").await;
 
         simulation.delete("pods", "backup-all-0");
-        simulation.work_without_kubernetes(20).await;
+        for (rejection, reason) in [(None, "Starting"), (Some("exceeded quota: pods"), "PodFailed")] {
+            simulation.api.state().no_more_pods = rejection.map(str::to_owned);
+            simulation.work_without_kubernetes(20).await;
 
-        let ready = simulation.condition(BACKUPS, "all", "Ready");
-        assert_eq!(ready["reason"], "PodFailed", "{ready}");
+            let ready = simulation.condition(BACKUPS, "all", "Ready");
+            assert_eq!(ready["reason"], reason, "{ready}");
+        }
         says(simulation, BACKUPS, "all", "Ready").await;
     });
 }

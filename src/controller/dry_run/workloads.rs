@@ -34,7 +34,8 @@ pub async fn restarts(
     before: Version<'_>,
     after: Version<'_>,
 ) -> Result<Vec<WorkloadRestart>, ReconcileError> {
-    let (cluster, _) = before;
+    let (cluster, state) = before;
+    let (new_cluster, new_state) = after;
     let resources = Resources {
         mirrors: resources_of(context, cluster).await?,
         backups: resources_of(context, cluster).await?,
@@ -43,8 +44,9 @@ pub async fn restarts(
     };
 
     let mut restarts = Vec::new();
-    for (old, new) in resources.render(before).into_iter().zip(resources.render(after)) {
-        let Some(reason) = reason(after.0, &old, &new) else {
+    let rendered = resources.render(cluster, state).into_iter();
+    for (old, new) in rendered.zip(resources.render(new_cluster, new_state)) {
+        let Some(reason) = reason(new_cluster, &old, &new) else {
             continue;
         };
 
@@ -71,7 +73,7 @@ struct Resources {
 }
 
 impl Resources {
-    fn render(&self, (cluster, state): Version<'_>) -> Vec<WorkloadObjects> {
+    fn render(&self, cluster: &Cluster, state: &ClusterState) -> Vec<WorkloadObjects> {
         let mut all = Vec::new();
         for resource in &self.mirrors {
             all.push(mirror::objects(&MirrorInput {
