@@ -383,7 +383,7 @@ fn an_external_ca_gets_a_warning_a_month_before_its_end_and_is_renewed_on_reques
 }
 
 #[test]
-fn workers_that_mount_the_secret_of_an_external_ca_already_get_no_further_pod() {
+fn workers_that_mount_the_secret_of_an_external_ca_already_lose_it() {
     on_one_thread(async {
         let (mut simulation, _) = given().await;
         let replicas =
@@ -401,6 +401,9 @@ fn workers_that_mount_the_secret_of_an_external_ca_already_get_no_further_pod() 
         let spec = json!({"cluster": "orders", "replicas": 2, "secrets": ["for-nodes"]});
         simulation.put_spec("KafkaConnect", "pipes", &spec);
         crate::tests::connect::says(&mut simulation, "kafkaconnects", "pipes", "InvalidSpec").await;
-        assert_eq!(replicas(&simulation), Some(1));
+        assert_eq!(replicas(&simulation), Some(2));
+
+        let set = simulation.get("statefulsets", "connect-pipes").unwrap();
+        assert!(!set["spec"]["template"].to_string().contains("for-nodes"));
     });
 }
