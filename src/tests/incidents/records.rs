@@ -167,7 +167,7 @@ fn the_wait_for_a_machine_that_stays_dead_ends_by_itself() {
         power_cut(&simulation, 2, 0);
         ticks(&mut simulation, 10).await;
         let nodes = status(&simulation)["nodes"].to_string();
-        assert!(nodes.contains("BrokerAbsent { broker: 100 }"), "{nodes}");
+        assert!(nodes.contains("BrokerAbsent { broker: 100, limit: Long }"), "{nodes}");
         assert!(simulation.kafka.brokers_up().is_empty());
         assert_eq!(ends(&simulation, &[101]), ends(&simulation, &[102]));
 

@@ -10,7 +10,7 @@ use jiff::{SignedDuration, Timestamp};
 use productionkafka_api::{DataLossEntry, DataLossReason, DataLossStatus, LostOffsets};
 use productionkafka_decisions::model::time::age::is_recent;
 use productionkafka_decisions::planner::cluster::input::BaseInput;
-use productionkafka_decisions::planner::cluster::status::data_loss;
+use productionkafka_decisions::planner::cluster::status::{data_loss, loss_message};
 use productionkafka_kafka_client::{
     KafkaAdmin, KafkaError, LogEnd, LogEnds, PartitionState, PartitionsView, TopicId, TopicPartition,
 };
@@ -119,14 +119,9 @@ impl HighWatermarks {
 
         // The status has only the first ones.
         for loss in &losses {
-            tracing::warn!(
-                topic = loss.topic,
-                partitions = ?loss.partitions,
-                offsets = ?loss.offsets,
-                reason = ?loss.reason,
-                certain = loss.certain,
-                "Kafka has lost records, or may have"
-            );
+            let partitions: Vec<String> = loss.partitions.iter().map(ToString::to_string).collect();
+            let message = loss_message::of(std::slice::from_ref(loss), false);
+            tracing::warn!(topic = loss.topic, partitions = partitions.join(", "), "{message}");
         }
         self.loss = Some(data_loss::with_new_losses(input, self.loss.as_ref(), losses));
     }

@@ -11,7 +11,7 @@ mod exceptions;
 pub mod first_start;
 mod hibernation;
 mod lag;
-mod loss_message;
+pub mod loss_message;
 mod nodes;
 mod quorum;
 mod replication;
