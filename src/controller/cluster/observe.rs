@@ -25,7 +25,6 @@ use productionkafka_decisions::planner::cluster::snapshot::live::LiveState;
 use productionkafka_decisions::planner::cluster::snapshot::objects::{KubernetesView, WatchedObjects};
 use productionkafka_decisions::planner::cluster::snapshot::users::UsersReport;
 use productionkafka_decisions::planner::cluster::snapshot::{CertificateSnapshot, Snapshot, VolumeSnapshot};
-use productionkafka_decisions::planner::cluster::state::observed_state::as_served;
 use productionkafka_decisions::planner::connect::writers::WritingConnectors;
 use productionkafka_decisions::planner::security_controls;
 use productionkafka_decisions::render::input::Input;
@@ -93,9 +92,9 @@ impl Start {
         render: impl FnOnce(KubernetesView<'_>) -> Arc<RenderedCluster>,
     ) -> Result<Option<ClusterState>, ReconcileError> {
         let pods = &self.watched.pods;
-        let before = before.map(|before| as_served(Arc::new(before), &self.state, pods));
+        let before = before.map(|before| served_cluster(Arc::new(before), &self.state, &self.watched, context.now()));
         let unedited = render(KubernetesView {
-            cluster: before.as_ref().unwrap_or(&self.served.cluster),
+            cluster: &before.as_ref().unwrap_or(&self.served).cluster,
             ..self.view(context.now())
         });
 

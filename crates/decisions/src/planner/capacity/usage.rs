@@ -39,11 +39,7 @@ impl Volume {
         i32::try_from(percent).unwrap_or(100)
     }
 
-    pub fn is_full_within(&self, time: Seconds) -> bool {
-        self.fill_rate * time >= self.free()
-    }
-
-    /// The same if the bursts of the last minute are repeated.
+    /// Whether it is full within this time if the bursts of the last minute are repeated.
     pub(crate) fn may_be_full_within(&self, time: Seconds) -> bool {
         self.last_fill_rate * time >= self.free()
     }
