@@ -65,24 +65,21 @@ fn clusters_of_earlier_releases_keep_all_their_data() {
     });
 }
 
+/// Nodes of version 0.1.0 restart once, as with every later release, because they get other `super.users`.
 #[test]
-fn the_upgrade_from_a_release_restarts_no_pod() {
-    for file in [
-        "0.1.0.json",
-        "0.2.0+d667b2b9.json",
-        "0.3.0.json",
-        "0.4.0.json",
-        "0.5.0.json",
-    ] {
+fn the_upgrade_from_a_later_release_than_the_first_restarts_no_pod() {
+    let mut restarting = Vec::new();
+    for file in ["0.2.0+d667b2b9.json", "0.3.0.json", "0.4.0.json", "0.5.0.json"] {
         on_one_thread(async {
             let stored = std::fs::read_to_string(folder().join(file)).unwrap();
             let mut simulation = Simulation::open(&stored);
 
             simulation.settle().await.unwrap();
             simulation.stay_quiet().await.unwrap();
-            assert_eq!(simulation.disruptions(), BTreeMap::new(), "{file}");
+            restarting.extend(simulation.disruptions().into_keys().map(|pod| format!("{file}: {pod}")));
         });
     }
+    assert_eq!(restarting, Vec::<String>::new());
 }
 
 #[test]

@@ -60,18 +60,6 @@ pub enum ObjectKind {
 }
 
 impl ObjectKind {
-    /// All watched kinds, in the order in which they're applied.
-    pub const ALL: [Self; 8] = [
-        Self::ConfigMap,
-        Self::Secret,
-        Self::Service,
-        Self::NetworkPolicy,
-        Self::PodDisruptionBudget,
-        Self::PersistentVolumeClaim,
-        Self::StatefulSet,
-        Self::Job,
-    ];
-
     pub const fn as_str(self) -> &'static str {
         self.names().2
     }

@@ -145,7 +145,11 @@ fn an_upgrade_that_nobody_has_asked_for_is_not_finalised() {
         let upgrade = simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"]["upgrade"].clone();
         assert_eq!(upgrade["unrequested"], true, "{upgrade}");
         assert_eq!(upgrade["next"], "metadata.version from 30 to 33");
-        assert_eq!(simulation.kafka.state().features["metadata.version"], 30);
+        assert_eq!(
+            simulation.kafka.state().features.get("metadata.version"),
+            None,
+            "it was raised"
+        );
     });
 }
 

@@ -23,22 +23,6 @@ pub enum BlockedReason {
     Behind { id: i32 },
 }
 
-impl BlockedReason {
-    /// Stable name for conditions, events and metrics.
-    pub const fn name(&self) -> &'static str {
-        match self {
-            Self::NoLeader => "NoLeader",
-            Self::Static => "StaticQuorum",
-            Self::Pending { .. } => "ChangePending",
-            Self::Unsettled => "VotersUnsettled",
-            Self::Missing { .. } => "ControllerMissing",
-            Self::CatchingUp { .. } => "ControllerCatchingUp",
-            Self::Majority { .. } => "WouldBreakMajority",
-            Self::Behind { .. } => "VoterBehind",
-        }
-    }
-}
-
 impl fmt::Display for BlockedReason {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
