@@ -208,7 +208,7 @@ fn kubelet(api: &Apiserver, kafka: &Kafka, key: &Key, mut pod: Value, has_leader
         }
 
         if let Err(obstacle) = brokers::start(kafka, &pod) {
-            let ended = json!({"terminated": {"exitCode": BLOCKED_EXIT_CODE, "message": format!("{obstacle:?}")}});
+            let ended = json!({"terminated": {"exitCode": BLOCKED_EXIT_CODE, "message": obstacle.block().report(&format!("{obstacle:?}"))}});
             pod["status"]["containerStatuses"] = json!([{"name": "kafka", "state": {}, "lastState": ended}]);
             api.state().put(Actor::Other, key, pod);
             return;
