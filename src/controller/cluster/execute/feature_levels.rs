@@ -11,7 +11,7 @@ use productionkafka_decisions::planner::cluster::quorum::kraft_version::KRAFT;
 use productionkafka_decisions::planner::cluster::rolling_update::refusal::Refusal;
 use productionkafka_decisions::planner::cluster::state::state_change::StateChange;
 use productionkafka_decisions::planner::feature_levels::Raise;
-use productionkafka_kafka_client::features::{FeatureChange, FeatureUpgrade};
+use productionkafka_kafka_client::features::FeatureChange;
 use productionkafka_kafka_client::views::ControllerRegistration;
 use productionkafka_kafka_client::{KafkaAdmin, Target};
 
@@ -97,7 +97,6 @@ async fn update(
     let change = FeatureChange {
         feature: feature.to_owned(),
         level,
-        upgrade: FeatureUpgrade::Upgrade,
     };
     let outcomes = admin.update_features(vec![change], validate_only).await;
     outcomes.map(first_error).map_err(in_kafka("raise a feature level"))
