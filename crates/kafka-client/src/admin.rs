@@ -16,8 +16,8 @@ use super::topics::topic_id::TopicId;
 use super::users::acls::{AclBinding, AclFilter};
 use super::users::quotas::{QuotaChange, QuotaEntity, QuotaFilter, QuotaValues};
 use super::views::{
-    ClusterView, CommittedOffsets, ControllerRegistration, FeaturesView, NewPartitions, NewTopic, PartitionState,
-    PartitionsView, QuorumView, ScramCredential, ScramDeletion, ScramUpsert, VoterEndpoint, VoterKey,
+    ClusterView, ControllerRegistration, FeaturesView, NewPartitions, NewTopic, PartitionState, PartitionsView,
+    QuorumView, ScramCredential, ScramDeletion, ScramUpsert, VoterEndpoint, VoterKey,
 };
 use bytes::Bytes;
 use futures::FutureExt;
@@ -255,17 +255,6 @@ pub trait KafkaAdmin: Send + Sync {
     /// The log dirs of each broker, as that broker reports them. If a broker doesn't answer, only its own entry is an
     /// error.
     fn describe_log_dirs(&self, brokers: Vec<i32>) -> AdminFuture<'_, BTreeMap<i32, Result<Vec<LogDir>, KafkaError>>>;
-
-    /// The offsets that consumer groups have committed, for the groups that these brokers coordinate. Offsets that a
-    /// broker doesn't report are missing from the map.
-    fn committed_offsets(&self, brokers: Vec<i32>) -> AdminFuture<'_, CommittedOffsets>;
-
-    /// The end offsets of partitions. `leaders` has the partitions by the id of their leader, which is asked for them.
-    /// Offsets that a leader doesn't report are missing from the map.
-    fn end_offsets(
-        &self,
-        leaders: BTreeMap<i32, Vec<TopicPartition>>,
-    ) -> AdminFuture<'_, BTreeMap<TopicPartition, i64>>;
 
     /// The lag of each group that this broker coordinates. It is `None` if `ends` is missing one of the group's
     /// partitions.

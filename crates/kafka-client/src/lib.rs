@@ -47,7 +47,7 @@ pub use connection::pool::{Access, Credentials, Dialer, Direct, Transport};
 pub use connection::sasl::Login;
 pub use connection::tls::{ClientIdentity, TlsError};
 pub use errors::{BrokerError, ErrorCode, KafkaError, Outcomes, ProtocolFault, ResourceConfigs};
-pub use features::{FeatureChange, FeatureUpgrade};
+pub use features::FeatureChange;
 pub use log::{
     ClusterMetadata, CommittedOffset, FetchedPartition, Leader, LogPosition, Positions, Producer, ReadFrom, TopicLayout,
 };

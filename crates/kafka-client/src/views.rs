@@ -253,6 +253,3 @@ pub struct VoterEndpoint {
     pub host: String,
     pub port: u16,
 }
-
-/// Committed offsets by consumer group.
-pub type CommittedOffsets = BTreeMap<String, BTreeMap<TopicPartition, i64>>;

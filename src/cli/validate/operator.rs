@@ -94,8 +94,7 @@ fn validate_cluster(id: ResourceId, resource: &ProductionKafka, problems: &mut P
 /// Of two zones, one has at least half of the controllers. Like the status, this ignores a quorum of fewer than three,
 /// which survives no failure in any layout.
 fn too_few_zones(cluster: &Cluster, zone_count: usize) -> Option<String> {
-    let pools = cluster.pools.iter().filter(|pool| pool.roles.controller);
-    let controllers: i32 = pools.map(|pool| pool.replicas).sum();
+    let controllers = cluster.controllers();
 
     (controllers >= 3 && zone_count < 3).then(|| {
         format!(

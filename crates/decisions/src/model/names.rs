@@ -23,7 +23,6 @@ pub struct NodeNames {
     pub tls_secret: String,
     /// Secret with the certificate that a broker presents to clients.
     pub server_tls_secret: String,
-    namespace: String,
     domain: String,
 }
 
@@ -44,7 +43,6 @@ impl ClusterNames {
             server_tls_secret: format!("{stateful_set}-server-tls"),
             pod,
             stateful_set,
-            namespace: self.namespace.clone(),
             domain: self.domain.clone(),
         }
     }
@@ -218,10 +216,6 @@ impl NodeNames {
     /// DNS names of the node for its certificate.
     pub fn dns_names(&self) -> Vec<String> {
         vec![self.host.clone(), format!("{}.{}", self.host, self.domain)]
-    }
-
-    pub fn namespace(&self) -> &str {
-        &self.namespace
     }
 }
 

@@ -23,8 +23,8 @@ use super::topics::topic_id::TopicId;
 use super::users::acls::{AclBinding, AclFilter};
 use super::users::quotas::{QuotaChange, QuotaEntity, QuotaFilter, QuotaValues};
 use super::views::{
-    ClusterView, CommittedOffsets, ControllerRegistration, FeaturesView, NewPartitions, NewTopic, PartitionState,
-    PartitionsView, QuorumView, ScramCredential, ScramDeletion, ScramUpsert, VoterEndpoint, VoterKey,
+    ClusterView, ControllerRegistration, FeaturesView, NewPartitions, NewTopic, PartitionState, PartitionsView,
+    QuorumView, ScramCredential, ScramDeletion, ScramUpsert, VoterEndpoint, VoterKey,
 };
 use super::wire;
 use bytes::Bytes;
@@ -132,11 +132,6 @@ impl KafkaClient {
             caller: self.caller.observed(observer),
             ..self
         }
-    }
-
-    /// Replaces the endpoints, e.g. after pods moved. Connections to endpoints that stay are kept.
-    pub fn set_endpoints(&self, endpoints: Endpoints) {
-        self.caller.set_endpoints(endpoints);
     }
 
     /// Uses the brokers of this layout from now on, and the bootstrap addresses if none of them answers.
@@ -321,17 +316,6 @@ impl KafkaAdmin for KafkaClient {
 
     fn describe_log_dirs(&self, brokers: Vec<i32>) -> AdminFuture<'_, BTreeMap<i32, Result<Vec<LogDir>, KafkaError>>> {
         self.log_dirs_of(brokers).map(Ok).boxed()
-    }
-
-    fn committed_offsets(&self, brokers: Vec<i32>) -> AdminFuture<'_, CommittedOffsets> {
-        self.committed(brokers).map(Ok).boxed()
-    }
-
-    fn end_offsets(
-        &self,
-        leaders: BTreeMap<i32, Vec<TopicPartition>>,
-    ) -> AdminFuture<'_, BTreeMap<TopicPartition, i64>> {
-        self.known_ends(leaders).map(Ok).boxed()
     }
 
     fn group_lags<'a>(&'a self, coordinator: i32, ends: &'a LogEnds) -> AdminFuture<'a, BTreeMap<String, Option<u64>>> {

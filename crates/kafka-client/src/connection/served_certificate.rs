@@ -13,12 +13,7 @@ use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
 use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
 
-/// The server's own certificate in DER; `None` if the server did not present one within `limit`.
-pub async fn certificate(dialer: &dyn Dialer, address: &str, limit: Duration) -> Option<Vec<u8>> {
-    chain(dialer, address, limit).await?.into_iter().next()
-}
-
-/// All certificates that the server presents, its own first.
+/// All certificates that the server presents, in DER, its own first. `None` if it presented none within `limit`.
 pub async fn chain(dialer: &dyn Dialer, address: &str, limit: Duration) -> Option<Vec<Vec<u8>>> {
     let recorder = Arc::new(CertificateRecorder::default());
     // A server that requires a client certificate ends the handshake after it has presented its own, so the handshake's

@@ -1,60 +1,18 @@
-//! How far consumer groups have read: the groups that each broker coordinates, their committed offsets, and the end
-//! offsets of partitions.
-//!
-//! All brokers are asked at the same time. Offsets that a broker doesn't report are left out, so that the lag of a
-//! group is never reported as larger than it is.
+//! The lag of the groups that a broker coordinates. A lag that can't be calculated whole is unknown.
 
 use crate::client::KafkaClient;
 use crate::connection::endpoint::Target;
-use crate::connection::sizes::EntryCount;
 use crate::errors::KafkaError;
 use crate::partition::{LogEnds, TopicPartition};
-use crate::views::CommittedOffsets;
-use crate::wire::groups::{Edge, FetchOffsets, GroupType, ListGroups, ListedGroup};
+use crate::wire::groups::{FetchOffsets, GroupType, ListGroups, ListedGroup};
 use crate::wire::share_lags::{ReadShareLags, ShareLags};
 use crate::wire::share_offsets::ReadShareOffsets;
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 /// Groups in one `OffsetFetch` request.
 const GROUPS_PER_REQUEST: usize = 100;
 
 impl KafkaClient {
-    pub(crate) async fn committed(&self, brokers: Vec<i32>) -> CommittedOffsets {
-        let listed = Arc::default();
-        let requests = brokers
-            .into_iter()
-            .map(|id| self.committed_at(Target::Node(id), &listed));
-        futures::future::join_all(requests)
-            .await
-            .into_iter()
-            .flatten()
-            .collect()
-    }
-
-    async fn committed_at(&self, coordinator: Target, listed: &Arc<EntryCount>) -> CommittedOffsets {
-        let mut all = CommittedOffsets::new();
-        let Ok(groups) = self.committing_groups(coordinator).await else {
-            return all;
-        };
-
-        for batch in groups.chunks(GROUPS_PER_REQUEST) {
-            let api = FetchOffsets {
-                groups: batch.to_vec(),
-                listed: Arc::clone(listed),
-            };
-            if let Ok(offsets) = self.caller.call(coordinator, api).await {
-                all.extend(offsets);
-            }
-        }
-        all
-    }
-
-    async fn committing_groups(&self, coordinator: Target) -> Result<Vec<String>, KafkaError> {
-        let groups = self.caller.call(coordinator, ListGroups).await?.into_iter();
-        Ok(groups.filter(|group| !group.is_share).map(|group| group.name).collect())
-    }
-
     /// Each answer is summed at once, so the memory doesn't grow with the number of offsets.
     pub(crate) async fn lags_at(
         &self,
@@ -67,11 +25,10 @@ impl KafkaClient {
 
         let mut lags = BTreeMap::new();
         for batch in committing.chunks(GROUPS_PER_REQUEST) {
-            let api = FetchOffsets {
-                groups: names(batch),
-                listed: Arc::default(),
-            };
-            let committed = self.caller.call(coordinator, api).await?;
+            let committed = self
+                .caller
+                .call(coordinator, FetchOffsets { groups: names(batch) })
+                .await?;
 
             for group in batch {
                 add_lag(&mut lags, group, committed.get(&group.name), ends);
@@ -91,24 +48,6 @@ impl KafkaClient {
             }
         }
         Ok(lags)
-    }
-
-    /// The end offsets of partitions, by their leaders. Offsets that a leader doesn't report are missing.
-    pub(crate) async fn known_ends(
-        &self,
-        leaders: BTreeMap<i32, Vec<TopicPartition>>,
-    ) -> BTreeMap<TopicPartition, i64> {
-        let ends = self.log_offsets(Edge::End, &leaders).await;
-
-        let mut known = BTreeMap::new();
-        for (partition, end) in ends {
-            if let Ok(end) = end
-                && end >= 0
-            {
-                known.insert(partition, end);
-            }
-        }
-        known
     }
 }
 

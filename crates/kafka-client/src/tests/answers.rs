@@ -279,7 +279,9 @@ async fn endpoints_can_be_replaced() {
     let client = client_of(&old);
     client.describe_cluster(false).await.unwrap();
 
-    client.set_endpoints(brokers(vec![new.endpoint(Some(100), HOST)]));
+    client
+        .caller
+        .set_endpoints(brokers(vec![new.endpoint(Some(100), HOST)]));
     client.describe_cluster(false).await.unwrap();
 
     assert_eq!(

@@ -33,14 +33,10 @@ fn topic() -> TopicName {
 }
 
 #[tokio::test]
-async fn committed_offsets_are_read_from_the_coordinators_without_share_groups() {
+async fn a_lag_is_unknown_if_its_group_has_moved_or_its_coordinator_fails() {
     let coordinator = Script::new()
         .on::<ListGroupsRequest>(|_, _| {
-            let groups = vec![
-                listed("app", "classic"),
-                listed("new", "consumer"),
-                listed("shared", "share"),
-            ];
+            let groups = vec![listed("app", "classic"), listed("new", "consumer")];
             Step::Reply(ListGroupsResponse::default().with_groups(groups))
         })
         .on::<OffsetFetchRequest>(|request, _| {
@@ -70,14 +66,16 @@ async fn committed_offsets_are_read_from_the_coordinators_without_share_groups()
         refusing.endpoint(Some(101), HOST),
     ]));
 
-    let offsets = client.committed_offsets(vec![100, 101, 7]).await.unwrap();
+    let ends = LogEnds::from([(TopicPartition::new("payments", 0), LogEnd { epoch: 0, offset: 10 })]);
 
-    let app = BTreeMap::from([(TopicPartition::new("payments", 0), 7)]);
-    assert_eq!(offsets, BTreeMap::from([("app".to_owned(), app)]));
+    let lags = client.group_lags(100, &ends).await.unwrap();
+
+    assert_eq!(lags, BTreeMap::from([("app".into(), Some(3)), ("new".into(), None)]));
+    assert!(client.group_lags(101, &ends).await.is_err());
 }
 
 #[tokio::test]
-async fn end_offsets_are_read_from_the_leaders_and_missing_for_moved_partitions() {
+async fn end_offsets_are_read_from_the_leaders_and_fail_for_moved_partitions() {
     let leader = Script::new().on::<ListOffsetsRequest>(|request, _| {
         let asked = &request.topics[0].partitions;
         assert!(asked.iter().all(|partition| partition.timestamp == -1));
@@ -102,7 +100,10 @@ async fn end_offsets_are_read_from_the_leaders_and_missing_for_moved_partitions(
     let both = vec![TopicPartition::new("payments", 0), TopicPartition::new("payments", 1)];
     let elsewhere = vec![TopicPartition::new("other", 0)];
 
-    let offsets = client.end_offsets([(100, both), (7, elsewhere)].into()).await.unwrap();
+    let leaders = [(100, both), (7, elsewhere)].into();
 
-    assert_eq!(offsets, BTreeMap::from([(TopicPartition::new("payments", 0), 12)]));
+    let offsets = client.log_offsets(wire::groups::Edge::End, &leaders).await;
+
+    let ends: Vec<Option<i64>> = offsets.into_values().map(Result::ok).collect();
+    assert_eq!(ends, [None, Some(12), None]);
 }

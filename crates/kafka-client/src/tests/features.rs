@@ -7,16 +7,15 @@ use kafka_protocol::messages::{UpdateFeaturesRequest, UpdateFeaturesResponse};
 use super::super::test_support::scripted::{Script, ScriptedBroker, Step};
 use super::*;
 
-fn to(feature: &str, level: i16, upgrade: FeatureUpgrade) -> FeatureChange {
+fn to(feature: &str, level: i16) -> FeatureChange {
     FeatureChange {
         feature: feature.to_owned(),
         level,
-        upgrade,
     }
 }
 
 fn metadata() -> Vec<FeatureChange> {
-    vec![to("metadata.version", 30, FeatureUpgrade::Upgrade)]
+    vec![to("metadata.version", 30)]
 }
 
 #[tokio::test]
@@ -34,7 +33,7 @@ async fn the_request_contains_level_direction_and_dry_run() {
                 )
             })
             .collect();
-        let expected = [("a", 30, 1), ("b", 1, 2), ("c", 0, 3)];
+        let expected = [("a", 30, 1), ("b", 1, 1), ("c", 0, 1)];
         assert_eq!(
             asked,
             expected.map(|(name, level, kind)| (name.to_owned(), level, kind))
@@ -43,11 +42,7 @@ async fn the_request_contains_level_direction_and_dry_run() {
         Step::Reply(UpdateFeaturesResponse::default())
     });
     let broker = ScriptedBroker::plain(script).await;
-    let changes = vec![
-        to("a", 30, FeatureUpgrade::Upgrade),
-        to("b", 1, FeatureUpgrade::SafeDowngrade),
-        to("c", 0, FeatureUpgrade::UnsafeDowngrade),
-    ];
+    let changes = vec![to("a", 30), to("b", 1), to("c", 0)];
 
     let outcomes = client_of(&broker).update_features(changes, true).await.unwrap();
 
@@ -99,15 +94,15 @@ async fn a_rejection_of_the_whole_request_is_an_error() {
 async fn an_old_broker_never_gets_a_dry_run() {
     let script = Script::new()
         .on::<UpdateFeaturesRequest>(|request, _| {
-            assert!(request.feature_updates[0].allow_downgrade);
+            assert!(!request.feature_updates[0].allow_downgrade);
             Step::Reply(UpdateFeaturesResponse::default())
         })
         .offering::<UpdateFeaturesRequest>(0, 0);
     let broker = ScriptedBroker::plain(script).await;
     let client = client_of(&broker);
-    let lower = vec![to("metadata.version", 29, FeatureUpgrade::SafeDowngrade)];
+    let changes = vec![to("metadata.version", 29)];
 
-    let error = client.update_features(lower.clone(), true).await.unwrap_err();
+    let error = client.update_features(changes.clone(), true).await.unwrap_err();
     let unencodable = ProtocolFault::Unencodable { version: 0 };
     assert!(
         matches!(&error, KafkaError::Protocol { what, .. } if *what == unencodable),
@@ -115,7 +110,7 @@ async fn an_old_broker_never_gets_a_dry_run() {
     );
     assert!(broker.asked::<UpdateFeaturesRequest>().is_empty());
 
-    assert!(client.update_features(lower, false).await.unwrap()["metadata.version"].is_ok());
+    assert!(client.update_features(changes, false).await.unwrap()["metadata.version"].is_ok());
 }
 
 #[tokio::test]

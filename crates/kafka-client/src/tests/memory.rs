@@ -244,10 +244,7 @@ fn no_response_takes_much_more_memory_than_its_bytes() {
             timeout_ms,
         }),
         read(|| wire::groups::ListGroups),
-        read(|| wire::groups::FetchOffsets {
-            groups: Vec::new(),
-            listed: Arc::default(),
-        }),
+        read(|| wire::groups::FetchOffsets { groups: Vec::new() }),
         read(|| wire::registrations::UnregisterBroker { broker_id: 1 }),
     ];
 

@@ -7,15 +7,12 @@ use super::{settled, text, verdict};
 use crate::client::call::{Api, Refusal, Repeat};
 use crate::connection::api_versions;
 use crate::errors::{BrokerError, ErrorCode, Outcomes, ProtocolFault};
-use crate::features::{FeatureChange, FeatureUpgrade};
+use crate::features::FeatureChange;
 use crate::views::FeaturesView;
 use kafka_protocol::messages::update_features_request::FeatureUpdateKey;
 use kafka_protocol::messages::{
     ApiVersionsRequest, ApiVersionsResponse, UpdateFeaturesRequest, UpdateFeaturesResponse,
 };
-
-/// First version with upgrade types and dry runs (KIP-778).
-const FIRST_WITH_UPGRADE_TYPE: i16 = 1;
 
 pub(crate) struct DescribeFeatures;
 
@@ -52,11 +49,11 @@ impl Api for UpdateFeatures {
     type Output = Outcomes<String>;
 
     /// Version 0 can't encode a dry run, so a dry run never becomes a real change.
-    fn request(&self, version: i16) -> Result<UpdateFeaturesRequest, ProtocolFault> {
+    fn request(&self, _version: i16) -> Result<UpdateFeaturesRequest, ProtocolFault> {
         Ok(UpdateFeaturesRequest::default()
             .with_timeout_ms(self.timeout_ms)
             .with_validate_only(self.validate_only)
-            .with_feature_updates(self.changes.iter().map(|change| update(change, version)).collect()))
+            .with_feature_updates(self.changes.iter().map(update).collect()))
     }
 
     /// Up to version 1, each feature has its own result. Version 2 has one result for all features.
@@ -97,17 +94,9 @@ fn is_about_features(error: &BrokerError) -> bool {
     )
 }
 
-fn update(change: &FeatureChange, version: i16) -> FeatureUpdateKey {
-    let update = FeatureUpdateKey::default()
+/// By default, a request asks for an upgrade.
+fn update(change: &FeatureChange) -> FeatureUpdateKey {
+    FeatureUpdateKey::default()
         .with_feature(text(&change.feature))
-        .with_max_version_level(change.level);
-
-    if version < FIRST_WITH_UPGRADE_TYPE {
-        return update.with_allow_downgrade(change.upgrade != FeatureUpgrade::Upgrade);
-    }
-    update.with_upgrade_type(match change.upgrade {
-        FeatureUpgrade::Upgrade => 1,
-        FeatureUpgrade::SafeDowngrade => 2,
-        FeatureUpgrade::UnsafeDowngrade => 3,
-    })
+        .with_max_version_level(change.level)
 }

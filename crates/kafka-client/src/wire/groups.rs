@@ -2,7 +2,6 @@
 //! partitions.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 use kafka_protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use kafka_protocol::messages::offset_fetch_request::OffsetFetchRequestGroup;
@@ -84,8 +83,6 @@ pub(crate) struct ListGroups;
 /// Reads the committed offsets of these groups. The broker must be their coordinator.
 pub(crate) struct FetchOffsets {
     pub groups: Vec<String>,
-    /// Counts the offsets of all groups of the cluster.
-    pub listed: Arc<EntryCount>,
 }
 
 /// Reads the end or start offsets of these partitions. The broker must be their leader.
@@ -151,7 +148,7 @@ impl Api for FetchOffsets {
     fn read(&self, response: OffsetFetchResponse) -> Result<GroupOffsets, Refusal> {
         let topics = response.groups.iter().flat_map(|group| &group.topics);
         let names = topics.map(|topic| (&topic.name.0, topic.partitions.len()));
-        self.listed.add(check_names(names)?)?;
+        EntryCount::default().add(check_names(names)?)?;
 
         let groups = response.groups.into_iter().filter(|group| group.error_code == 0);
         let offsets_by_group = groups.map(|group| {
