@@ -14,7 +14,7 @@ use productionkafka_decisions::planner::users::credentials::scram::GUARD;
 use productionkafka_kafka_client::log::metadata_log::ElectionPage;
 use productionkafka_kafka_client::log::{Leader, ReadFrom};
 use productionkafka_kafka_client::tiered_storage::tiered_topics::{RemoteRead, TieredLog};
-use productionkafka_kafka_client::views::{CommittedOffsets, PartitionState};
+use productionkafka_kafka_client::views::PartitionState;
 use productionkafka_kafka_client::{
     AclBinding, AclFilter, AdminFuture, BrokerError, BrokerState, ClientIdentity, ClusterView, ConfigChange,
     ConfigEntry, ConfigOp, ConfigQuery, ConfigResource, ConfigSource, ControllerRegistration, Endpoints, ErrorCode,
@@ -750,14 +750,6 @@ impl KafkaAdmin for Admin {
 
             brokers.into_iter().map(|id| (id, dirs(id))).collect()
         })
-    }
-
-    fn committed_offsets(&self, _: Vec<i32>) -> AdminFuture<'_, CommittedOffsets> {
-        self.ask(Target::Brokers, |_| CommittedOffsets::new())
-    }
-
-    fn end_offsets(&self, _: BTreeMap<i32, Vec<TopicPartition>>) -> AdminFuture<'_, BTreeMap<TopicPartition, i64>> {
-        self.ask(Target::Brokers, |_| BTreeMap::new())
     }
 
     fn group_lags<'a>(&'a self, _: i32, _: &'a LogEnds) -> AdminFuture<'a, BTreeMap<String, Option<u64>>> {
