@@ -72,9 +72,6 @@ pub enum BlockedReason {
     )]
     #[strum(serialize = "LogRecoveryUnknown")]
     RecoveryUnknown { node: i32 },
-    /// The pod is up to date or can't be replaced yet, so the planner waits until it becomes ready or fails.
-    #[error("node {node} is starting")]
-    StillStarting { node: i32 },
     #[error("broker {node} isn't registered")]
     #[strum(serialize = "BrokerUnregistered")]
     Unregistered { node: i32 },
@@ -178,13 +175,12 @@ impl BlockedReason {
         match self {
             Self::Recovering { node, .. } | Self::RecoveryUnknown { node } => Some((*node, 0)),
             Self::PodNotReady { node, .. } => Some((*node, 1)),
-            Self::StillStarting { node } => Some((*node, 2)),
             Self::Unregistered { node }
             | Self::Fenced { node }
             | Self::StaleMetadata { node }
             | Self::OutOfSync { node, .. }
             | Self::OtherSettings { node, .. }
-            | Self::NotCaughtUp { node } => Some((*node, 3)),
+            | Self::NotCaughtUp { node } => Some((*node, 2)),
             _ => None,
         }
     }
@@ -271,7 +267,6 @@ mod tests {
                 state: "starting".into(),
             },
             BlockedReason::OtherSettings { node: 100, settings },
-            BlockedReason::StillStarting { node: 100 },
         ] {
             reasons.push(reason);
         }
