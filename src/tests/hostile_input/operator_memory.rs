@@ -1,7 +1,7 @@
 //! How much memory the operator uses for clusters, users and topics, and that one namespace can't use up all of it.
 
+use crate::k8s::resource_cache::OVER_LIMIT_REASON;
 use crate::tests::simulation::{Actor, Key, Simulation, on_one_thread};
-use productionkafka_decisions::planner::ready_state::OVER_LIMIT;
 use serde_json::{Value, json};
 
 /// Users and topics whose memory is measured.
@@ -113,7 +113,7 @@ fn a_namespace_with_very_many_and_very_large_resources_takes_no_memory_from_othe
                 ..Key::new(plural, name)
             };
             let object = simulation.api.state().get(&key).cloned().unwrap();
-            object["status"]["conditions"][0]["reason"] == OVER_LIMIT
+            object["status"]["conditions"][0]["reason"] == OVER_LIMIT_REASON
         };
         let are_reported = |simulation: &Simulation| {
             is_over_limit(simulation, "kafkatopics", "topic-1499")
