@@ -81,7 +81,12 @@ pub fn replace_operator(context: &Context, soak: &str, replace: impl Fn() -> Res
 
     let replaced = cluster.replaced_pods(&pods)?;
     say(&format!("{} of {} pods restarted", replaced.len(), pods.len()));
-    ensure!(replaced.is_empty(), "{replaced:?} restarted: {:?}", reasons(context)?);
+    let reasons = reasons(context)?;
+    for pod in replaced {
+        let node = pod.rsplit('-').nth(1).unwrap_or_default();
+        let why = reasons.iter().find(|note| is_about(note, node));
+        say(why.with_context(|| format!("{pod} restarted without a reason: {reasons:?}"))?);
+    }
     Ok(())
 }
 
@@ -96,4 +101,11 @@ fn reasons(context: &Context) -> Result<Vec<String>> {
     let events: Vec<Event> = context.list(NAMESPACE, &["events.events.k8s.io"])?;
     let notes = events.into_iter().filter_map(|event| event.note);
     Ok(notes.filter(|note| note.starts_with("restart node ")).collect())
+}
+
+fn is_about(reason: &str, node: &str) -> bool {
+    let parts = reason
+        .strip_prefix("restart node ")
+        .and_then(|rest| rest.split_once(": "));
+    parts.is_some_and(|(nodes, why)| !why.is_empty() && nodes.split(", ").any(|id| id == node))
 }

@@ -2,7 +2,7 @@
 
 use super::manifest;
 use anyhow::{Result, ensure};
-use e2e_harness::setups::six_nodes::{CLUSTER, NAMESPACE, operator_upgrade};
+use e2e_harness::setups::six_nodes::{CLUSTER, NAMESPACE, operator_upgrade, test_cluster};
 use e2e_harness::suite::Suite;
 use e2e_harness::{Context, RELEASE, Report, documented, install, resources};
 use local_cluster::paths;
@@ -33,6 +33,7 @@ fn run(context: &Context) -> Result<Report> {
     });
 
     if is_up {
+        let pods = test_cluster(context).pod_uids()?;
         report.test("an operator that is newer than the CRDs waits for them", || {
             operator_upgrade::replace_operator(context, "6s", || operator_before_crds(context))
         });
@@ -41,6 +42,11 @@ fn run(context: &Context) -> Result<Report> {
         });
         report.test("a second upgrade keeps them, too", || {
             operator_upgrade::replace_operator(context, "8s", || install::operator(context, ""))
+        });
+        report.test("none of these steps has restarted a pod", || {
+            let replaced = test_cluster(context).replaced_pods(&pods)?;
+            ensure!(replaced.is_empty(), "{replaced:?} restarted");
+            Ok(())
         });
     }
     resources::end(context, NAMESPACE, report)
