@@ -389,13 +389,9 @@ fn reassign_partitions(input: &mut ClusterInput, targets: &BTreeMap<PartitionId,
         let factors = std::mem::take(&mut input.snapshot.replication_factors);
         replicas.left = 0;
         for partition in &mut replicas.input.partitions {
-            let target = assign_target(
-                &partition.id.topic,
-                partition.id.partition,
-                &mut partition.replicas,
-                &mut partition.isr,
-            );
-            if target.is_some() {
+            if let Some(target) = target_of(&partition.id.topic, partition.id.partition) {
+                partition.replicas.clone_from(target);
+                partition.isr.clone_from(target);
                 follow_log_dirs(&mut replicas.input.log_dirs, partition);
             }
 
