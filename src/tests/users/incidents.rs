@@ -3,9 +3,9 @@
 use super::application::Application;
 use super::{password_of, put, rights_of, told, topic, until_deleted, until_ready, until_rejected};
 use crate::controller::users::reconciliation::CHUNK;
+use crate::k8s::resource_cache::OVER_LIMIT_REASON;
 use crate::tests::incidents::{created_again, restart_short_of_memory, ticks};
 use crate::tests::simulation::{Fault, Simulation, on_one_thread, secrets};
-use productionkafka_decisions::planner::ready_state::OVER_LIMIT;
 use productionkafka_kafka_client::ScramMechanism;
 use serde_json::{Value, json};
 
@@ -270,7 +270,7 @@ fn an_edit_over_the_limit_is_reported_and_the_user_can_be_deleted() {
         until_ready(&mut simulation, "shop").await;
 
         simulation.edit("kafkausers", "shop", |user| user["spec"]["acls"] = many_acls());
-        until_rejected(&mut simulation, "shop", OVER_LIMIT).await;
+        until_rejected(&mut simulation, "shop", OVER_LIMIT_REASON).await;
         simulation.kill();
         ticks(&mut simulation, 20).await;
         assert!(
