@@ -168,6 +168,7 @@ fn the_wait_for_a_machine_that_stays_dead_ends_by_itself() {
         ticks(&mut simulation, 10).await;
         let nodes = status(&simulation)["nodes"].to_string();
         assert!(nodes.contains("BrokerAbsent { broker: 100, limit: Long }"), "{nodes}");
+        assert!(nodes.contains(r#""reason":"BrokerAbsent""#), "{nodes}");
         assert!(simulation.kafka.brokers_up().is_empty());
         assert_eq!(ends(&simulation, &[101]), ends(&simulation, &[102]));
 

@@ -133,9 +133,6 @@ impl ReadyState {
     }
 }
 
-/// Reason of a resource that is over the limit of its namespace.
-pub const OVER_LIMIT: &str = CommonReason::OperatorMemoryExhausted.into_str();
-
 /// The state of a stub.
 pub fn of_stub(resource: &impl ResourceExt) -> Option<ReadyState> {
     over_limit(resource).map(|message| ReadyState::refused(CommonReason::OperatorMemoryExhausted, message))
