@@ -7,8 +7,8 @@ use crate::error::ReconcileError;
 use kube::ResourceExt;
 use productionkafka_api::KafkaResource;
 use productionkafka_api::{
-    KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaResource as _, KafkaRestore, KafkaTopic, KafkaUser,
-    MirrorRole, ProductionKafka, TeamResource, Tls,
+    KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore, KafkaTopic, KafkaUser, MirrorRole,
+    ProductionKafka, TeamResource, Tls,
 };
 use productionkafka_decisions::model::names::ClusterKey;
 use productionkafka_decisions::model::settings::retention::{self, RetentionSetting};
