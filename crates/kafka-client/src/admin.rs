@@ -147,28 +147,20 @@ pub trait KafkaAdmin: Send + Sync {
     }
 
     /// Whether a broker serves the remote records of these tiered partitions, of which it has replicas.
-    fn remote_read(&self, broker: i32, _partitions: Vec<PartitionState>) -> AdminFuture<'_, RemoteRead> {
-        no_endpoint(broker)
-    }
+    fn remote_read(&self, broker: i32, partitions: Vec<PartitionState>) -> AdminFuture<'_, RemoteRead>;
 
     /// The offsets of a broker's replicas of these tiered partitions. Those with an error are left out.
-    fn tiered_logs(&self, broker: i32, _partitions: Vec<PartitionState>) -> AdminFuture<'_, Vec<TieredLog>> {
-        no_endpoint(broker)
-    }
+    fn tiered_logs(&self, broker: i32, partitions: Vec<PartitionState>) -> AdminFuture<'_, Vec<TieredLog>>;
 
     /// Whether a broker serves this record, which is only in the bucket.
-    fn read_remote_record(&self, broker: i32, _from: ReadFrom) -> AdminFuture<'_, RemoteRead> {
-        no_endpoint(broker)
-    }
+    fn read_remote_record(&self, broker: i32, from: ReadFrom) -> AdminFuture<'_, RemoteRead>;
 
     /// Moves the start of these partitions to their high watermark. The broker must be their leader.
     fn delete_all_records(
         &self,
         leader: i32,
-        _partitions: Vec<TopicPartition>,
-    ) -> AdminFuture<'_, Outcomes<TopicPartition>> {
-        no_endpoint(leader)
-    }
+        partitions: Vec<TopicPartition>,
+    ) -> AdminFuture<'_, Outcomes<TopicPartition>>;
 
     /// Sets and deletes dynamic configuration. Changes of `Broker(id)` go to that broker, which validates the values,
     /// or to a controller if the client has no endpoint for the broker.
@@ -258,32 +250,20 @@ pub trait KafkaAdmin: Send + Sync {
 
     /// The lag of each group that this broker coordinates. It is `None` if `ends` is missing one of the group's
     /// partitions.
-    fn group_lags<'a>(
-        &'a self,
-        coordinator: i32,
-        _ends: &'a LogEnds,
-    ) -> AdminFuture<'a, BTreeMap<String, Option<u64>>> {
-        no_endpoint(coordinator)
-    }
+    fn group_lags<'a>(&'a self, coordinator: i32, ends: &'a LogEnds) -> AdminFuture<'a, BTreeMap<String, Option<u64>>>;
 
     /// The high watermarks of partitions that this broker leads, with its leader epochs.
-    fn high_watermarks(&self, leader: i32, _partitions: Vec<TopicPartition>) -> AdminFuture<'_, LogEnds> {
-        no_endpoint(leader)
-    }
+    fn high_watermarks(&self, leader: i32, partitions: Vec<TopicPartition>) -> AdminFuture<'_, LogEnds>;
 
     /// The offsets at which these epochs end in the leader's logs, or -1 for an epoch that it doesn't know.
     fn epoch_ends(
         &self,
         leader: i32,
-        _epochs: BTreeMap<TopicPartition, i32>,
-    ) -> AdminFuture<'_, BTreeMap<TopicPartition, i64>> {
-        no_endpoint(leader)
-    }
+        epochs: BTreeMap<TopicPartition, i32>,
+    ) -> AdminFuture<'_, BTreeMap<TopicPartition, i64>>;
 
     /// The changes of leaders, unclean or not, in the part of the active controller's metadata log that begins at this offset.
-    fn unclean_elections(&self, controller: Leader, _offset: i64) -> AdminFuture<'_, ElectionPage> {
-        no_endpoint(controller.id)
-    }
+    fn unclean_elections(&self, controller: Leader, offset: i64) -> AdminFuture<'_, ElectionPage>;
 
     /// Moves replicas of one broker to other log dirs of the same broker, given by path.
     fn alter_replica_log_dirs(
@@ -293,25 +273,17 @@ pub trait KafkaAdmin: Send + Sync {
     ) -> AdminFuture<'_, Outcomes<TopicPartition>>;
 
     /// The value of the last record in a topic with one partition; `None` if there's no such topic or record.
-    fn last_value(&self, _topic: String) -> AdminFuture<'_, Option<Bytes>> {
-        async { Ok(None) }.boxed()
-    }
+    fn last_value(&self, topic: String) -> AdminFuture<'_, Option<Bytes>>;
 
     /// Writes a record with this value to a topic with one partition.
-    fn append_value(&self, _topic: String, _value: Bytes) -> AdminFuture<'_, ()> {
-        async { Ok(()) }.boxed()
-    }
+    fn append_value(&self, topic: String, value: Bytes) -> AdminFuture<'_, ()>;
 
     /// The last value of each key with one of these prefixes, in a compacted topic with one partition. Empty if there's
     /// no such topic.
-    fn entries(&self, _topic: String, _prefixes: Vec<String>) -> AdminFuture<'_, BTreeMap<String, Bytes>> {
-        async { Ok(BTreeMap::new()) }.boxed()
-    }
+    fn entries(&self, topic: String, prefixes: Vec<String>) -> AdminFuture<'_, BTreeMap<String, Bytes>>;
 
     /// Writes a record for each key to a topic with one partition.
-    fn append_entries(&self, _topic: String, _entries: BTreeMap<String, String>) -> AdminFuture<'_, ()> {
-        async { Ok(()) }.boxed()
-    }
+    fn append_entries(&self, topic: String, entries: BTreeMap<String, String>) -> AdminFuture<'_, ()>;
 
     /// The quotas of users and client ids that match `filter`.
     fn describe_client_quotas(&self, filter: QuotaFilter) -> AdminFuture<'_, BTreeMap<QuotaEntity, QuotaValues>>;
@@ -347,11 +319,6 @@ pub trait KafkaAdmin: Send + Sync {
 
     /// Removes the registration of a stopped broker. A running broker would register again.
     fn unregister_broker(&self, broker_id: i32) -> AdminFuture<'_, ()>;
-}
-
-fn no_endpoint<'a, T>(broker: i32) -> AdminFuture<'a, T> {
-    let target = Target::Node(broker);
-    async move { Err(KafkaError::NoEndpoint { target }) }.boxed()
 }
 
 fn min_in_sync(entries: &[ConfigEntry]) -> Result<usize, BrokerError> {
