@@ -4,6 +4,7 @@
 //! another round only after transient errors. A request that must not be carried out twice is repeated only if the
 //! error proves that the first attempt was not carried out.
 
+use super::throttle::Throttled;
 use crate::connection::endpoint::{Endpoint, Endpoints, Target};
 use crate::connection::invalid_responses::Nonsense;
 use crate::connection::pool::{Pool, Transport};
@@ -29,14 +30,12 @@ pub(crate) trait Api: Send + Sync {
     const REPEAT: Repeat;
     /// The newest version of the request that this client uses, if it's not the newest that the codec knows.
     const NEWEST: i16 = i16::MAX;
-    type Request: Request<Response: Send> + Send + Sync;
+    type Request: Request<Response: Send + Throttled> + Send + Sync;
     type Output: Send;
 
     /// Builds the request in `version`, which the client and the node agreed on.
     fn request(&self, version: i16) -> Result<Self::Request, ProtocolFault>;
     fn read(&self, response: Response<Self>) -> Result<Self::Output, Refusal>;
-    /// How long the node asks the client to pause after this response, in milliseconds.
-    fn throttle_ms(response: &Response<Self>) -> i32;
     /// The request for the page after `page`, sent to the same node; `None` after the last page.
     fn following(&self, _page: &Self::Output) -> Option<Self>
     where
@@ -306,7 +305,7 @@ impl Caller {
         let response = answer::read::<A::Request>(answer, version)
             .ok_or_else(|| connection.fault(A::NAME, ProtocolFault::Undecodable))?;
 
-        if let Some(pause) = throttle(A::throttle_ms(&response)) {
+        if let Some(pause) = throttle(response.throttle_ms()) {
             connection.pause(pause);
             *lock(&self.throttle_time) += pause;
         }

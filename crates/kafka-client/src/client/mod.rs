@@ -6,6 +6,7 @@
 mod batches;
 pub mod bootstrap;
 pub(crate) mod call;
+pub(crate) mod throttle;
 
 use super::admin::{AdminFuture, KafkaAdmin};
 use super::configs::{ConfigChange, ConfigOp, ConfigQuery, ConfigResource};

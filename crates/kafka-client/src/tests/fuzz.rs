@@ -30,7 +30,6 @@ where
 
             if let Some(answer) = answer::read::<A::Request>(Bytes::from(bytes), version) {
                 read += 1;
-                let _ = A::throttle_ms(&answer);
                 drop(api.read(answer));
             }
         }

@@ -54,10 +54,6 @@ impl Api for DescribeAcls {
             .flat_map(|resource| resource.acls.iter().map(move |acl| acl_from_wire(resource, acl)));
         Ok(bindings.collect::<Result<_, _>>()?)
     }
-
-    fn throttle_ms(response: &DescribeAclsResponse) -> i32 {
-        response.throttle_time_ms
-    }
 }
 
 /// An ACL with a number that this client doesn't know is an error. Without it, the comparison with the desired ACLs
@@ -111,10 +107,6 @@ impl Api for CreateAcls {
             .map(|result| verdict(result.error_code, result.error_message.as_ref()));
         paired(&self.bindings, verdicts.collect())
     }
-
-    fn throttle_ms(response: &CreateAclsResponse) -> i32 {
-        response.throttle_time_ms
-    }
 }
 
 impl Api for DeleteAcls {
@@ -147,10 +139,6 @@ impl Api for DeleteAcls {
                 .try_for_each(|acl| verdict(acl.error_code, acl.error_message.as_ref()))
         });
         paired(&self.bindings, verdicts.collect())
-    }
-
-    fn throttle_ms(response: &DeleteAclsResponse) -> i32 {
-        response.throttle_time_ms
     }
 }
 

@@ -49,8 +49,4 @@ impl Api for DescribeCluster {
             brokers: brokers.collect(),
         })
     }
-
-    fn throttle_ms(response: &DescribeClusterResponse) -> i32 {
-        response.throttle_time_ms
-    }
 }

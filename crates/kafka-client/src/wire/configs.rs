@@ -72,10 +72,6 @@ impl Api for DescribeConfigs {
         }
         Ok(described)
     }
-
-    fn throttle_ms(response: &DescribeConfigsResponse) -> i32 {
-        response.throttle_time_ms
-    }
 }
 
 type DescribedResource = (ConfigResource, Result<Vec<ConfigEntry>, BrokerError>);
@@ -137,10 +133,6 @@ impl Api for AlterConfigs {
             Ok((resource, verdict(result.error_code, result.error_message.as_ref())))
         });
         settled(outcomes.collect::<Result<_, ProtocolFault>>()?)
-    }
-
-    fn throttle_ms(response: &IncrementalAlterConfigsResponse) -> i32 {
-        response.throttle_time_ms
     }
 }
 

@@ -36,10 +36,6 @@ impl Api for DescribeFeatures {
         verdict(response.error_code, None)?;
         Ok(api_versions::features(&response))
     }
-
-    fn throttle_ms(response: &ApiVersionsResponse) -> i32 {
-        response.throttle_time_ms
-    }
 }
 
 impl Api for UpdateFeatures {
@@ -80,10 +76,6 @@ impl Api for UpdateFeatures {
         }
 
         settled(outcomes)
-    }
-
-    fn throttle_ms(response: &UpdateFeaturesResponse) -> i32 {
-        response.throttle_time_ms
     }
 }
 

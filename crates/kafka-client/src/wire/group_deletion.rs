@@ -24,8 +24,4 @@ impl Api for DeleteGroup {
         }
         Ok(())
     }
-
-    fn throttle_ms(response: &DeleteGroupsResponse) -> i32 {
-        response.throttle_time_ms
-    }
 }

@@ -120,10 +120,6 @@ impl Api for ListGroups {
         });
         Ok(groups.collect())
     }
-
-    fn throttle_ms(response: &ListGroupsResponse) -> i32 {
-        response.throttle_time_ms
-    }
 }
 
 impl Api for FetchOffsets {
@@ -163,10 +159,6 @@ impl Api for FetchOffsets {
             (group.group_id.to_string(), offsets.collect())
         });
         Ok(offsets_by_group.collect())
-    }
-
-    fn throttle_ms(response: &OffsetFetchResponse) -> i32 {
-        response.throttle_time_ms
     }
 }
 
@@ -223,9 +215,5 @@ impl Api for LogOffsets {
             })
         });
         Ok(ends.collect())
-    }
-
-    fn throttle_ms(response: &ListOffsetsResponse) -> i32 {
-        response.throttle_time_ms
     }
 }

@@ -51,10 +51,6 @@ impl Api for ReadLayout {
 
         Ok(layout)
     }
-
-    fn throttle_ms(response: &MetadataResponse) -> i32 {
-        response.throttle_time_ms
-    }
 }
 
 fn endpoint(broker: &MetadataResponseBroker) -> Endpoint {

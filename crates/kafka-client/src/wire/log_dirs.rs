@@ -43,10 +43,6 @@ impl Api for DescribeLogDirs {
 
         Ok(response.results.iter().map(log_dir).collect())
     }
-
-    fn throttle_ms(response: &DescribeLogDirsResponse) -> i32 {
-        response.throttle_time_ms
-    }
 }
 
 fn log_dir(dir: &DescribeLogDirsResult) -> LogDir {
@@ -112,9 +108,5 @@ impl Api for AlterLogDirs {
             }
         }
         settled(outcomes)
-    }
-
-    fn throttle_ms(response: &AlterReplicaLogDirsResponse) -> i32 {
-        response.throttle_time_ms
     }
 }

@@ -81,10 +81,6 @@ impl Api for ListEnds<'_> {
         }
         Ok(ends.into_iter().collect())
     }
-
-    fn throttle_ms(response: &ListOffsetsResponse) -> i32 {
-        response.throttle_time_ms
-    }
 }
 
 impl Api for ReplicaOffsets {
@@ -99,10 +95,6 @@ impl Api for ReplicaOffsets {
 
     fn read(&self, response: ListOffsetsResponse) -> Result<Self::Output, Refusal> {
         self.0.read(response)
-    }
-
-    fn throttle_ms(response: &ListOffsetsResponse) -> i32 {
-        response.throttle_time_ms
     }
 }
 
@@ -124,10 +116,6 @@ impl Api for UploadedOffsets {
 
     fn read(&self, response: ListOffsetsResponse) -> Result<Self::Output, Refusal> {
         self.0.read(response)
-    }
-
-    fn throttle_ms(response: &ListOffsetsResponse) -> i32 {
-        response.throttle_time_ms
     }
 }
 
@@ -167,9 +155,5 @@ impl Api for EpochEnds {
             }
         }
         Ok(ends)
-    }
-
-    fn throttle_ms(response: &OffsetForLeaderEpochResponse) -> i32 {
-        response.throttle_time_ms
     }
 }

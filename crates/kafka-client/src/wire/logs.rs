@@ -116,10 +116,6 @@ impl Api for Fetch {
         });
         Ok(parts.collect())
     }
-
-    fn throttle_ms(response: &FetchResponse) -> i32 {
-        response.throttle_time_ms
-    }
 }
 
 impl Api for FetchUncommitted {
@@ -134,10 +130,6 @@ impl Api for FetchUncommitted {
 
     fn read(&self, response: FetchResponse) -> Result<Self::Output, Refusal> {
         self.0.read(response)
-    }
-
-    fn throttle_ms(response: &FetchResponse) -> i32 {
-        response.throttle_time_ms
     }
 }
 
@@ -213,10 +205,6 @@ impl Api for Produce {
         });
         Ok(outcomes.collect())
     }
-
-    fn throttle_ms(response: &ProduceResponse) -> i32 {
-        response.throttle_time_ms
-    }
 }
 
 impl Api for ProduceOnce {
@@ -232,10 +220,6 @@ impl Api for ProduceOnce {
 
     fn read(&self, response: ProduceResponse) -> Result<Self::Output, Refusal> {
         self.0.read(response)
-    }
-
-    fn throttle_ms(response: &ProduceResponse) -> i32 {
-        response.throttle_time_ms
     }
 }
 
@@ -273,9 +257,5 @@ impl Api for DeleteRecords {
             })
         });
         Ok(outcomes.collect())
-    }
-
-    fn throttle_ms(response: &DeleteRecordsResponse) -> i32 {
-        response.throttle_time_ms
     }
 }

@@ -81,10 +81,6 @@ impl Api for DescribeConsumerGroups {
     fn read(&self, response: ConsumerGroupDescribeResponse) -> Result<MembersByGroup, Refusal> {
         Ok(assigned_by_broker!(response))
     }
-
-    fn throttle_ms(response: &ConsumerGroupDescribeResponse) -> i32 {
-        response.throttle_time_ms
-    }
 }
 
 impl Api for DescribeShareGroups {
@@ -99,10 +95,6 @@ impl Api for DescribeShareGroups {
 
     fn read(&self, response: ShareGroupDescribeResponse) -> Result<MembersByGroup, Refusal> {
         Ok(assigned_by_broker!(response))
-    }
-
-    fn throttle_ms(response: &ShareGroupDescribeResponse) -> i32 {
-        response.throttle_time_ms
     }
 }
 
@@ -136,10 +128,6 @@ impl Api for DescribeClassicGroups {
             all.insert(group.group_id.to_string(), outcome.map(|()| members.collect()));
         }
         Ok(all)
-    }
-
-    fn throttle_ms(response: &DescribeGroupsResponse) -> i32 {
-        response.throttle_time_ms
     }
 }
 

@@ -75,10 +75,6 @@ impl Api for Partitions {
         }
         Ok(view)
     }
-
-    fn throttle_ms(response: &MetadataResponse) -> i32 {
-        response.throttle_time_ms
-    }
 }
 
 /// Ignores the partition's own error code. It only repeats that there is no leader (`LEADER_NOT_AVAILABLE`).
@@ -146,10 +142,6 @@ impl Api for PartitionPages {
             return Err(ProtocolFault::Page(next.to_string()).into());
         }
         Ok(PartitionPage { view, next })
-    }
-
-    fn throttle_ms(response: &DescribeTopicPartitionsResponse) -> i32 {
-        response.throttle_time_ms
     }
 
     fn following(&self, page: &PartitionPage) -> Option<Self> {

@@ -156,10 +156,6 @@ impl Api for ReadPositions {
     fn append(pages: &mut Self::Output, page: Self::Output) {
         pages.extend(page);
     }
-
-    fn throttle_ms(response: &OffsetFetchResponse) -> i32 {
-        response.throttle_time_ms
-    }
 }
 
 impl Api for SetPositions {
@@ -195,9 +191,5 @@ impl Api for SetPositions {
     fn read(&self, response: OffsetCommitResponse) -> Result<(), Refusal> {
         let mut results = response.topics.iter().flat_map(|topic| &topic.partitions);
         results.try_for_each(|result| Ok(verdict(result.error_code, None)?))
-    }
-
-    fn throttle_ms(response: &OffsetCommitResponse) -> i32 {
-        response.throttle_time_ms
     }
 }

@@ -37,10 +37,6 @@ impl Api for ListCommittingProducers {
         let transactions = response.transaction_states.iter();
         Ok(transactions.map(|transaction| transaction.producer_id.0).collect())
     }
-
-    fn throttle_ms(response: &ListTransactionsResponse) -> i32 {
-        response.throttle_time_ms
-    }
 }
 
 impl Api for ReadTransactionStarts {
@@ -73,9 +69,5 @@ impl Api for ReadTransactionStarts {
             }
         }
         Ok(starts)
-    }
-
-    fn throttle_ms(response: &DescribeProducersResponse) -> i32 {
-        response.throttle_time_ms
     }
 }

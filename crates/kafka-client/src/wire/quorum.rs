@@ -45,10 +45,6 @@ impl Api for DescribeQuorum {
             observers: partition.observers.iter().map(replica).collect(),
         })
     }
-
-    fn throttle_ms(_response: &DescribeQuorumResponse) -> i32 {
-        0
-    }
 }
 
 fn replica(replica: &WireReplica) -> ReplicaState {

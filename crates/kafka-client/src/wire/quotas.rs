@@ -60,10 +60,6 @@ impl Api for DescribeQuotas {
         });
         Ok(quotas.collect())
     }
-
-    fn throttle_ms(response: &DescribeClientQuotasResponse) -> i32 {
-        response.throttle_time_ms
-    }
 }
 
 fn component(kind: &str, wanted: &QuotaMatch) -> ComponentData {
@@ -123,10 +119,6 @@ impl Api for AlterQuotas {
             }
         }
         settled(outcomes)
-    }
-
-    fn throttle_ms(response: &AlterClientQuotasResponse) -> i32 {
-        response.throttle_time_ms
     }
 }
 

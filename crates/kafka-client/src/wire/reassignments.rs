@@ -87,10 +87,6 @@ impl Api for AlterReassignments {
         });
         answered(outcomes.collect(), self.targets.iter().map(|(partition, _)| partition))
     }
-
-    fn throttle_ms(response: &AlterPartitionReassignmentsResponse) -> i32 {
-        response.throttle_time_ms
-    }
 }
 
 impl Api for ListReassignments {
@@ -117,10 +113,6 @@ impl Api for ListReassignments {
             })
         });
         Ok(ongoing.collect())
-    }
-
-    fn throttle_ms(response: &ListPartitionReassignmentsResponse) -> i32 {
-        response.throttle_time_ms
     }
 }
 
@@ -167,10 +159,6 @@ impl Api for ElectLeaders {
             })
         });
         answered(outcomes.collect(), self.partitions.iter().flatten())
-    }
-
-    fn throttle_ms(response: &ElectLeadersResponse) -> i32 {
-        response.throttle_time_ms
     }
 }
 

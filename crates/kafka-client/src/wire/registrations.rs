@@ -41,10 +41,6 @@ impl Api for UnregisterBroker {
     fn read(&self, response: UnregisterBrokerResponse) -> Result<(), Refusal> {
         Ok(verdict(response.error_code, response.error_message.as_ref())?)
     }
-
-    fn throttle_ms(response: &UnregisterBrokerResponse) -> i32 {
-        response.throttle_time_ms
-    }
 }
 
 impl Api for UnregisterController {
@@ -60,10 +56,6 @@ impl Api for UnregisterController {
 
     fn read(&self, response: UnregisterBrokerResponse) -> Result<(), Refusal> {
         Ok(verdict(response.error_code, response.error_message.as_ref())?)
-    }
-
-    fn throttle_ms(response: &UnregisterBrokerResponse) -> i32 {
-        response.throttle_time_ms
     }
 }
 
@@ -96,10 +88,6 @@ impl Api for RegisterController {
 
     fn read(&self, response: ControllerRegistrationResponse) -> Result<(), Refusal> {
         Ok(verdict(response.error_code, response.error_message.as_ref())?)
-    }
-
-    fn throttle_ms(response: &ControllerRegistrationResponse) -> i32 {
-        response.throttle_time_ms
     }
 }
 

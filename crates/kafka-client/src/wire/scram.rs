@@ -59,10 +59,6 @@ impl Api for DescribeScram {
 
         Ok(credentials)
     }
-
-    fn throttle_ms(response: &DescribeUserScramCredentialsResponse) -> i32 {
-        response.throttle_time_ms
-    }
 }
 
 impl Api for AlterScram {
@@ -97,10 +93,6 @@ impl Api for AlterScram {
             (result.user.to_string(), outcome)
         });
         settled(outcomes.collect())
-    }
-
-    fn throttle_ms(response: &AlterUserScramCredentialsResponse) -> i32 {
-        response.throttle_time_ms
     }
 }
 

@@ -3,6 +3,7 @@
 
 use super::counted;
 use crate::client::call::{Api, Refusal, Repeat};
+use crate::client::throttle::Throttled;
 use crate::errors::{BrokerError, ProtocolFault};
 use crate::partition::TopicPartition;
 use crate::records::varint::read_unsigned;
@@ -23,6 +24,12 @@ pub(crate) type ShareLags = BTreeMap<TopicPartition, i64>;
 
 pub(crate) struct ReadShareLags(pub Vec<String>);
 
+impl Throttled for LagResponse {
+    fn throttle_ms(&self) -> i32 {
+        self.throttle_time_ms
+    }
+}
+
 impl Api for ReadShareLags {
     const NAME: &'static str = "DescribeShareGroupOffsets";
     const REPEAT: Repeat = Repeat::Safe;
@@ -35,10 +42,6 @@ impl Api for ReadShareLags {
 
     fn read(&self, response: LagResponse) -> Result<Self::Output, Refusal> {
         Ok(response.groups)
-    }
-
-    fn throttle_ms(response: &LagResponse) -> i32 {
-        response.throttle_time_ms
     }
 }
 

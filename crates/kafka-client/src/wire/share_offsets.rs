@@ -77,10 +77,6 @@ impl Api for ReadShareOffsets {
             .map(|group| (group.group_id.to_string(), start_offsets(group)))
             .collect())
     }
-
-    fn throttle_ms(response: &DescribeShareGroupOffsetsResponse) -> i32 {
-        response.throttle_time_ms
-    }
 }
 
 impl Api for SetShareOffsets {
@@ -113,9 +109,5 @@ impl Api for SetShareOffsets {
             verdict(partition.error_code, partition.error_message.as_ref())?;
         }
         Ok(())
-    }
-
-    fn throttle_ms(response: &AlterShareGroupOffsetsResponse) -> i32 {
-        response.throttle_time_ms
     }
 }

@@ -59,10 +59,6 @@ impl Api for CreateTopics {
         });
         settled(outcomes.collect())
     }
-
-    fn throttle_ms(response: &CreateTopicsResponse) -> i32 {
-        response.throttle_time_ms
-    }
 }
 
 fn creatable(topic: &NewTopic) -> CreatableTopic {
@@ -106,10 +102,6 @@ impl Api for CreatePartitions {
         });
         settled(outcomes.collect())
     }
-
-    fn throttle_ms(response: &CreatePartitionsResponse) -> i32 {
-        response.throttle_time_ms
-    }
 }
 
 impl Api for DeleteTopics {
@@ -136,9 +128,5 @@ impl Api for DeleteTopics {
             (TopicId(topic.topic_id), outcome)
         });
         settled(outcomes.collect())
-    }
-
-    fn throttle_ms(response: &DeleteTopicsResponse) -> i32 {
-        response.throttle_time_ms
     }
 }

@@ -114,10 +114,6 @@ impl Api for FindCoordinators {
     fn append(pages: &mut Self::Output, page: Self::Output) {
         pages.extend(page);
     }
-
-    fn throttle_ms(response: &FindCoordinatorResponse) -> i32 {
-        response.throttle_time_ms
-    }
 }
 
 impl Api for StartProducer {
@@ -141,10 +137,6 @@ impl Api for StartProducer {
             epoch: response.producer_epoch,
         })
     }
-
-    fn throttle_ms(response: &InitProducerIdResponse) -> i32 {
-        response.throttle_time_ms
-    }
 }
 
 /// Takes the next id for an idempotent producer.
@@ -163,10 +155,6 @@ impl Api for NextProducerId {
     fn read(&self, response: InitProducerIdResponse) -> Result<i64, Refusal> {
         verdict(response.error_code, None)?;
         Ok(response.producer_id.0)
-    }
-
-    fn throttle_ms(response: &InitProducerIdResponse) -> i32 {
-        response.throttle_time_ms
     }
 }
 
@@ -204,10 +192,6 @@ impl Api for CommitInTransaction {
         let mut results = response.topics.iter().flat_map(|topic| &topic.partitions);
         results.try_for_each(|result| Ok(verdict(result.error_code, None)?))
     }
-
-    fn throttle_ms(response: &TxnOffsetCommitResponse) -> i32 {
-        response.throttle_time_ms
-    }
 }
 
 impl Api for EndTransaction {
@@ -234,9 +218,5 @@ impl Api for EndTransaction {
             id: response.producer_id.0,
             epoch: response.producer_epoch,
         })
-    }
-
-    fn throttle_ms(response: &EndTxnResponse) -> i32 {
-        response.throttle_time_ms
     }
 }

@@ -49,10 +49,6 @@ impl Api for AddVoter {
     fn read(&self, response: AddRaftVoterResponse) -> Result<(), Refusal> {
         Ok(verdict(response.error_code, response.error_message.as_ref())?)
     }
-
-    fn throttle_ms(response: &AddRaftVoterResponse) -> i32 {
-        response.throttle_time_ms
-    }
 }
 
 impl Api for RemoveVoter {
@@ -70,9 +66,5 @@ impl Api for RemoveVoter {
 
     fn read(&self, response: RemoveRaftVoterResponse) -> Result<(), Refusal> {
         Ok(verdict(response.error_code, response.error_message.as_ref())?)
-    }
-
-    fn throttle_ms(response: &RemoveRaftVoterResponse) -> i32 {
-        response.throttle_time_ms
     }
 }
