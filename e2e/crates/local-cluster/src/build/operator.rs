@@ -159,6 +159,9 @@ pub fn fill_shared(layer: &Path, source: &Path, purpose: Purpose) -> Result<()> 
     fill(layer, source, &purpose.target()?, purpose)
 }
 
+/// A Kafka pod has 128 MiB for the binary and the jars.
+const LARGEST_BINARY: u64 = 125 << 20;
+
 /// Writes the image's files into the folder `layer`: the binary, compiled from `source` in `target`, and the jars
 /// for metrics.
 pub fn fill(layer: &Path, source: &Path, target: &Path, purpose: Purpose) -> Result<()> {
@@ -239,6 +242,10 @@ fn compile(source: &Path, target: &Path, purpose: Purpose, to: &Path) -> Result<
         if purpose == Purpose::Suites {
             // As in a release.
             cargo.args(["-Cpanic=abort", "-Cstrip=symbols"]);
+            // Unoptimised code has many identical functions. Only LLD, the linker for x86-64, can merge them.
+            if cfg!(target_arch = "x86_64") {
+                cargo.arg("-Clink-arg=-Wl,--icf=all");
+            }
         }
     }
     if packs_relocations(&dockerfile) {
@@ -250,7 +257,12 @@ fn compile(source: &Path, target: &Path, purpose: Purpose, to: &Path) -> Result<
 
     let folder = if purpose == Purpose::Suites { "debug" } else { profile };
     let binary = output.join(folder).join("productionkafka");
-    fs::copy(&binary, to).with_context(|| format!("copy {}", binary.display()))?;
+    let bytes = fs::copy(&binary, to).with_context(|| format!("copy {}", binary.display()))?;
+    anyhow::ensure!(
+        bytes <= LARGEST_BINARY,
+        "{} has {bytes} bytes, so it doesn't fit into the volume `tools`, and the kubelet would evict Kafka's pods",
+        binary.display()
+    );
     Ok(())
 }
 
