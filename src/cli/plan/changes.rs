@@ -168,6 +168,8 @@ pub fn of_topic(live: &KafkaTopic, wanted: &KafkaTopic, brokers: &Config) -> Res
 
     for difference in differences.into_iter().filter(|difference| !is_held(difference)) {
         let harm = match difference.field.as_str() {
+            // The former numbers were never in force.
+            "partitions" | "replicationFactor" if !topics::was_applied(live) => None,
             "partitions" if new.partitions > old.partitions => {
                 Some("Kafka can't remove partitions, and keys go to other partitions than before")
             }
@@ -352,6 +354,17 @@ mod tests {
         for rejected in ["partitions: 5", "topicName: b"] {
             assert_eq!(of_topic(&topic(""), &topic(rejected), &brokers).findings.len(), 1);
         }
+    }
+
+    #[test]
+    fn fewer_replicas_take_nothing_from_a_topic_that_was_never_created() {
+        let mut live = topic("replicationFactor: 5");
+        live.status = None;
+
+        let change = of_topic(&live, &topic("replicationFactor: 3"), &Config::new());
+
+        assert!(change.destructive.is_empty(), "{change:?}");
+        assert_eq!(change.changes, ["replicationFactor 5 → 3"]);
     }
 
     #[test]

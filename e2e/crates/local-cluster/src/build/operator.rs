@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::thread;
 
-use anyhow::{Context as _, Result, bail};
+use anyhow::{Context as _, Result, bail, ensure};
 use serde_json::json;
 
 use super::pack::{Image, docker_archive};
@@ -258,7 +258,7 @@ fn compile(source: &Path, target: &Path, purpose: Purpose, to: &Path) -> Result<
     let folder = if purpose == Purpose::Suites { "debug" } else { profile };
     let binary = output.join(folder).join("productionkafka");
     let bytes = fs::copy(&binary, to).with_context(|| format!("copy {}", binary.display()))?;
-    anyhow::ensure!(
+    ensure!(
         bytes <= LARGEST_BINARY,
         "{} has {bytes} bytes, so it doesn't fit into the volume `tools`, and the kubelet would evict Kafka's pods",
         binary.display()
