@@ -15,36 +15,66 @@ pub(crate) fn removed(live: &Value, wanted: &Value, manager: &str) -> Vec<String
 
     let mut found = Vec::new();
     for fields in owned {
-        collect_removed_fields(fields, wanted, "", &mut found);
+        collect_removed_fields(fields, Some(live), wanted, "", &mut found);
     }
     found
 }
 
 /// Keys of `fieldsV1`: `f:name` is a field, and `k:{…}` is a list item with these key fields. `.` and `v:…` don't
 /// belong to a path and are skipped.
-fn collect_removed_fields(fields: &Map<String, Value>, wanted: &Value, path: &str, found: &mut Vec<String>) {
+fn collect_removed_fields(
+    fields: &Map<String, Value>,
+    live: Option<&Value>,
+    wanted: &Value,
+    path: &str,
+    found: &mut Vec<String>,
+) {
     for (step, below) in fields {
-        let (next, path) = if let Some(name) = step.strip_prefix("f:") {
+        let (current, next, path) = if let Some(name) = step.strip_prefix("f:") {
             let path = if path.is_empty() {
                 name.to_owned()
             } else {
                 format!("{path}.{name}")
             };
-            (wanted.get(name), path)
+            let current = live.and_then(|live| live.get(name));
+            if current.is_some_and(|value| is_default(name, value)) {
+                continue;
+            }
+            (current, wanted.get(name), path)
         } else if let Some(keys) = step.strip_prefix("k:") {
             let Ok(Value::Object(keys)) = serde_json::from_str(keys) else {
                 continue;
             };
-            (item(wanted, &keys), format!("{path}[{}]", label(&keys)))
+            let current = live.and_then(|live| item(live, &keys));
+            (current, item(wanted, &keys), format!("{path}[{}]", label(&keys)))
         } else {
             continue;
         };
 
         match (next, below.as_object()) {
             (None, _) => found.push(path),
-            (Some(next), Some(below)) => collect_removed_fields(below, next, &path, found),
+            (Some(next), Some(below)) => collect_removed_fields(below, current, next, &path, found),
             _ => {}
         }
+    }
+}
+
+/// Whether the API server sets this value again. The operator owns such fields once it has applied a live pod template,
+/// which it does while a node waits for its restart.
+fn is_default(field: &str, value: &Value) -> bool {
+    match field {
+        "successThreshold" | "timeoutSeconds" => *value == 1,
+        "failureThreshold" => *value == 3,
+        "periodSeconds" => *value == 10,
+        "defaultMode" => *value == 0o644,
+        "dnsPolicy" => *value == "ClusterFirst",
+        "restartPolicy" => *value == "Always",
+        "schedulerName" => *value == "default-scheduler",
+        "terminationMessagePath" => *value == "/dev/termination-log",
+        "resources" | "securityContext" => value.as_object().is_some_and(Map::is_empty),
+        // A copy of `serviceAccountName`.
+        "serviceAccount" => true,
+        _ => false,
     }
 }
 
@@ -67,6 +97,23 @@ fn label(keys: &Map<String, Value>) -> String {
 mod tests {
     use super::*;
     use serde_json::json;
+
+    #[test]
+    fn a_default_of_the_api_server_is_not_removed() {
+        let owned = json!({"f:containers": {"k:{\"name\":\"kafka\"}": {
+            "f:readinessProbe": {"f:successThreshold": {}, "f:periodSeconds": {}},
+        }}});
+        let live = json!({
+            "metadata": {"managedFields": [{"manager": "productionkafka", "operation": "Apply", "fieldsV1": owned}]},
+            "containers": [{"name": "kafka", "readinessProbe": {"successThreshold": 1, "periodSeconds": 5}}],
+        });
+        let wanted = json!({"containers": [{"name": "kafka", "readinessProbe": {}}]});
+
+        assert_eq!(
+            removed(&live, &wanted, "productionkafka"),
+            ["containers[kafka].readinessProbe.periodSeconds"]
+        );
+    }
 
     #[test]
     fn fields_that_the_operator_applied_and_does_not_want_are_removed() {
