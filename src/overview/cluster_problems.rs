@@ -13,7 +13,7 @@ use productionkafka_decisions::planner::cluster::certificates::expiry::EXPIRES_S
 use productionkafka_decisions::planner::cluster::certificates::external_ca::CA_EXPIRING;
 use productionkafka_decisions::planner::cluster::listeners::certificate_names::NAMES_MISSING;
 use productionkafka_decisions::planner::cluster::shared_nodes;
-use productionkafka_decisions::planner::cluster::status::{EXPIRED, has_shared_disk, summary};
+use productionkafka_decisions::planner::cluster::status::{EXPIRED, has_shared_disk, hibernation_notice, summary};
 use productionkafka_decisions::stored;
 
 pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus, now: Timestamp) -> Vec<Diagnosis> {
@@ -23,6 +23,10 @@ pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus, now:
 
     if matches!(cause, Some(Cause::Hibernating | Cause::Hibernated | Cause::VolumesLost)) {
         all.extend(next);
+    } else if let Some(hibernation) = hibernation_notice(resource, status) {
+        // No pod should run, so missing brokers are no outage.
+        all.extend(next);
+        all.push(of_cause(hibernation.cause, &hibernation.to_string()));
     } else {
         let unmet = |kind, runbook| unmet(status, kind).map(|diagnosis| diagnosis.see(runbook));
         // Replicas and voters are expected to be behind while the operator restarts their node.
@@ -82,7 +86,7 @@ pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus, now:
     for diagnosis in &mut all {
         let is_paused = diagnosis.health == Health::Paused;
         let words = match cause {
-            Some(Cause::Hibernated) if is_paused => Some("wake".into()),
+            _ if is_paused && diagnosis.reason == Cause::Hibernated.reason() => Some("wake".into()),
             Some(Cause::Paused) if is_paused => Some("resume".into()),
             _ => diagnosis.runbook.and_then(|runbook| first_step(runbook, status)),
         };

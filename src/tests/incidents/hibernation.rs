@@ -1,6 +1,7 @@
 //! Hibernation together with halts, removals, upgrades and losses.
 
 use super::*;
+use crate::overview::entry::Health;
 
 async fn hibernate(simulation: &mut Simulation) -> bool {
     spec(simulation, |spec| spec["maintenance"]["hibernated"] = json!(true));
@@ -133,5 +134,33 @@ fn hibernation_does_not_count_as_soak() {
                 .await,
             "the first half counts"
         );
+    });
+}
+
+#[test]
+fn a_hibernated_cluster_with_an_invalid_spec_says_both_and_reports_no_outage() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        spec(&simulation, |spec| {
+            spec["tuning"]["config"]["num.io.threads"] = json!("banana");
+            spec["maintenance"]["hibernated"] = json!(true);
+        });
+        let is_over = |simulation: &Simulation| says(simulation, "QuorumHealthy")["reason"] == "Hibernated";
+        assert!(simulation.until(is_over).await, "{}", told(&simulation));
+
+        let next = status(&simulation)["nextAction"].to_string();
+        assert!(next.contains("num.io.threads") && next.contains("hibernated"), "{next}");
+
+        let entry = simulation.overview();
+        let all = std::iter::once(&entry.diagnosis).chain(&entry.also);
+        let shown: Vec<_> = all.map(|found| (found.health, found.reason.as_str())).collect();
+        assert_eq!(
+            shown,
+            [(Health::Warning, "InvalidSpec"), (Health::Paused, "Hibernated")]
+        );
+
+        assert_eq!(simulation.gauge("hibernated"), "1");
+        let metrics = simulation.metrics();
+        assert!(!metrics.contains("productionkafka_cluster_brokers_ready{"), "{metrics}");
     });
 }

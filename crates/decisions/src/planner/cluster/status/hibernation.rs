@@ -5,7 +5,9 @@ use super::verdict::Verdict;
 use crate::planner::cluster::cause::{Cause, Notice};
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::hibernation::Stage;
-use productionkafka_api::{ConditionStatus, ConditionType, NodePhase, NodeStatus, ProductionKafkaStatus};
+use productionkafka_api::{
+    ConditionStatus, ConditionType, NodePhase, NodeStatus, ProductionKafka, ProductionKafkaStatus,
+};
 
 /// Conditions that stay as they were when Kafka ran.
 const KEPT_CONDITIONS: [ConditionType; 2] = [ConditionType::CapacitySufficient, ConditionType::Upgradeable];
@@ -69,6 +71,18 @@ pub fn status(
         not_ready: None,
         ..old
     }
+}
+
+/// `Hibernating` or `Hibernated`, also if `status.cause` names something more urgent, such as an invalid spec.
+pub fn hibernation_notice(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> Option<Notice> {
+    if !resource.spec.maintenance.hibernated {
+        return None;
+    }
+
+    let mut conditions = status.conditions.iter();
+    let quorum = conditions.find(|condition| condition.is(ConditionType::QuorumHealthy))?;
+    let cause: Cause = quorum.reason.parse().ok()?;
+    matches!(cause, Cause::Hibernating | Cause::Hibernated).then(|| cause.with(&quorum.message))
 }
 
 fn resting(mut node: NodeStatus, before: &[NodeStatus]) -> NodeStatus {

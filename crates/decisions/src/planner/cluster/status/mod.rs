@@ -35,6 +35,7 @@ use verdict::Verdict;
 
 pub use capacity::has_shared_disk;
 pub use certificates::EXPIRED;
+pub use hibernation::hibernation_notice;
 pub use quorum::{VOTERS_BEHIND, VOTERS_MISSING};
 pub use security_controls::of_objects;
 

@@ -1,5 +1,6 @@
 //! Derives `nextAction` and the conditions of kstatus from the causes.
 
+use super::hibernation::hibernation_notice;
 use super::verdict::Verdict;
 use crate::planner::cluster::cause::{Advice, Cause, Effect, Notice};
 use crate::planner::cluster::hibernation;
@@ -34,7 +35,11 @@ pub fn summarize(
     let first = first.cloned().unwrap_or(Cause::Settled.with("nothing to do"));
 
     let reason = first.cause.reason();
-    let next = first.to_string();
+    let next = match hibernation_notice(resource, &status) {
+        // Otherwise nothing would say why no broker is ready. `VolumesLost` says that itself.
+        Some(hidden) if first.cause < Cause::VolumesLost => format!("{first}; also, {hidden}"),
+        _ => first.to_string(),
+    };
     let observed = std::mem::replace(&mut status.observed_generation, resource.metadata.generation);
 
     let unready = notices.iter().find(|notice| !notice.cause.properties().allows_ready);
