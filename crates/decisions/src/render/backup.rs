@@ -130,14 +130,12 @@ fn backup_container(input: &BackupInput<'_>) -> Container {
 }
 
 fn resources(pods: &BackupPods) -> ResourceRequirements {
-    let mut resources = helper_pod::resources(pods.resources.as_ref(), helper_pod::amounts("512Mi", "2"));
-
-    if pods.resources.is_none() {
-        for amounts in [&mut resources.requests, &mut resources.limits].into_iter().flatten() {
-            amounts.insert(RESOURCE.into(), Quantity(LOCAL_STORAGE.into()));
-        }
-    }
-    resources
+    let amounts = |memory, cpu| {
+        let mut amounts = helper_pod::amounts(memory, cpu);
+        amounts.insert(RESOURCE.into(), Quantity(LOCAL_STORAGE.into()));
+        amounts
+    };
+    helper_pod::resources(pods.resources.as_ref(), amounts("64Mi", "50m"), amounts("512Mi", "2"))
 }
 
 /// The limit that is in force. The user, a LimitRange or a webhook may have chosen a smaller one than the volume.

@@ -132,6 +132,7 @@ fn mirror_container(input: &MirrorInput<'_>) -> Container {
         env: helper_pod::log_format(input.cluster).map(|variable| vec![variable]),
         resources: Some(helper_pod::resources(
             input.mirror.spec.resources.as_ref(),
+            helper_pod::amounts("64Mi", "50m"),
             helper_pod::amounts("256Mi", "1"),
         )),
         volume_mounts: Some(mounts),

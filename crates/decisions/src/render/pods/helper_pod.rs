@@ -3,7 +3,7 @@
 
 use super::environment::variable;
 use super::{containers, file_paths, pod_additions, security_context};
-use crate::model::{Cluster, ClusterState};
+use crate::model::{Cluster, ClusterState, quantities};
 use crate::render::labels::{ISTIO_SIDECAR, LINKERD_SIDECAR};
 use k8s_openapi::api::core::v1::{
     Affinity, ConfigMapProjection, Container, EnvVar, KeyToPath, PodSpec, ProjectedVolumeSource, ResourceRequirements,
@@ -223,26 +223,36 @@ fn covers(toleration: &Toleration, taint: &str) -> bool {
         .all(|(field, wanted)| field.as_deref().is_none_or(|text| text.is_empty() || text == wanted))
 }
 
-/// `limits`: those without the user's.
-pub fn resources(given: Option<&Resources>, limits: BTreeMap<String, Quantity>) -> ResourceRequirements {
-    let Some(given) = given else {
-        return ResourceRequirements {
-            requests: Some(amounts("64Mi", "50m")),
-            limits: Some(limits),
-            claims: None,
-        };
-    };
+/// The default requests and limits, with the user's amounts in their place. Kubernetes rejects a request above its limit,
+/// so a default gives way to the user's amount on the other side.
+pub fn resources(
+    given: Option<&Resources>,
+    mut requests: BTreeMap<String, Quantity>,
+    mut limits: BTreeMap<String, Quantity>,
+) -> ResourceRequirements {
+    let size = |text: &String| quantities::milli(&productionkafka_api::Quantity(text.clone()));
 
-    let amounts = |all: &BTreeMap<String, productionkafka_api::Quantity>| {
-        let all = all
-            .iter()
-            .map(|(name, amount)| (name.clone(), Quantity(amount.0.clone())));
-        Some(all.collect::<BTreeMap<_, _>>()).filter(|all| !all.is_empty())
-    };
+    for (name, request) in given.iter().flat_map(|given| &given.requests) {
+        if limits.get(name).is_some_and(|limit| size(&limit.0) < size(&request.0)) {
+            limits.insert(name.clone(), Quantity(request.0.clone()));
+        }
+    }
+    for (name, limit) in given.iter().flat_map(|given| &given.limits) {
+        if requests
+            .get(name)
+            .is_some_and(|request| size(&request.0) > size(&limit.0))
+        {
+            requests.insert(name.clone(), Quantity(limit.0.clone()));
+        }
+        limits.insert(name.clone(), Quantity(limit.0.clone()));
+    }
+    for (name, request) in given.iter().flat_map(|given| &given.requests) {
+        requests.insert(name.clone(), Quantity(request.0.clone()));
+    }
 
     ResourceRequirements {
-        requests: amounts(&given.requests),
-        limits: amounts(&given.limits),
+        requests: Some(requests),
+        limits: Some(limits),
         claims: None,
     }
 }

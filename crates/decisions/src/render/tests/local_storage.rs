@@ -148,6 +148,30 @@ fn a_limit_of_the_user_stays() {
 }
 
 #[test]
+fn the_amounts_of_a_backup_are_merged_with_the_defaults() {
+    for (given, expected) in [
+        (json!({"requests": {"cpu": "20m"}}), ["20m", "2", "64Mi", "512Mi"]),
+        (json!({"requests": {"memory": "1Gi"}}), ["50m", "2", "1Gi", "1Gi"]),
+        (
+            json!({"limits": {"cpu": "10m", "memory": "1Gi"}}),
+            ["10m", "10m", "64Mi", "1Gi"],
+        ),
+    ] {
+        let objects = backup_objects(json!({"resources": given}));
+        let resources = &pod_specs(&objects)[0]["containers"][0]["resources"];
+
+        let amounts = [
+            ("requests", "cpu"),
+            ("limits", "cpu"),
+            ("requests", "memory"),
+            ("limits", "memory"),
+        ];
+        let amounts = amounts.map(|(side, name)| resources[side][name].as_str().unwrap());
+        assert_eq!(amounts, expected, "{given}");
+    }
+}
+
+#[test]
 fn a_pool_is_rejected_if_its_own_limit_is_below_the_default_one() {
     for has_tiered_storage in [false, true] {
         let storage = has_tiered_storage.then(tiered_storage);
