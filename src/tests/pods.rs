@@ -87,6 +87,44 @@ fn all_pods_stop_with_their_cluster_and_start_again() {
 }
 
 #[test]
+fn all_pods_stop_with_a_deleted_cluster_and_start_when_it_is_adopted() {
+    with_all_pods(async |simulation| {
+        let file = simulation.file();
+        simulation.delete(CLUSTER.0, CLUSTER.1);
+        assert!(simulation.until(|simulation| uids(simulation).is_empty()).await);
+
+        simulation.put(CLUSTER.0, CLUSTER.1, file);
+        assert!(
+            simulation
+                .until(|simulation| uids(simulation).len() == PODS.len())
+                .await
+        );
+        simulation.settle().await.unwrap();
+    });
+}
+
+#[test]
+fn a_missing_pod_is_reported_before_a_rejected_edit() {
+    with_all_pods(async |simulation| {
+        edit(
+            simulation,
+            "kafkabackups",
+            "all",
+            &json!({"resources": too_much_memory()}),
+        );
+        says(simulation, "kafkabackups", "all", "Rejected").await;
+
+        simulation.api.state().no_more_pods = Some("not today".into());
+        simulation.delete("pods", "backup-all-0");
+        simulation.work_without_kubernetes(20).await;
+
+        let message = says(simulation, "kafkabackups", "all", "Rejected").await;
+        let expected = "Kubernetes doesn't create pod backup-all-0: not today; StatefulSet backup-all keeps";
+        assert!(message.starts_with(expected), "{message}");
+    });
+}
+
+#[test]
 fn idle_pods_cause_no_dry_run_also_in_a_new_process() {
     with_all_pods(async |simulation| {
         let before = simulation.writes();

@@ -7,7 +7,7 @@ use crate::controller::context::Context;
 use crate::controller::internal_acls::{Grant, GrantCache};
 use crate::controller::queue::requeue::{RECHECK_INTERVAL, Requeue};
 use crate::controller::resource::{Absence, ClusterMissing};
-use crate::controller::workload::{WorkloadCache, delete, exists, hibernate};
+use crate::controller::workload::{WorkloadCache, delete, exists, hibernate, must_stop};
 use crate::error::{ReconcileError, in_kafka};
 use crate::k8s::resource_cache::Completeness;
 use kube::ResourceExt;
@@ -15,7 +15,6 @@ use productionkafka_api::{KafkaBackup, KafkaRestore, KafkaRestoreStatus, Restore
 use productionkafka_decisions::model::names::ClusterKey;
 use productionkafka_decisions::model::principals::{BACKUP, RESTORE};
 use productionkafka_decisions::planner::ready_state::ReadyState;
-use productionkafka_decisions::planner::reasons::CommonReason;
 use productionkafka_decisions::render::pods::workload::Group;
 use productionkafka_kafka_client::{ErrorCode, TopicId};
 use productionkafka_transfer::backup::settings::{BACKUP_PREFIX, RESTORE_PREFIX};
@@ -243,6 +242,11 @@ async fn reconcile_workload<R: DeserializeOwned>(
     cache: &mut BackupsCache,
 ) -> Observation<R> {
     let group = &workload.group;
+    let key = ClusterKey {
+        namespace: group.namespace.clone(),
+        name: workload.cluster.to_owned(),
+    };
+
     match cluster {
         Ok(handle) => {
             workload
@@ -253,7 +257,7 @@ async fn reconcile_workload<R: DeserializeOwned>(
                 )
                 .await
         }
-        Err(state) if state.has_reason(CommonReason::ClusterHibernated) => {
+        Err(state) if must_stop(context, &key) => {
             let stopped = hibernate(context, group).await;
             stopped.map_or_else(ReadyState::from, |()| state.clone()).into()
         }

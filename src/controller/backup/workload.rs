@@ -20,6 +20,8 @@ use serde::de::DeserializeOwned;
 
 pub struct Workload<'a> {
     pub group: Group,
+    /// Name of the `ProductionKafka`.
+    pub cluster: &'a str,
     pub principal: Names,
     /// Without what belongs to the cluster: its uid and its brokers.
     pub settings: Settings,
@@ -84,6 +86,7 @@ impl<'a> Workload<'a> {
 
         Self {
             group: render::group(backup, "backup", &spec.cluster),
+            cluster: &spec.cluster,
             principal: principals::BACKUP,
             settings,
             spec: serde_json::to_string(spec).ok(),
@@ -121,6 +124,7 @@ impl<'a> Workload<'a> {
 
         Self {
             group: render::group(restore, "restore", &spec.cluster),
+            cluster: &spec.cluster,
             principal: principals::RESTORE,
             settings,
             spec: None,

@@ -7,7 +7,6 @@ use super::{user, worker_status};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::controller::queue::requeue::{PENDING_REQUEST_INTERVAL, Requeue};
-use crate::controller::resource::Absence;
 use crate::controller::status::finish_status;
 use crate::controller::workload::{self, Pods, Secrets};
 use crate::error::ReconcileError;
@@ -100,7 +99,7 @@ impl Reconciliation<'_> {
     ) -> Result<(), ReconcileError> {
         let context = self.context;
         let group = &self.group;
-        if Absence::of(context, cluster) == Absence::Hibernated {
+        if workload::must_stop(context, cluster) {
             workload::hibernate(context, group).await?;
         }
 

@@ -164,7 +164,7 @@ async fn observe(
     owner: &Ownership,
     cached: &mut MirrorCache,
 ) -> MirrorSnapshot {
-    if context.stores.is_hibernated(key)
+    if workload::must_stop(context, key)
         && let Err(error) = hibernate(context, &owner.mirror).await
     {
         return MirrorSnapshot::waiting(failed(&error));

@@ -4,6 +4,7 @@
 use super::cache::WorkloadCache;
 use super::kept_template::{self, Changes};
 use super::objects::{delete_watched, live_set, set_key};
+use super::pods::check_first;
 use super::rehearsal::{Purpose, Trial};
 use crate::controller::context::Context;
 use crate::error::ReconcileError;
@@ -74,14 +75,23 @@ async fn check_new_template(
     let restarts = credentials(&live) != Some(wanted.credentials.as_str())
         && rehearsals.obstacle(context, trial(&live.data)).await?.is_none();
     // The settings of a backup divide the partitions among its pods, so their number stays unless they were hibernated.
-    let is_stopped = live.data.pointer("/spec/replicas").and_then(Value::as_i64) == Some(0);
+    let running = live.data.pointer("/spec/replicas").and_then(Value::as_i64);
+    let replicas = match running.and_then(|running| i32::try_from(running).ok()) {
+        Some(running @ 1..) if wanted.kind == WorkloadKind::Backup => running,
+        _ => wanted.replicas,
+    };
     let changes = Changes {
-        replicas: (wanted.kind != WorkloadKind::Backup || is_stopped).then_some(wanted.replicas),
+        replicas: Some(replicas),
         credentials: restarts.then_some(wanted.credentials.as_str()),
     };
     kept_template::change(context, group, &live, changes, &cache.secrets).await?;
 
-    let message = format!("StatefulSet {} keeps its pod template: {obstacle}", group.name);
+    // That nothing runs is more urgent than the edit.
+    let kept = format!("StatefulSet {} keeps its pod template: {obstacle}", group.name);
+    let message = match check_first(context, wanted, replicas, cache).await {
+        Ok(()) => kept,
+        Err(missing) => format!("{}; {kept}", missing.message()),
+    };
     Err(ReadyState::refused(CommonReason::Rejected, &message))
 }
 

@@ -17,6 +17,6 @@ pub use cache::WorkloadCache;
 pub use certificate::certificate;
 pub use client_certificate::client_certificate;
 pub use kept_template::{keep_template, read_secrets};
-pub use objects::{delete, exists, hibernate, live_set};
+pub use objects::{delete, exists, hibernate, live_set, must_stop};
 pub use pods::{Pods, check_created, check_workers};
 pub use secrets::Secrets;

@@ -1,6 +1,7 @@
 //! Finds, stops and deletes the objects of a workload.
 
 use crate::controller::context::Context;
+use crate::controller::resource::Absence;
 use crate::error::ReconcileError;
 use crate::k8s::apply as objects;
 use crate::k8s::apply::applied_cache::ObjectKey;
@@ -8,6 +9,7 @@ use crate::k8s::request;
 use kube::ResourceExt;
 use kube::core::DynamicObject;
 use productionkafka_api::MOST_WORKERS;
+use productionkafka_decisions::model::names::ClusterKey;
 use productionkafka_decisions::render::ObjectKind;
 use productionkafka_decisions::render::pods::workload::Group;
 use serde_json::json;
@@ -26,6 +28,16 @@ pub fn exists(context: &Context, group: &Group) -> bool {
 pub async fn live_set(context: &Context, group: &Group) -> Result<Option<DynamicObject>, ReconcileError> {
     let live = request::get(context, &set_key(group)).await?;
     Ok(live.filter(|live| live.owner_references().iter().any(|owner| owner.uid == group.owner.uid)))
+}
+
+/// Whether the workloads of this cluster have to stop: it hibernates, or it was deleted. Kafka outlives a resource that
+/// was deleted without its dependents, and a backup must go on then.
+pub fn must_stop(context: &Context, cluster: &ClusterKey) -> bool {
+    match Absence::of(context, cluster) {
+        Absence::Hibernated => true,
+        Absence::NotFound => context.stores.pods_of(cluster).is_empty(),
+        Absence::Unreachable => false,
+    }
 }
 
 /// Stops the pods. Applying the workload starts them again.

@@ -61,8 +61,18 @@ pub async fn check_created(
     applied: &WorkloadObjects,
     cache: &mut WorkloadCache,
 ) -> Result<(), ReadyState> {
+    check_first(context, applied, applied.replicas, cache).await
+}
+
+/// The same for the first `count` pods.
+pub async fn check_first(
+    context: &Context,
+    applied: &WorkloadObjects,
+    count: i32,
+    cache: &mut WorkloadCache,
+) -> Result<(), ReadyState> {
     let group = &applied.group;
-    let mut pods = (0..applied.replicas).map(|number| group.pod(number));
+    let mut pods = (0..count).map(|number| group.pod(number));
     let Some(pod) = pods.find(|pod| context.stores.pod(&group.namespace, pod).is_none()) else {
         cache.missing_since = None;
         return Ok(());
