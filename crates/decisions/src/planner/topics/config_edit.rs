@@ -2,6 +2,7 @@
 //! that can't be made holds back no other.
 
 use super::{topic_config, topic_tiering};
+use crate::model::Finding;
 use crate::model::settings::retention::RetentionSetting;
 use crate::planner::ready_state::ReadyState;
 use crate::planner::reasons::TopicReason;
@@ -87,7 +88,7 @@ impl TopicSettings<'_> {
         }
 
         let message = format!(
-            "spec.config[{name}]: is missing, but the topic keeps {own:?}, because the cluster's default of {inherited} would \
+            "is missing, but the topic keeps {own:?}, because the cluster's default of {inherited} would \
              delete {}: write the value that you want",
             setting.deletes
         );
@@ -96,7 +97,8 @@ impl TopicSettings<'_> {
         } else {
             TopicReason::WouldDeleteRecords
         };
-        Some(ReadyState::refused(reason, &message))
+        let finding = Finding::error(format!("spec.config[{name}]"), message);
+        Some(ReadyState::invalid(reason, &finding))
     }
 }
 

@@ -195,11 +195,16 @@ fn kept_fields(plugin: &Plugin<'_>) -> Result<()> {
     )?;
     plugin.expect("resume dev", 0, &[])?;
 
-    // What the manifest itself has set goes with its line.
+    // What the manifest itself has set would go with its line, so the operator keeps a longer retention.
     let applied = example("dev.yaml", "hello", &json!({"config": {"retention.ms": "9000000000"}}))?;
     plugin.context.apply(&applied.to_string())?;
+    wait_ready(plugin.context, "pkt/hello")?;
     write_input(plugin, &[dev("hello")?])?;
-    plugin.expect("plan -f input.yaml", 2, &["(not set): older records are deleted"])?;
+    plugin.expect(
+        "plan -f input.yaml",
+        3,
+        &["hello: spec.config[retention.ms]: is missing"],
+    )?;
 
     // Server-side apply can't remove the last key of a map that another manager has created.
     edit(plugin, "pkt/hello", &json!({"config": null}))?;
@@ -208,13 +213,13 @@ fn kept_fields(plugin: &Plugin<'_>) -> Result<()> {
 
 fn reverts(plugin: &Plugin<'_>) -> Result<()> {
     let context = plugin.context;
-    edit(plugin, "pkt/hello", &json!({"partitions": 20, "replicationFactor": 5}))?;
+    edit(plugin, "pkt/hello", &json!({"replicationFactor": 5}))?;
     resources::wait_message(context, NAMESPACE, "pkt/hello", &["TooFewBrokers"])?;
     ensure_rejected(
         edit(plugin, "pkt/hello", &json!({"cluster": "other"})),
         "can't be changed",
     )?;
-    edit(plugin, "pkt/hello", &json!({"partitions": 1, "replicationFactor": 1}))?;
+    edit(plugin, "pkt/hello", &json!({"replicationFactor": 1}))?;
     wait_ready(context, "pkt/hello")?;
 
     let topic = example("dev.yaml", "hello", &json!({"cluster": "deb", "partitions": 2}))?;
