@@ -37,6 +37,7 @@ fn mirror(context: &Context) -> Result<()> {
         "cluster": CLUSTER,
         "source": {"bootstrapServers": [server], "authentication": {"type": "ScramSha512", "secretName": secret}},
         "topics": [{"name": "none"}],
+        "groups": [],
     }});
     context.apply(&mirror.to_string()).map(drop)
 }

@@ -82,6 +82,8 @@ fn manifest(size: &str) -> String {
         "spec": {
             "nodePools": [resources::pool("controllers", "Controller", 1), brokers],
             "listeners": [{"name": "scram", "port": 9094, "authentication": {"type": "ScramSha512"}}],
+            // The runbook is for brokers that have stopped. A rejection of the ledger's writes could keep them running.
+            "capacity": {"protectDisks": false},
             "tuning": {"jvm": {"options": SMALL_JVM}},
         },
     })
