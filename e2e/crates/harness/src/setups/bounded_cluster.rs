@@ -301,10 +301,17 @@ impl<'a> BoundedCluster<'a> {
         Ok(format!("{}/most", self.volume_path(broker, volume)?))
     }
 
+    /// The PVC stays until its pod ends.
+    pub fn delete_claim_of(&self, broker: i32, volume: u8) -> Result<()> {
+        let claim = self.claim(broker, volume)?;
+        self.context
+            .delete_claim(NAMESPACE, CLUSTER, claim.trim_start_matches("pvc/"))
+    }
+
     /// Deletes PVCs, and then their pod without a clean shutdown.
     pub fn lose_volumes(&self, broker: i32, volumes: &[u8]) -> Result<()> {
         for volume in volumes {
-            self.kubectl(&["delete", &self.claim(broker, *volume)?, "--wait=false"])?;
+            self.delete_claim_of(broker, *volume)?;
         }
         self.kill_pod(broker)
     }

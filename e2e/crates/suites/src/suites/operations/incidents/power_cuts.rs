@@ -364,7 +364,7 @@ pub fn both_roles(cluster: &mut BoundedCluster<'_>) -> Result<()> {
     let two = [pod(100), pod(101)];
     let _stopped = stop(cluster, &two)?;
     for broker in [100, 101] {
-        cluster.kubectl(&["delete", &cluster.claim(broker, 1)?, "--wait=false"])?;
+        cluster.delete_claim_of(broker, 1)?;
     }
     reboot(cluster, &two)?;
     expect_whole(cluster, "shared", 3, 3000)?;

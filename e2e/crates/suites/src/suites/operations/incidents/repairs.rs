@@ -1,6 +1,7 @@
 //! Brokers that fail, and the restarts that repair them.
 
 use anyhow::{Result, ensure};
+use e2e_harness::resources::SMALL_JVM;
 use e2e_harness::setups::bounded_cluster::{BROKERS, BoundedCluster, NAMESPACE, pod};
 use e2e_harness::witness::Expected;
 use serde_json::json;
@@ -35,7 +36,9 @@ pub fn second_volumes_full(cluster: &mut BoundedCluster<'_>) -> Result<()> {
     );
 
     // After moves, each broker has other replicas on that volume, and the guards may then allow no restart at all.
-    cluster.replace(|context| BoundedCluster::start(context, 3, &["1Gi", "1Gi"]))?;
+    // If the operator read the volumes in the seconds before the writes, `protectDisks` would keep them from running full.
+    let spec = json!({"capacity": {"protectDisks": false}, "tuning": {"jvm": {"options": SMALL_JVM}}});
+    cluster.replace(|context| BoundedCluster::start_with(context, 3, &["1Gi", "1Gi"], &spec))?;
     cluster.create_topic("burst", &["100:101:102"; 12].join(","), 1)?;
     cluster.write("burst", 500)?;
     for broker in BROKERS {
