@@ -174,7 +174,6 @@ impl Greeters<'_> {
         self.context
             .apply(&json!({"apiVersion": "v1", "kind": "List", "items": pods}).to_string())?;
 
-        // A new share group begins at the end of each partition.
         self.context.wait_until("every application reads", READY, || {
             std::thread::sleep(Duration::from_secs(3));
             for greeter in &ALL {

@@ -27,6 +27,9 @@ pub const SUITE: Suite = Suite {
 /// The Secret of the workers' own user, which has the CA of the brokers.
 const OWN_LOGIN: &str = "connect-pipes-kafka-credentials";
 
+/// The Secret with the client's secret, which the API server doesn't accept in a connector's settings.
+const CLIENT_SECRET: &str = "shop-oauth";
+
 fn run(context: &Context) -> Result<Report> {
     let mut report = Report::of(context);
     if !context.is_local() {
@@ -76,10 +79,15 @@ fn start(context: &Context) -> Result<()> {
         &json!({"authentication": {"type": "External"}, "acls": acls("Create")}),
     )?;
 
+    let metadata = json!({"name": CLIENT_SECRET, "namespace": NAMESPACE});
+    let secret =
+        json!({"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "stringData": {"secret": "shop-secret"}});
+    context.apply(&secret.to_string())?;
+
     let endpoints = format!("-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls={TOKENS}");
     let options = [&SMALL_JVM[..], &[endpoints.as_str()]].concat();
     let workers = json!({
-        "cluster": CLUSTER, "version": MIRROR_MAKER, "replicas": 1, "secrets": [AUTHORITY, OWN_LOGIN],
+        "cluster": CLUSTER, "version": MIRROR_MAKER, "replicas": 1, "secrets": [AUTHORITY, OWN_LOGIN, CLIENT_SECRET],
         "acls": acls("Write"),
         "egress": [{"ports": [8443, 9099]}], "jvm": {"options": options},
         "resources": {"requests": {"cpu": "50m"}, "limits": {"memory": "1Gi"}},
@@ -89,10 +97,11 @@ fn start(context: &Context) -> Result<()> {
 }
 
 fn apply_connector(context: &Context, token_endpoint: &str) -> Result<()> {
+    let reference = format!("${{secret:{CLIENT_SECRET}:secret}}");
     let client = [
         format!("bootstrap.servers={}", bootstrap(context, "oauth")?),
         identity_providers::oauth_settings(OWN_LOGIN).replace("/secrets/", "/etc/connect/secrets/"),
-        identity_providers::client_credentials(SHOP, "shop-secret").replace(TOKENS, token_endpoint),
+        identity_providers::client_credentials(SHOP, &reference).replace(TOKENS, token_endpoint),
     ]
     .join("\n");
     let settings = client.lines().filter_map(|line| line.split_once('='));
