@@ -205,6 +205,8 @@ fn kept_fields(plugin: &Plugin<'_>) -> Result<()> {
         3,
         &["hello: spec.config[retention.ms]: is missing"],
     )?;
+    edit(plugin, "pkt/hello", &json!({"config": {"retention.ms": "604800000"}}))?;
+    wait_ready(plugin.context, "pkt/hello")?;
 
     // Server-side apply can't remove the last key of a map that another manager has created.
     edit(plugin, "pkt/hello", &json!({"config": null}))?;
@@ -297,6 +299,8 @@ fn protected_namespace(plugin: &Plugin<'_>) -> Result<()> {
     let delete = || kubectl(plugin, &format!("delete namespace {NAMESPACE} --dry-run=server"));
     let protect = |value| edit(plugin, "pk/dev", &json!({"maintenance": {"deletionProtection": value}}));
 
+    // The consent to lose the volumes must not get past the field.
+    plugin.context.allow_namespace_deletion(NAMESPACE)?;
     protect(true)?;
     let rejected = plugin.context.wait_until("the deletion is rejected", TIMEOUT, || {
         ensure_rejected(delete(), "is protected").map(Some)
