@@ -166,7 +166,7 @@ pub struct ObjectStorage {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct BackupPods {
     /// CPU and memory of each pod. Default: 2 CPUs and 512Mi at most. An amount that you leave out keeps its default, but a
-    /// default limit rises to your request.
+    /// default limit rises to your request, and a limit without a request is also the request.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub resources: Option<Resources>,
     /// Scheduling, metadata, environment and volumes of the pods. Default: the scheduling and metadata of the brokers.

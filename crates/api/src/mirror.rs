@@ -78,7 +78,8 @@ pub struct KafkaMirrorSpec {
     #[schemars(length(max = 63))]
     pub acknowledge: String,
     /// CPU and memory of the pod that copies. Default: 1 CPU and 256Mi at most. The largest record batch that it copies is an
-    /// eighth of its memory limit. An amount that you leave out keeps its default, but a default limit rises to your request.
+    /// eighth of its memory limit. An amount that you leave out keeps its default, but a default limit rises to your request,
+    /// and a limit without a request is also the request.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub resources: Option<Resources>,
     /// Lets Kafka's MirrorMaker 2 copy the records on several workers. Default: the mirror's own pod copies them. You can add

@@ -224,7 +224,7 @@ fn covers(toleration: &Toleration, taint: &str) -> bool {
 }
 
 /// The default requests and limits, with the user's amounts in their place. Kubernetes rejects a request above its limit,
-/// so a default gives way to the user's amount on the other side.
+/// so a default limit rises to the user's request. A limit without a request is also the request, as in Kubernetes.
 pub fn resources(
     given: Option<&Resources>,
     mut requests: BTreeMap<String, Quantity>,

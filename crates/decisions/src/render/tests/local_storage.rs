@@ -154,7 +154,7 @@ fn the_amounts_of_a_backup_are_merged_with_the_defaults() {
         (json!({"requests": {"memory": "1Gi"}}), ["50m", "2", "1Gi", "1Gi"]),
         (
             json!({"limits": {"cpu": "10m", "memory": "1Gi"}}),
-            ["10m", "10m", "64Mi", "1Gi"],
+            ["10m", "10m", "1Gi", "1Gi"],
         ),
     ] {
         let objects = backup_objects(json!({"resources": given}));
