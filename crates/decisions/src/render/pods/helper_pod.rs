@@ -238,12 +238,7 @@ pub fn resources(
         }
     }
     for (name, limit) in given.iter().flat_map(|given| &given.limits) {
-        if requests
-            .get(name)
-            .is_some_and(|request| size(&request.0) > size(&limit.0))
-        {
-            requests.insert(name.clone(), Quantity(limit.0.clone()));
-        }
+        requests.insert(name.clone(), Quantity(limit.0.clone()));
         limits.insert(name.clone(), Quantity(limit.0.clone()));
     }
     for (name, request) in given.iter().flat_map(|given| &given.requests) {
