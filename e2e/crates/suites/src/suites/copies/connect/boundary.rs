@@ -99,8 +99,9 @@ pub fn grants(it: &Pipeline<'_>) -> Result<()> {
             "isn't in spec.secrets",
         ),
         ("database.password", "${secret:shop-db:../../tls/tls.key}", "has no key"),
+        // As a password, the admission policy would reject this before the operator sees it.
         (
-            "database.password",
+            "database.user",
             "${file:/tmp/worker.properties:sasl.jaas.config}",
             "config provider",
         ),
