@@ -373,6 +373,9 @@ pub struct KafkaUserStatus {
     /// Another text requests a new password.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub known_request: Option<String>,
+    /// Unused. After a rollback, version 0.5.0 only starts if the CRD has this field.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub password_from: Option<PasswordFrom>,
     /// Conditions: `Ready` and others.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"]))]

@@ -114,9 +114,6 @@ fn resources_with_every_field_of_the_last_release_lose_none() {
         ProductionKafka
     );
     let expected = [
-        // It only recorded that a reference was exempt from a rule, which none is any more.
-        "KafkaUser.status.passwordFrom.key",
-        "KafkaUser.status.passwordFrom.secretName",
         // The schema doesn't say that this is like `3/3`, so the sample has a text that no release writes.
         "ProductionKafka.status.brokers",
         // The schema doesn't list the phases, so the sample has one that no release writes.

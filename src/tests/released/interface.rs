@@ -16,12 +16,10 @@ use std::time::Duration;
 
 const CHARTS: [&str; 3] = ["productionkafka", "productionkafka-crds", "productionkafka-node-tuning"];
 
-/// Differences that break no existing user.
+/// Differences that break no existing user. No field may go: after a rollback, the last release waits for all of its own.
 const HARMLESS: &[&str] = &[
     // A backup without the field still keeps 30 days, or more if its bucket did.
     "KafkaBackup v1alpha1.spec.retention: `default` was \"30d\" and is null",
-    // It only recorded that a reference was exempt from a rule. `CHANGELOG.md` has the step for such users.
-    "KafkaUser v1alpha1.status.passwordFrom: the field is gone",
     // It did nothing. `CHANGELOG.md` has the step.
     "KafkaRestore v1alpha1.spec: a new rule may reject what was accepted: !has(self.storage.kmsKeyId)",
     // A missing `uncleanLeaderElection` means false.

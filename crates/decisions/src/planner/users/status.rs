@@ -174,6 +174,7 @@ pub fn user_status(
             ready_state,
         ),
         conditions,
+        password_from: None,
     }
 }
 

@@ -30,13 +30,13 @@ pub fn mistakes(gitops: &GitOps<'_>) -> Result<()> {
         TOPIC,
         &json!({"metadata": {"name": "typo"}, "spec": {"cluster": "deb"}}),
     )?;
-    gitops.edit(TOPIC, &json!({"partitions": 20, "replicationFactor": 5}))?;
+    gitops.edit(TOPIC, &json!({"replicationFactor": 5}))?;
     let found = gitops.plugin.sh(&format!("! productionkafka {validate} 2>&1"))?;
     gitops.push()?;
     gitops.expect(Health::Rejected, &[TOPIC.to_owned()])?;
     gitops.wait_field("pkt/typo", ".status.conditions", "deb")?;
 
-    gitops.edit(TOPIC, &json!({"partitions": 1, "replicationFactor": 1}))?;
+    gitops.edit(TOPIC, &json!({"replicationFactor": 1}))?;
     gitops.edit("KafkaTopic/typo", &json!({"cluster": "dev"}))?;
     gitops.deploy()?;
 
