@@ -240,7 +240,9 @@ spec:
                 minimum: 1.0
                 type: integer
               resources:
-                description: "CPU and memory of each pod. Default: 2 CPUs and 512Mi at most."
+                description: |-
+                  CPU and memory of each pod. Default: 2 CPUs and 512Mi at most. An amount that you leave out keeps its default, but a
+                  default limit rises to your request, and a limit without a request is also the request.
                 nullable: true
                 properties:
                   limits:

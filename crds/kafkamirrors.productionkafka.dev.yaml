@@ -1490,7 +1490,8 @@ spec:
               resources:
                 description: |-
                   CPU and memory of the pod that copies. Default: 1 CPU and 256Mi at most. The largest record batch that it copies is an
-                  eighth of its memory limit.
+                  eighth of its memory limit. An amount that you leave out keeps its default, but a default limit rises to your request,
+                  and a limit without a request is also the request.
                 nullable: true
                 properties:
                   limits:

@@ -494,6 +494,26 @@ spec:
                 items:
                   type: string
                 type: array
+              passwordFrom:
+                description: Unused. After a rollback, version 0.5.0 only starts if the CRD has this field.
+                nullable: true
+                properties:
+                  key:
+                    default: password
+                    description: |-
+                      Key whose value is the password: 16 to 256 printable ASCII characters. If the user already has this password in Kafka,
+                      it can be any.
+                    maxLength: 253
+                    minLength: 1
+                    type: string
+                  secretName:
+                    description: Name of the Secret.
+                    maxLength: 253
+                    minLength: 1
+                    type: string
+                required:
+                - secretName
+                type: object
               pendingAlias:
                 description: "`spec.secretAlias`, while a Secret of somebody else still has this name."
                 nullable: true

@@ -267,7 +267,9 @@ spec:
                 pattern: ^[a-zA-Z0-9][a-zA-Z0-9._-]*$
                 type: string
               resources:
-                description: "CPU and memory of each pod. Default: 2 CPUs and 512Mi at most."
+                description: |-
+                  CPU and memory of each pod. Default: 2 CPUs and 512Mi at most. An amount that you leave out keeps its default, but a
+                  default limit rises to your request, and a limit without a request is also the request.
                 nullable: true
                 properties:
                   limits:
