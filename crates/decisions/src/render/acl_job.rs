@@ -35,7 +35,7 @@ pub fn acl_job(
             data: Some(BTreeMap::from([(DOCUMENT.into(), text.clone())])),
             binary_data: None,
         };
-        DesiredObject::new(ObjectKind::ConfigMap, &name, &object)
+        DesiredObject::new(ObjectKind::ConfigMap, &object)
     });
     let mut children: Vec<DesiredObject> = config_maps.collect();
 
@@ -58,7 +58,7 @@ pub fn acl_job(
         }),
         status: None,
     };
-    children.push(DesiredObject::new(ObjectKind::Job, &name, &job));
+    children.push(DesiredObject::new(ObjectKind::Job, &job));
 
     children
 }

@@ -2,7 +2,7 @@
 
 use super::pods::helper_pod::{self, MOUNT, SETTINGS};
 use super::pods::workload::{Group, WorkloadInput, WorkloadKind, WorkloadObjects};
-use super::pods::{cloud_identity, local_storage};
+use super::pods::{cloud_identity, environment, local_storage};
 use super::{labels, network_policies, volumes};
 use crate::model::local_storage::RESOURCE;
 use crate::model::{Cluster, ClusterState};
@@ -44,12 +44,8 @@ pub struct BackupInput<'a> {
 /// `task` begins the names of the objects.
 pub fn group<K: Resource<DynamicType = ()>>(resource: &K, task: &str, cluster: &str) -> Group {
     let name = resource.name_any();
-    Group {
-        name: format!("{task}-{name}"),
-        namespace: resource.namespace().unwrap_or_default(),
-        owner: labels::owner(&K::kind(&()), &name, &resource.uid().unwrap_or_default()),
-        labels: labels::backup_labels(task, &name, cluster),
-    }
+    let labels = labels::backup_labels(task, &name, cluster);
+    Group::owned_by(resource, format!("{task}-{name}"), labels)
 }
 
 pub fn objects(input: &BackupInput<'_>) -> WorkloadObjects {
@@ -146,12 +142,9 @@ fn local_storage_limit() -> EnvVar {
         container_name: None,
     };
 
-    EnvVar {
-        name: "PK_LOCAL_STORAGE_BYTES".into(),
-        value: None,
-        value_from: Some(EnvVarSource {
-            resource_field_ref: Some(limit),
-            ..EnvVarSource::default()
-        }),
-    }
+    let source = EnvVarSource {
+        resource_field_ref: Some(limit),
+        ..EnvVarSource::default()
+    };
+    environment::variable_from("PK_LOCAL_STORAGE_BYTES", source)
 }

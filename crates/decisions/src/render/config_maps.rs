@@ -29,7 +29,7 @@ pub(super) fn node_config_map(input: &Input<'_>, node: &Node<'_>) -> DesiredObje
         data: Some(files),
         binary_data: None,
     };
-    DesiredObject::new(ObjectKind::ConfigMap, &name, &object)
+    DesiredObject::new(ObjectKind::ConfigMap, &object)
 }
 
 /// Hash by which a node checks its files when it starts.
@@ -60,12 +60,8 @@ pub const ACCEPTED: &str = "accepted.json";
 /// The last accepted spec, in a ConfigMap that is deleted with the resource.
 pub fn accepted_config_map(cluster: &Cluster, json: &str) -> DesiredObject {
     let name = cluster.names.accepted();
-    let object = ConfigMap {
-        metadata: labels::owned(cluster, &name, labels::labels(&cluster.names, Component::Accepted)),
-        data: Some(BTreeMap::from([(ACCEPTED.to_owned(), json.to_owned())])),
-        ..ConfigMap::default()
-    };
-    DesiredObject::new(ObjectKind::ConfigMap, &name, &object)
+    let metadata = labels::owned(cluster, &name, labels::labels(&cluster.names, Component::Accepted));
+    DesiredObject::config_map(metadata, [(ACCEPTED.to_owned(), json.to_owned())].into())
 }
 
 /// The identity, in a ConfigMap that survives the deletion of the resource.
@@ -97,10 +93,6 @@ pub fn records_config_map(
     component: Component,
     texts: BTreeMap<String, String>,
 ) -> DesiredObject {
-    let object = ConfigMap {
-        metadata: labels::surviving(&names.namespace, name, labels::labels(names, component)),
-        data: Some(texts),
-        ..ConfigMap::default()
-    };
-    DesiredObject::new(ObjectKind::ConfigMap, name, &object)
+    let metadata = labels::surviving(&names.namespace, name, labels::labels(names, component));
+    DesiredObject::config_map(metadata, texts)
 }

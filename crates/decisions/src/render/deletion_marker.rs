@@ -38,5 +38,5 @@ pub fn deletion_marker(names: &ClusterNames, secret: &str, uid: &str) -> Desired
         immutable: Some(true),
         ..ConfigMap::default()
     };
-    DesiredObject::new(ObjectKind::ConfigMap, &name, &object)
+    DesiredObject::new(ObjectKind::ConfigMap, &object)
 }

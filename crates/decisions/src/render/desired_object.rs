@@ -1,8 +1,11 @@
 //! A rendered Kubernetes object, in the form in which it's applied and compared.
 
 use k8s_openapi::Resource;
+use k8s_openapi::api::core::v1::ConfigMap;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use serde::Serialize;
 use serde_json::Value;
+use std::collections::BTreeMap;
 use std::fmt;
 
 #[derive(Clone, PartialEq)]
@@ -15,16 +18,22 @@ pub struct DesiredObject {
 
 impl DesiredObject {
     /// Converts a typed object. Types of `k8s_openapi` can always be serialized to JSON.
-    pub(crate) fn new<T: Serialize>(kind: ObjectKind, name: &str, object: &T) -> Self {
-        Self {
-            kind,
-            name: name.to_owned(),
-            body: serde_json::to_value(object).unwrap_or_default(),
-        }
+    pub(crate) fn new<T: Serialize>(kind: ObjectKind, object: &T) -> Self {
+        let body = serde_json::to_value(object).unwrap_or_default();
+        let name = body.pointer("/metadata/name").and_then(Value::as_str);
+        let name = name.unwrap_or_default().to_owned();
+        Self { kind, name, body }
     }
-}
 
-impl DesiredObject {
+    pub(crate) fn config_map(metadata: ObjectMeta, data: BTreeMap<String, String>) -> Self {
+        let object = ConfigMap {
+            metadata,
+            data: Some(data),
+            ..ConfigMap::default()
+        };
+        Self::new(ObjectKind::ConfigMap, &object)
+    }
+
     pub fn annotate(&mut self, key: &str, value: &str) {
         if let Some(metadata) = self.body.get_mut("metadata").and_then(Value::as_object_mut) {
             let annotations = metadata
@@ -81,7 +90,7 @@ impl ObjectKind {
         }
 
         match self {
-            Self::ConfigMap => of::<core::v1::ConfigMap>(),
+            Self::ConfigMap => of::<ConfigMap>(),
             Self::Secret => of::<core::v1::Secret>(),
             Self::Service => of::<core::v1::Service>(),
             Self::NetworkPolicy => of::<networking::v1::NetworkPolicy>(),

@@ -50,7 +50,6 @@ fn budget(cluster: &Cluster, suffix: &str, spare: bool, selector: BTreeMap<Strin
 
 /// A budget that allows the eviction of one of the selected pods if `spare` is true, and of none otherwise.
 pub(super) fn for_pods(metadata: ObjectMeta, spare: bool, selector: BTreeMap<String, String>) -> DesiredObject {
-    let name = metadata.name.clone().unwrap_or_default();
     let object = PodDisruptionBudget {
         metadata,
         spec: Some(PodDisruptionBudgetSpec {
@@ -63,5 +62,5 @@ pub(super) fn for_pods(metadata: ObjectMeta, spare: bool, selector: BTreeMap<Str
         }),
         status: None,
     };
-    DesiredObject::new(ObjectKind::PodDisruptionBudget, &name, &object)
+    DesiredObject::new(ObjectKind::PodDisruptionBudget, &object)
 }

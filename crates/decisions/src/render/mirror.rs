@@ -39,12 +39,8 @@ pub fn name_of(mirror: &str) -> String {
 /// The Secret with the pod's certificate has the group's name, too.
 pub fn group(mirror: &KafkaMirror) -> Group {
     let name = mirror.name_any();
-    Group {
-        name: name_of(&name),
-        namespace: mirror.namespace().unwrap_or_default(),
-        owner: labels::owner("KafkaMirror", &name, &mirror.uid().unwrap_or_default()),
-        labels: labels::mirror_labels(&mirror.spec.cluster, &name),
-    }
+    let labels = labels::mirror_labels(&mirror.spec.cluster, &name);
+    Group::owned_by(mirror, name_of(&name), labels)
 }
 
 pub fn objects(input: &MirrorInput<'_>) -> WorkloadObjects {

@@ -279,7 +279,6 @@ fn for_helper(
     egress: Vec<NetworkPolicyEgressRule>,
     others: &BTreeSet<i32>,
 ) -> DesiredObject {
-    let name = metadata.name.clone().unwrap_or_default();
     let others = others.iter().copied().map(anywhere);
     let spec = NetworkPolicySpec {
         pod_selector: metadata.labels.clone().map(labels::matching),
@@ -291,7 +290,7 @@ fn for_helper(
         metadata,
         spec: Some(spec),
     };
-    DesiredObject::new(ObjectKind::NetworkPolicy, &name, &object)
+    DesiredObject::new(ObjectKind::NetworkPolicy, &object)
 }
 
 /// The OAuth settings of a listener. Brokers connect to the OAuth provider to fetch its keys. They need no connection
@@ -431,7 +430,7 @@ fn policy(cluster: &Cluster, suffix: &str, spec: NetworkPolicySpec) -> DesiredOb
         metadata: labels::owned(cluster, &name, labels::labels(&cluster.names, Component::Node)),
         spec: Some(spec),
     };
-    DesiredObject::new(ObjectKind::NetworkPolicy, &name, &object)
+    DesiredObject::new(ObjectKind::NetworkPolicy, &object)
 }
 
 fn both_directions() -> Vec<String> {

@@ -112,8 +112,7 @@ fn secret(metadata: ObjectMeta, texts: &Texts) -> DesiredObject {
     secret_with(metadata, texts, BTreeMap::new())
 }
 
-fn secret_with(metadata: ObjectMeta, texts: &Texts, files: BTreeMap<String, Vec<u8>>) -> DesiredObject {
-    let name = metadata.name.clone().unwrap_or_default();
+pub(super) fn secret_with(metadata: ObjectMeta, texts: &Texts, files: BTreeMap<String, Vec<u8>>) -> DesiredObject {
     let bytes = |(key, text): (&String, &String)| (key.clone(), ByteString(text.clone().into_bytes()));
     let files = files.into_iter().map(|(key, content)| (key, ByteString(content)));
 
@@ -123,7 +122,7 @@ fn secret_with(metadata: ObjectMeta, texts: &Texts, files: BTreeMap<String, Vec<
         data: Some(texts.iter().map(bytes).chain(files).collect()),
         ..Secret::default()
     };
-    DesiredObject::new(ObjectKind::Secret, &name, &object)
+    DesiredObject::new(ObjectKind::Secret, &object)
 }
 
 /// Key of a CA Secret: the replaced certificate, while it's still trusted.

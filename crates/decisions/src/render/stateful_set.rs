@@ -33,5 +33,5 @@ pub(super) fn stateful_set(input: &Input<'_>, node: &Node<'_>, config_map: &str)
         }),
         status: None,
     };
-    DesiredObject::new(ObjectKind::StatefulSet, name, &object)
+    DesiredObject::new(ObjectKind::StatefulSet, &object)
 }

@@ -264,9 +264,5 @@ fn volume_pvc(input: &Input<'_>, node: &Node<'_>, index: usize, disk: &MountedVo
         }),
         status: None,
     };
-    Some(DesiredObject::new(
-        ObjectKind::PersistentVolumeClaim,
-        &disk.claim,
-        &object,
-    ))
+    Some(DesiredObject::new(ObjectKind::PersistentVolumeClaim, &object))
 }

@@ -291,7 +291,7 @@ fn service(cluster: &Cluster, name: &str, spec: ServiceSpec) -> DesiredObject {
         spec: Some(spec),
         status: None,
     };
-    DesiredObject::new(ObjectKind::Service, name, &object)
+    DesiredObject::new(ObjectKind::Service, &object)
 }
 
 /// The port of a listener and its former ones. Each leads to the pod's port with the listener's name, so it reaches

@@ -88,5 +88,5 @@ fn tls_route(
             "rules": [{"backendRefs": [backend]}],
         },
     });
-    DesiredObject::new(kind, name, &object)
+    DesiredObject::new(kind, &object)
 }

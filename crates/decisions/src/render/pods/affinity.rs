@@ -9,7 +9,8 @@ use k8s_openapi::api::core::v1::{
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use std::collections::BTreeMap;
 
-const HOSTNAME: &str = "kubernetes.io/hostname";
+pub(super) const HOSTNAME: &str = "kubernetes.io/hostname";
+pub(super) const ZONE: &str = "topology.kubernetes.io/zone";
 
 /// The user's affinity, with the node's rack as an additional requirement: the pod must run where its volume is.
 pub fn affinity(cluster: &Cluster, node: &Node<'_>) -> Option<Affinity> {
@@ -48,9 +49,9 @@ fn require(selector: &mut NodeSelector, requirement: &NodeSelectorRequirement) {
 /// Spreads a pool over Kubernetes nodes, and over racks unless the node is bound to one. This is preferred but not
 /// required: a pod that shares a Kubernetes node is better than no pod. Then the user's constraints follow.
 pub fn spread(cluster: &Cluster, node: &Node<'_>) -> Vec<TopologySpreadConstraint> {
-    let mut constraints = vec![spread_over(cluster, node, HOSTNAME)];
+    let mut constraints = vec![spread_over(HOSTNAME, pool_selector(cluster, node))];
     if let (Some(key), None) = (&cluster.topology_key, node.rack) {
-        constraints.push(spread_over(cluster, node, key));
+        constraints.push(spread_over(key, pool_selector(cluster, node)));
     }
     constraints.retain(|own| !is_replaced(node, own));
 
@@ -86,7 +87,7 @@ pub fn over_zones(cluster: &Cluster, node: &Node<'_>) -> Option<TopologySpreadCo
         return None;
     }
 
-    let zones = spread_over(cluster, node, "topology.kubernetes.io/zone");
+    let zones = spread_over(ZONE, pool_selector(cluster, node));
     (!is_replaced(node, &zones)).then_some(zones)
 }
 
@@ -121,12 +122,12 @@ pub(crate) fn avoid(pod: &mut PodSpec, others: BTreeMap<String, String>) {
         .push(term);
 }
 
-fn spread_over(cluster: &Cluster, node: &Node<'_>, key: &str) -> TopologySpreadConstraint {
+pub(super) fn spread_over(key: &str, pods: LabelSelector) -> TopologySpreadConstraint {
     TopologySpreadConstraint {
         max_skew: 1,
         topology_key: key.to_owned(),
         when_unsatisfiable: "ScheduleAnyway".into(),
-        label_selector: Some(pool_selector(cluster, node)),
+        label_selector: Some(pods),
         ..TopologySpreadConstraint::default()
     }
 }

@@ -11,7 +11,7 @@ use crate::render::listeners::listener_properties;
 use crate::render::settings::startup_config;
 use crate::render::{tiered_storage, volumes};
 use k8s_openapi::api::core::v1::{
-    Container, ContainerPort, EnvVar, Lifecycle, LifecycleHandler, ResourceRequirements, SleepAction,
+    Container, ContainerPort, Lifecycle, LifecycleHandler, ResourceRequirements, SleepAction,
 };
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use productionkafka_api::Resources;
@@ -68,14 +68,10 @@ pub fn format(input: &Input<'_>, node: &Node<'_>) -> Container {
 }
 
 /// The container that runs Kafka. It starts only if its files match `files_hash`.
-pub fn kafka(input: &Input<'_>, node: &Node<'_>, files_hash: String) -> Container {
+pub fn kafka(input: &Input<'_>, node: &Node<'_>, files_hash: &str) -> Container {
     let mut variables = environment::kafka(input, node);
     let export = environment::only_for_server(&mut variables);
-    variables.push(EnvVar {
-        name: CONFIG_HASH.to_owned(),
-        value: Some(files_hash),
-        value_from: None,
-    });
+    variables.push(environment::variable(CONFIG_HASH, files_hash));
 
     // The JVM writes heap dumps to its working directory, and that of the image is read-only.
     let mut mounts = node.pool.template.volume_mounts.iter();
@@ -156,14 +152,20 @@ fn outlive_brokers(node: &Node<'_>) -> Option<Lifecycle> {
     })
 }
 
-/// Common settings of all containers. Init containers request the same resources as Kafka. That changes neither the
-/// request nor the QoS class of the pod.
+/// Init containers request the same resources as Kafka. That changes neither the request nor the QoS class of the pod.
 pub fn container(name: &str, image: &str, given: &Resources) -> Container {
+    Container {
+        resources: Some(resources(given)),
+        ..without_resources(name, image)
+    }
+}
+
+/// Common settings of all containers.
+pub fn without_resources(name: &str, image: &str) -> Container {
     Container {
         name: name.to_owned(),
         image: Some(image.to_owned()),
         image_pull_policy: Some("IfNotPresent".into()),
-        resources: Some(resources(given)),
         security_context: Some(security_context::container()),
         // Puts the last messages of Kafka or the JVM before a crash into the pod's status.
         termination_message_policy: Some("FallbackToLogsOnError".into()),
@@ -196,14 +198,16 @@ fn resources(given: &Resources) -> ResourceRequirements {
     }
 }
 
-fn container_ports(input: &Input<'_>, node: &Node<'_>) -> Vec<ContainerPort> {
-    let port = |name: &str, number| ContainerPort {
+pub fn port(name: &str, number: i32) -> ContainerPort {
+    ContainerPort {
         name: Some(name.to_owned()),
         container_port: number,
         protocol: Some("TCP".into()),
         ..ContainerPort::default()
-    };
+    }
+}
 
+fn container_ports(input: &Input<'_>, node: &Node<'_>) -> Vec<ContainerPort> {
     let mut exposed = Vec::new();
     if node.roles.controller {
         exposed.push(port("controller", ports::CONTROLLER));

@@ -194,7 +194,7 @@ fn from_pod_field(name: &str, field: &str) -> EnvVar {
     )
 }
 
-fn variable_from(name: &str, source: EnvVarSource) -> EnvVar {
+pub fn variable_from(name: &str, source: EnvVarSource) -> EnvVar {
     EnvVar {
         name: name.to_owned(),
         value: None,

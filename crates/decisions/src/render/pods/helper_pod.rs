@@ -5,6 +5,7 @@ use super::environment::variable;
 use super::{containers, file_paths, pod_additions, security_context};
 use crate::model::{Cluster, ClusterState, quantities};
 use crate::render::labels::{ISTIO_SIDECAR, LINKERD_SIDECAR};
+use crate::render::volumes;
 use k8s_openapi::api::core::v1::{
     Affinity, ConfigMapProjection, Container, EnvVar, KeyToPath, PodSpec, ProjectedVolumeSource, ResourceRequirements,
     SecretProjection, Toleration, Volume, VolumeMount, VolumeProjection,
@@ -82,9 +83,8 @@ pub fn metadata(template: PodTemplate, own: BTreeMap<String, String>) -> ObjectM
 }
 
 pub fn spec(template: PodTemplate, cluster: &Cluster, container: Container, volumes: Vec<Volume>) -> PodSpec {
+    let base = pod_additions::base_spec(&template);
     PodSpec {
-        automount_service_account_token: Some(false),
-        enable_service_links: Some(false),
         termination_grace_period_seconds: Some(10),
         security_context: Some(security_context::pod(
             cluster.security.run_as_user.unwrap_or(USER),
@@ -93,27 +93,17 @@ pub fn spec(template: PodTemplate, cluster: &Cluster, container: Container, volu
         containers: vec![container],
         volumes: Some(volumes),
         affinity: node_affinity(template.affinity),
-        tolerations: (!template.tolerations.is_empty()).then_some(template.tolerations),
-        node_selector: (!template.node_selector.is_empty()).then_some(template.node_selector),
-        priority_class_name: template.priority_class_name,
-        scheduler_name: template.scheduler_name,
-        image_pull_secrets: (!template.image_pull_secrets.is_empty()).then_some(template.image_pull_secrets),
-        ..PodSpec::default()
+        ..base
     }
 }
 
 /// A container that runs a command of the operator's binary.
 pub fn container(name: &str, image: &str, arguments: &[&str]) -> Container {
     Container {
-        name: name.to_owned(),
-        image: Some(image.to_owned()),
-        image_pull_policy: Some("IfNotPresent".into()),
         command: Some(containers::command(
             &[["/productionkafka"].as_slice(), arguments].concat(),
         )),
-        security_context: Some(security_context::container()),
-        termination_message_policy: Some("FallbackToLogsOnError".into()),
-        ..Container::default()
+        ..containers::without_resources(name, image)
     }
 }
 
@@ -179,12 +169,7 @@ pub fn log_format(cluster: &Cluster) -> Option<EnvVar> {
 }
 
 pub fn mount_input() -> VolumeMount {
-    VolumeMount {
-        name: INPUT.into(),
-        mount_path: MOUNT.into(),
-        read_only: Some(true),
-        ..VolumeMount::default()
-    }
+    volumes::mount(INPUT, MOUNT, true)
 }
 
 /// Requests or limits of a container.
@@ -273,7 +258,7 @@ pub fn add(template: &PodTemplate, spec: &mut PodSpec) {
         .get_or_insert_default()
         .extend(pod_additions::volumes(template));
     spec.affinity.clone_from(&template.affinity);
-    spec.host_aliases = Some(template.host_aliases.clone()).filter(|aliases| !aliases.is_empty());
+    spec.host_aliases = pod_additions::non_empty(&template.host_aliases);
     spec.dns_config = pod_additions::resolver(template);
     spec.termination_grace_period_seconds = template
         .termination_grace_period_seconds

@@ -105,7 +105,7 @@ fn pod_spec(input: &Input<'_>, node: &Node<'_>, config_map: &str) -> PodSpec {
             containers::prepare(input.operator_image, &node.pool.resources),
             containers::format(input, node),
         ]),
-        containers: vec![containers::kafka(input, node, config_maps::full_hash(input, node))],
+        containers: vec![containers::kafka(input, node, &config_maps::full_hash(input, node))],
         volumes: Some(volumes::volumes(input, node, config_map)),
         security_context: Some(security_context::pod(
             input
@@ -115,21 +115,12 @@ fn pod_spec(input: &Input<'_>, node: &Node<'_>, config_map: &str) -> PodSpec {
                 .unwrap_or(security_context::KAFKA_USER),
             &input.cluster.sysctls,
         )),
-        automount_service_account_token: Some(false),
-        // Kubernetes would add environment variables for every Service of the namespace, which change with each new
-        // Service.
-        enable_service_links: Some(false),
         termination_grace_period_seconds: Some(wanted.termination_grace_period_seconds.unwrap_or(grace)),
         affinity: affinity::affinity(input.cluster, node),
         topology_spread_constraints: Some(spread),
-        tolerations: (!wanted.tolerations.is_empty()).then(|| wanted.tolerations.clone()),
-        node_selector: (!wanted.node_selector.is_empty()).then(|| wanted.node_selector.clone()),
-        priority_class_name: wanted.priority_class_name.clone(),
-        scheduler_name: wanted.scheduler_name.clone(),
-        host_aliases: (!wanted.host_aliases.is_empty()).then(|| wanted.host_aliases.clone()),
+        host_aliases: pod_additions::non_empty(&wanted.host_aliases),
         dns_config: pod_additions::resolver(wanted),
-        image_pull_secrets: (!wanted.image_pull_secrets.is_empty()).then(|| wanted.image_pull_secrets.clone()),
-        ..PodSpec::default()
+        ..pod_additions::base_spec(wanted)
     };
     storage_plugin::add_to_pod(&mut spec, input.cluster, node);
     local_storage::cover_volumes(&mut spec, Some(&node.pool.resources));

@@ -1,12 +1,33 @@
-//! What the pod template of a pool adds to the Kafka container: environment, volumes, mounts and name resolution.
+//! What a pod template of the user adds to a pod: scheduling, environment, volumes, mounts and name resolution.
 
 use super::file_paths::KEY_MODE;
 use k8s_openapi::api::core::v1::{
-    CSIVolumeSource, ConfigMapVolumeSource, EmptyDirVolumeSource, EnvVar, EnvVarSource, KeyToPath, PodDNSConfig,
+    CSIVolumeSource, ConfigMapVolumeSource, EmptyDirVolumeSource, EnvVar, EnvVarSource, PodDNSConfig, PodSpec,
     SecretKeySelector, SecretVolumeSource, Volume, VolumeMount,
 };
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use productionkafka_api::{ExtraVariable, ExtraVolume, PodTemplate};
+
+/// What every pod of the operator begins with.
+pub fn base_spec(template: &PodTemplate) -> PodSpec {
+    PodSpec {
+        automount_service_account_token: Some(false),
+        // Kubernetes would add environment variables for every Service of the namespace, which change with each new
+        // Service.
+        enable_service_links: Some(false),
+        tolerations: non_empty(&template.tolerations),
+        node_selector: (!template.node_selector.is_empty()).then(|| template.node_selector.clone()),
+        priority_class_name: template.priority_class_name.clone(),
+        scheduler_name: template.scheduler_name.clone(),
+        image_pull_secrets: non_empty(&template.image_pull_secrets),
+        ..PodSpec::default()
+    }
+}
+
+/// The API server leaves out an empty list.
+pub fn non_empty<T: Clone>(items: &[T]) -> Option<Vec<T>> {
+    (!items.is_empty()).then(|| items.to_vec())
+}
 
 pub fn environment(template: &PodTemplate) -> impl Iterator<Item = EnvVar> {
     template.env.iter().map(variable)
@@ -34,8 +55,6 @@ pub fn volumes(template: &PodTemplate) -> impl Iterator<Item = Volume> {
 }
 
 fn extra_volume(volume: &ExtraVolume) -> Volume {
-    let non_empty = |items: &[KeyToPath]| (!items.is_empty()).then(|| items.to_vec());
-
     Volume {
         name: volume.name.clone(),
         secret: volume.secret.as_ref().map(|files| SecretVolumeSource {
@@ -77,7 +96,7 @@ pub fn resolver(template: &PodTemplate) -> Option<PodDNSConfig> {
     let config = template.dns_config.as_ref()?;
     Some(PodDNSConfig {
         nameservers: None,
-        options: (!config.options.is_empty()).then(|| config.options.clone()),
-        searches: (!config.searches.is_empty()).then(|| config.searches.clone()),
+        options: non_empty(&config.options),
+        searches: non_empty(&config.searches),
     })
 }

@@ -1,13 +1,14 @@
 //! A workload: the StatefulSet of a mirror, a backup, a restore or a group of workers, with the ConfigMap that its pods
 //! read when they start. Kubernetes replaces these pods by itself whenever their template changes.
 
+use super::affinity;
 use crate::render::desired_object::{DesiredObject, ObjectKind};
 use crate::render::hashes::hash_of;
-use crate::render::labels;
-use k8s_openapi::ByteString;
+use crate::render::{labels, secrets};
 use k8s_openapi::api::apps::v1::{StatefulSet, StatefulSetSpec};
-use k8s_openapi::api::core::v1::{ConfigMap, PodTemplateSpec, Secret, TopologySpreadConstraint};
+use k8s_openapi::api::core::v1::{PodTemplateSpec, TopologySpreadConstraint};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
+use kube::{Resource, ResourceExt};
 use productionkafka_api::PodTemplate;
 use serde_json::json;
 use std::collections::BTreeMap;
@@ -65,6 +66,19 @@ pub struct WorkloadObjects {
 }
 
 impl Group {
+    pub fn owned_by<K: Resource<DynamicType = ()>>(
+        resource: &K,
+        name: String,
+        labels: BTreeMap<String, String>,
+    ) -> Self {
+        Self {
+            name,
+            namespace: resource.namespace().unwrap_or_default(),
+            owner: labels::owner(&K::kind(&()), &resource.name_any(), &resource.uid().unwrap_or_default()),
+            labels,
+        }
+    }
+
     pub fn pod(&self, number: i32) -> String {
         format!("{}-{number}", self.name)
     }
@@ -98,14 +112,9 @@ impl Group {
             .flat_map(|template| template.topology_spread_constraints.clone())
             .collect();
 
-        for key in ["topology.kubernetes.io/zone", "kubernetes.io/hostname"] {
+        for key in [affinity::ZONE, affinity::HOSTNAME] {
             if constraints.iter().all(|given| given.topology_key != key) {
-                constraints.push(TopologySpreadConstraint {
-                    topology_key: key.to_owned(),
-                    max_skew: 1,
-                    when_unsatisfiable: "ScheduleAnyway".into(),
-                    ..TopologySpreadConstraint::default()
-                });
+                constraints.push(affinity::spread_over(key, labels::matching(self.labels.clone())));
             }
         }
 
@@ -147,11 +156,6 @@ impl Group {
             }),
             status: None,
         };
-        let settings = ConfigMap {
-            metadata: self.metadata(),
-            data: Some(input.files),
-            ..ConfigMap::default()
-        };
 
         WorkloadObjects {
             group: self.clone(),
@@ -160,23 +164,18 @@ impl Group {
             replicas: input.replicas,
             revision,
             credentials: input.credentials.to_owned(),
-            settings: DesiredObject::new(ObjectKind::ConfigMap, &self.name, &settings),
+            settings: DesiredObject::config_map(self.metadata(), input.files),
             others: input.others,
-            stateful_set: DesiredObject::new(ObjectKind::StatefulSet, &self.name, &set),
+            stateful_set: DesiredObject::new(ObjectKind::StatefulSet, &set),
         }
     }
 
     pub fn secret(&self, name: &str, files: impl IntoIterator<Item = (String, Vec<u8>)>) -> DesiredObject {
-        let secret = Secret {
-            metadata: ObjectMeta {
-                name: Some(name.to_owned()),
-                ..self.metadata()
-            },
-            type_: Some("Opaque".into()),
-            data: Some(files.into_iter().map(|(key, bytes)| (key, ByteString(bytes))).collect()),
-            ..Secret::default()
+        let metadata = ObjectMeta {
+            name: Some(name.to_owned()),
+            ..self.metadata()
         };
-        DesiredObject::new(ObjectKind::Secret, name, &secret)
+        secrets::secret_with(metadata, &BTreeMap::new(), files.into_iter().collect())
     }
 }
 

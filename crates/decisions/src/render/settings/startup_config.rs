@@ -11,9 +11,8 @@ use super::server_properties::cleaner_buffer;
 use crate::model::Cluster;
 use crate::model::settings::{dynamic_config, properties};
 use crate::model::start_check::{self, StartCheck};
+use crate::render::DesiredObject;
 use crate::render::labels::{self, Component};
-use crate::render::{DesiredObject, ObjectKind};
-use k8s_openapi::api::core::v1::ConfigMap;
 use std::collections::BTreeMap;
 
 /// Key in the ConfigMap.
@@ -46,12 +45,8 @@ pub(crate) fn config_map(
     }
 
     let name = cluster.names.starting();
-    let object = ConfigMap {
-        metadata: labels::owned(cluster, &name, labels::labels(&cluster.names, Component::Node)),
-        data: Some(data),
-        ..ConfigMap::default()
-    };
-    DesiredObject::new(ObjectKind::ConfigMap, &name, &object)
+    let metadata = labels::owned(cluster, &name, labels::labels(&cluster.names, Component::Node));
+    DesiredObject::config_map(metadata, data)
 }
 
 /// Whether the operator writes this key to the ConfigMap. Others with write access to ConfigMaps could add more keys.

@@ -15,12 +15,7 @@ use productionkafka_api::{
 
 pub fn group(connect: &KafkaConnect) -> Group {
     let name = connect.name_any();
-    Group {
-        name: ConnectNames(&name).objects(),
-        namespace: connect.namespace().unwrap_or_default(),
-        owner: labels::owner("KafkaConnect", &name, &connect.uid().unwrap_or_default()),
-        labels: labels::connect_labels(&name),
-    }
+    Group::owned_by(connect, ConnectNames(&name).objects(), labels::connect_labels(&name))
 }
 
 pub fn workers<'a>(

@@ -32,12 +32,8 @@ const OAUTH_HANDLER: &str = "org.apache.kafka.common.security.oauthbearer.OAuthB
 
 pub fn group(mirror: &KafkaMirror) -> Group {
     let name = mirror.name_any();
-    Group {
-        name: format!("mirrormaker-{name}"),
-        namespace: mirror.namespace().unwrap_or_default(),
-        owner: labels::owner("KafkaMirror", &name, &mirror.uid().unwrap_or_default()),
-        labels: labels::mirror_maker_labels(&mirror.spec.cluster, &name),
-    }
+    let labels = labels::mirror_maker_labels(&mirror.spec.cluster, &name);
+    Group::owned_by(mirror, format!("mirrormaker-{name}"), labels)
 }
 
 /// Name of the Secret with the logins.

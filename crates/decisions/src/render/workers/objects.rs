@@ -27,7 +27,7 @@ pub fn objects(workers: &Workers<'_>, operator_image: &str, secrets: &str) -> Wo
     }
 
     let mut others = vec![
-        DesiredObject::new(ObjectKind::Service, &group.name, &service(workers)),
+        DesiredObject::new(ObjectKind::Service, &service(workers)),
         disruption_budgets::for_pods(group.metadata(), true, group.labels.clone()),
     ];
     others.extend(network_policy(workers));

@@ -243,16 +243,9 @@ fn worker_container(workers: &Workers<'_>, resources: &Resources) -> Container {
 }
 
 fn container_ports(workers: &Workers<'_>) -> Vec<ContainerPort> {
-    let port = |name: &str, container_port| ContainerPort {
-        name: Some(name.into()),
-        container_port,
-        protocol: Some("TCP".into()),
-        ..ContainerPort::default()
-    };
-
-    let mut all = vec![port("https", ports::CONNECT)];
+    let mut all = vec![containers::port("https", ports::CONNECT)];
     if workers.exports_metrics() {
-        all.push(port("metrics", ports::METRICS));
+        all.push(containers::port("metrics", ports::METRICS));
     }
     all
 }
