@@ -2,13 +2,13 @@
 //!
 //! Messages name the object; they never contain key material.
 
-use super::KeyAlgorithm;
+use super::key_algorithm::PublicKeyAlgorithm;
 
 #[derive(Debug, thiserror::Error)]
 pub enum PkiError {
     #[error("generate a {algorithm} private key")]
     GenerateKey {
-        algorithm: KeyAlgorithm,
+        algorithm: PublicKeyAlgorithm,
         source: rcgen::Error,
     },
     #[error("draw a random certificate serial number")]

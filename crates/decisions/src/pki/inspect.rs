@@ -1,9 +1,9 @@
 //! Reads the contents of a certificate, for status, events and renewal decisions.
 
 use super::error::PkiError;
+use super::key_algorithm::PublicKeyAlgorithm;
 use super::parse;
 use crate::model::text::hex::hex_digits;
-use std::fmt;
 use std::net::IpAddr;
 use x509_parser::certificate::X509Certificate;
 use x509_parser::extensions::GeneralName;
@@ -26,30 +26,6 @@ pub struct CertificateFacts {
     pub is_ca: bool,
     /// Extended key usages; `None` if the extension is missing or allows neither server nor client.
     pub usages: Option<Usages>,
-}
-
-/// Public key type with its size.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum PublicKeyAlgorithm {
-    EcdsaP256,
-    EcdsaP384,
-    EcdsaP521,
-    Ed25519,
-    Rsa { bits: usize },
-    Other,
-}
-
-impl fmt::Display for PublicKeyAlgorithm {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::EcdsaP256 => f.write_str("ECDSA P-256"),
-            Self::EcdsaP384 => f.write_str("ECDSA P-384"),
-            Self::EcdsaP521 => f.write_str("ECDSA P-521"),
-            Self::Ed25519 => f.write_str("Ed25519"),
-            Self::Rsa { bits } => write!(f, "RSA {bits}"),
-            Self::Other => f.write_str("unknown"),
-        }
-    }
 }
 
 /// Contents of the first certificate in `cert_pem`, which is the leaf of a chain.

@@ -1,24 +1,32 @@
-//! Algorithms of private keys.
+//! Algorithms of the keys in certificates.
 
-use std::fmt;
+use productionkafka_api::KeyAlgorithm;
 
-/// Algorithm and size of a new private key.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum KeyAlgorithm {
-    #[default]
+/// Public key type with its size.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display)]
+pub enum PublicKeyAlgorithm {
+    #[strum(to_string = "ECDSA P-256")]
     EcdsaP256,
+    #[strum(to_string = "ECDSA P-384")]
     EcdsaP384,
-    Rsa3072,
-    Rsa4096,
+    #[strum(to_string = "ECDSA P-521")]
+    EcdsaP521,
+    Ed25519,
+    #[strum(to_string = "RSA {bits}")]
+    Rsa {
+        bits: usize,
+    },
+    #[strum(to_string = "unknown")]
+    Other,
 }
 
-impl fmt::Display for KeyAlgorithm {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::EcdsaP256 => "ECDSA P-256",
-            Self::EcdsaP384 => "ECDSA P-384",
-            Self::Rsa3072 => "RSA 3072",
-            Self::Rsa4096 => "RSA 4096",
-        })
+impl From<KeyAlgorithm> for PublicKeyAlgorithm {
+    fn from(algorithm: KeyAlgorithm) -> Self {
+        match algorithm {
+            KeyAlgorithm::EcdsaP256 => Self::EcdsaP256,
+            KeyAlgorithm::EcdsaP384 => Self::EcdsaP384,
+            KeyAlgorithm::Rsa3072 => Self::Rsa { bits: 3072 },
+            KeyAlgorithm::Rsa4096 => Self::Rsa { bits: 4096 },
+        }
     }
 }

@@ -1,7 +1,7 @@
 //! Generates private keys and serial numbers.
 
 use super::error::PkiError;
-use super::key_algorithm::KeyAlgorithm;
+use productionkafka_api::KeyAlgorithm;
 use rcgen::{KeyPair, RsaKeySize, SerialNumber};
 
 pub(crate) fn generate_key(algorithm: KeyAlgorithm) -> Result<KeyPair, PkiError> {
@@ -11,7 +11,10 @@ pub(crate) fn generate_key(algorithm: KeyAlgorithm) -> Result<KeyPair, PkiError>
         KeyAlgorithm::Rsa3072 => KeyPair::generate_rsa_for(&rcgen::PKCS_RSA_SHA256, RsaKeySize::_3072),
         KeyAlgorithm::Rsa4096 => KeyPair::generate_rsa_for(&rcgen::PKCS_RSA_SHA256, RsaKeySize::_4096),
     }
-    .map_err(|source| PkiError::GenerateKey { algorithm, source })
+    .map_err(|source| PkiError::GenerateKey {
+        algorithm: algorithm.into(),
+        source,
+    })
 }
 
 /// A positive random 128-bit serial number. RFC 5280 §4.1.2.2 allows up to 20 octets; the CA/Browser Forum requires 64

@@ -14,10 +14,10 @@
 //! | otherwise | `Keep` until the renewal window opens |
 
 use super::authority::CertificateAuthority;
-use super::inspect::{CertificateFacts, PublicKeyAlgorithm, facts};
+use super::inspect::{CertificateFacts, facts};
 use super::leaf::LeafRequest;
+use super::parse;
 use super::validity::{BACKDATE, end_of};
-use super::{KeyAlgorithm, parse};
 use std::collections::BTreeSet;
 use std::time::Duration;
 use x509_parser::certificate::X509Certificate;
@@ -118,21 +118,11 @@ fn accepted_facts(
     if !has_wanted_names_and_usages(&facts, wanted) {
         return Err(IssueReason::NamesChanged);
     }
-    if has_key_of(&facts, wanted.algorithm) {
+    if facts.public_key == wanted.algorithm.into() {
         Ok(facts)
     } else {
         Err(IssueReason::AlgorithmChanged)
     }
-}
-
-const fn has_key_of(facts: &CertificateFacts, algorithm: KeyAlgorithm) -> bool {
-    matches!(
-        (algorithm, facts.public_key),
-        (KeyAlgorithm::EcdsaP256, PublicKeyAlgorithm::EcdsaP256)
-            | (KeyAlgorithm::EcdsaP384, PublicKeyAlgorithm::EcdsaP384)
-            | (KeyAlgorithm::Rsa3072, PublicKeyAlgorithm::Rsa { bits: 3072 })
-            | (KeyAlgorithm::Rsa4096, PublicKeyAlgorithm::Rsa { bits: 4096 })
-    )
 }
 
 fn is_issued_by(ca: &CertificateAuthority, leaf: &X509Certificate<'_>) -> bool {

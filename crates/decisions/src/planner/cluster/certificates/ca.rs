@@ -10,7 +10,7 @@
 //! step is a single write.
 
 use super::external_ca;
-use super::keys::{CA, CLIENTS_CA, CLUSTER_CA, ORGANISATION, StoredLeaf, algorithm};
+use super::keys::{CA, CLIENTS_CA, CLUSTER_CA, ORGANISATION, StoredLeaf};
 use crate::model::{Cluster, ClusterNames};
 use crate::pki::{AuthorityRequest, CaRotation, CertificateAuthority, OtherCa, are_stacked, expiry, trusts};
 use crate::planner::cluster::snapshot::objects::{KubernetesView, ObjectReads, Undecided, invalid_secret};
@@ -152,7 +152,7 @@ impl NewCa {
         Self::Generate(AuthorityRequest {
             common_name,
             organisation: Some(ORGANISATION.to_owned()),
-            algorithm: algorithm(cluster.security.key_algorithm),
+            algorithm: cluster.security.key_algorithm,
             lifetime: cluster.security.ca_lifetime,
         })
     }

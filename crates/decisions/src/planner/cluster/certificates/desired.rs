@@ -1,6 +1,6 @@
 //! The certificates that a cluster should have, with their names and the keys that they have in their Secrets.
 
-use super::keys::{CA, CLIENTS_CA, CLUSTER_CA, ORGANISATION, algorithm};
+use super::keys::{CA, CLIENTS_CA, CLUSTER_CA, ORGANISATION};
 use crate::model::{ClientListener, Cluster, ClusterState, Node, ObservedListeners};
 use crate::pki::{CertificateAuthority, LeafRequest, Usages};
 use productionkafka_kafka_client::secret::SecretData;
@@ -112,7 +112,7 @@ fn request(cluster: &Cluster, common_name: &str, usages: Usages) -> LeafRequest 
         dns_names: Vec::new(),
         ip_addresses: Vec::new(),
         usages,
-        algorithm: algorithm(cluster.security.key_algorithm),
+        algorithm: cluster.security.key_algorithm,
         lifetime: cluster.security.leaf_lifetime,
     }
 }

@@ -1,8 +1,6 @@
-//! What all certificates of a cluster have in common: keys in Secrets, a stored certificate, and the algorithm.
+//! What all certificates of a cluster have in common: keys in Secrets, and a stored certificate.
 
-use crate::pki::KeyAlgorithm;
 use jiff::Timestamp;
-use productionkafka_api::KeyAlgorithm as Algorithm;
 use productionkafka_kafka_client::secret::SecretData;
 
 /// Organisation in every certificate that the operator issues for nodes and for itself. It's part of the super users'
@@ -22,13 +20,4 @@ pub struct StoredLeaf {
     pub data: SecretData,
     pub serial: String,
     pub not_after: Timestamp,
-}
-
-pub fn algorithm(wanted: Algorithm) -> KeyAlgorithm {
-    match wanted {
-        Algorithm::EcdsaP256 => KeyAlgorithm::EcdsaP256,
-        Algorithm::EcdsaP384 => KeyAlgorithm::EcdsaP384,
-        Algorithm::Rsa3072 => KeyAlgorithm::Rsa3072,
-        Algorithm::Rsa4096 => KeyAlgorithm::Rsa4096,
-    }
 }

@@ -3,7 +3,6 @@
 use super::credentials_input::{CredentialsInput, Issuance, NextCredentials, Supplies, Undecided, rotation_request};
 use super::stored_credentials::{CERTIFICATE, KEY, SecretTexts, StoredCredentials};
 use crate::pki::{self, ExistingLeaf, LeafDecision, LeafRequest, Renewal, SecretPem, Usages};
-use crate::planner::cluster::certificates::keys::algorithm;
 use crate::planner::users::credentials::credential_rotation::{Rotation, principal_name};
 use crate::planner::users::principals::reported_generation;
 use jiff::Timestamp;
@@ -86,7 +85,7 @@ fn user_leaf<'a>(
         dns_names: Vec::new(),
         ip_addresses: Vec::new(),
         usages: Usages::Client,
-        algorithm: algorithm(security.key_algorithm),
+        algorithm: security.key_algorithm,
         lifetime: security.leaf_lifetime,
     };
     let renewal = Renewal {
