@@ -4,12 +4,13 @@ use crate::controller::dry_run::SettingChange;
 use productionkafka_api::{DeletionPolicy, KafkaTopic, KafkaUser};
 use productionkafka_decisions::model::Finding;
 use productionkafka_decisions::model::settings::config_values::is_same;
-use productionkafka_decisions::model::settings::retention::RetentionSetting;
+use productionkafka_decisions::model::settings::retention::{self, RetentionSetting};
 use productionkafka_decisions::planner::topics::config_edit::TopicSettings;
 use productionkafka_decisions::planner::topics::{self, topic_config};
 use productionkafka_decisions::planner::users::acl::bindings::{bindings, lines};
 use productionkafka_decisions::planner::users::credentials::credentials_input::rotation_request;
 use productionkafka_decisions::planner::users::foreign_access::was_applied;
+use productionkafka_kafka_client::topics::topic_config::CleanupPolicy;
 use productionkafka_kafka_client::{AclBinding, AclOperation, AclPermission};
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
@@ -96,14 +97,9 @@ impl Difference {
     }
 
     fn lowers_limit(&self) -> bool {
-        // Kafka has no limit for a negative value.
-        let limit = |value: &Option<String>| number(value.as_ref()).filter(|limit| *limit >= 0).unwrap_or(i64::MAX);
+        let limit = |value: &Option<String>| value.as_deref().and_then(retention::limit).unwrap_or(u64::MAX);
         limit(&self.new) < limit(&self.old)
     }
-}
-
-fn number(text: Option<&String>) -> Option<i64> {
-    text?.trim().parse().ok()
 }
 
 fn flattened(value: &Value, path: &str) -> Config {
@@ -246,7 +242,7 @@ fn harm_of_setting(difference: &Difference, brokers: &Config) -> Option<&'static
     let new = in_force(&difference.new);
 
     let keeps_less = RetentionSetting::of_topic_key(key).is_some_and(|setting| setting.keeps_less(&new, &old));
-    let gains_deletion = new.contains("delete") && !old.contains("delete");
+    let gains_deletion = CleanupPolicy::new(&new).applies_retention() && !CleanupPolicy::new(&old).applies_retention();
     let is_true = |value: &Option<String>| value.as_ref().is_some_and(|value| is_same("true", value));
 
     Some(match key {

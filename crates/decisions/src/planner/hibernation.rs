@@ -10,7 +10,6 @@
 //! | a node that is being removed         | its pod stops only when the removal ends, which needs Kafka           |
 
 use std::collections::BTreeSet;
-use std::fmt;
 
 /// What the decision depends on.
 pub struct PlannerInput<'a> {
@@ -44,27 +43,18 @@ pub enum Stage {
 }
 
 /// Why the cluster can't stop now.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum BlockedReason {
+    #[error(
+        "PVC {0} was deleted, and its volume is lost once the pod stops (docs/runbooks/deletion.md says what to do)"
+    )]
     VolumeLost(String),
+    #[error("Kafka hasn't confirmed the last change of voters yet")]
     VotersChange,
+    #[error("the quorum is being recovered with one controller")]
     Recovery,
+    #[error("node {0} is being removed")]
     Removal(i32),
-}
-
-impl fmt::Display for BlockedReason {
-    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::VolumeLost(claim) => write!(
-                out,
-                "PVC {claim} was deleted, and its volume is lost once the pod stops (docs/runbooks/deletion.md says \
-                 what to do)"
-            ),
-            Self::VotersChange => out.write_str("Kafka hasn't confirmed the last change of voters yet"),
-            Self::Recovery => out.write_str("the quorum is being recovered with one controller"),
-            Self::Removal(node) => write!(out, "node {node} is being removed"),
-        }
-    }
 }
 
 impl Stage {

@@ -35,7 +35,7 @@ pub fn empty_snapshot() -> Snapshot {
         delays: BTreeMap::new(),
         eligible_nodes: None,
         dns_cache_time: Duration::ZERO,
-        log_ends: Vec::new(),
+        log_ends: None,
         certificates: CertificateSnapshot {
             nodes: NodeCertificates::default(),
             served: BTreeMap::new(),
@@ -63,7 +63,7 @@ pub fn empty_snapshot() -> Snapshot {
         consumer_lag: None,
         losses: None,
         broker_load: None,
-        rates: Arc::default(),
+        rates: None,
         tiered_storage: None,
         restart_requests: BTreeMap::new(),
         replication_factors: BTreeMap::new(),

@@ -66,7 +66,7 @@ fn keeps_more_than_default(name: &str, value: Option<&str>) -> bool {
 
 /// What an edit does to the `current` cluster-wide configuration, for an event. It has no value of a secret.
 pub fn describe(edit: &ConfigOp, current: &[ConfigEntry]) -> String {
-    let key = key(edit);
+    let key = edit.name();
     let entry = current
         .iter()
         .find(|entry| entry.source == ConfigSource::DynamicDefaultBroker && entry.name == key);
@@ -169,13 +169,6 @@ pub fn validating_broker(current: &[ConfigEntry], edits: &[ConfigOp], brokers: &
 
     let accepting = brokers.iter().find(|(_, entries)| accepts(entries));
     accepting.or(brokers.first_key_value()).map(|(id, _)| *id)
-}
-
-/// The key that an edit changes.
-pub fn key(edit: &ConfigOp) -> &str {
-    match edit {
-        ConfigOp::Set { name, .. } | ConfigOp::Delete { name } => name,
-    }
 }
 
 #[cfg(test)]

@@ -113,7 +113,7 @@ impl StartObstacle {
         }
     }
 
-    /// What the operator is told.
+    /// What the pod reports to the operator, in the termination message of its container.
     pub const fn block(&self) -> StartBlock {
         match self {
             Self::BrokerAbsent { .. } => StartBlock::BrokerAbsent,

@@ -60,7 +60,7 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) -> bool {
 pub fn empty_nodes(input: &ClusterInput) -> BTreeSet<i32> {
     let is_empty = |node: &Node<'_>| {
         let has_lost_claims = input.snapshot.volumes.nodes_without_claims.contains(&node.id);
-        match input.snapshot.log_ends.iter().find(|log| log.id == node.id) {
+        match input.snapshot.controller_logs().find(|log| log.id == node.id) {
             // Only the first volume has the metadata log.
             Some(log) => log.log_end == 0 && (has_lost_claims || node.disks.len() == 1),
             None => has_lost_claims,
@@ -77,7 +77,7 @@ fn confirmed_empty_nodes(input: &ClusterInput, controllers: &[Node<'_>], plan: &
     let mut are_read = true;
 
     for node in controllers {
-        let has_reported = input.snapshot.log_ends.iter().any(|log| log.id == node.id);
+        let has_reported = input.snapshot.controller_logs().any(|log| log.id == node.id);
         if !empty.contains(&node.id) || has_reported && node.disks.len() == 1 {
             continue;
         }
@@ -110,7 +110,7 @@ fn begin_recovery(input: &ClusterInput, controllers: &[Node<'_>], asked: &str, p
 
     let brokers = controllers.iter().filter(|node| node.roles.broker);
     let may_run = |node: &&Node<'_>| pod(input, node).is_some_and(|pod| pod.worker_node.is_some());
-    let log_ends = input.snapshot.log_ends.iter().map(|controller| LogEnd {
+    let log_ends = input.snapshot.controller_logs().map(|controller| LogEnd {
         id: controller.id,
         epoch: controller.epoch,
         offset: controller.log_end,

@@ -59,12 +59,11 @@ fn obstacle(input: &ClusterInput) -> Option<&'static str> {
     }
 }
 
-fn volumes(input: &ClusterInput) -> impl Iterator<Item = &Volume> {
-    input.snapshot.volumes.usage.iter().flat_map(|usage| &usage.volumes)
-}
-
 fn has_critical_volume(input: &ClusterInput) -> bool {
-    volumes(input).any(|volume| volume.percent() >= input.cluster.thresholds.disk_critical_percent)
+    input
+        .disks()
+        .volumes()
+        .any(|volume| volume.percent() >= input.cluster.thresholds.disk_critical_percent)
 }
 
 /// Only while no replicas are being moved.
@@ -149,10 +148,13 @@ fn volumes_with_data(
 fn is_uneven_for_long(input: &ClusterInput, last: Option<Timestamp>, plan: &mut Plan) -> bool {
     let load = input.snapshot.volumes.load.as_deref();
     let differ = |fuller: &Volume| {
-        volumes(input).any(|other| other.node == fuller.node && fuller.percent() - other.percent() > UNEVEN_POINTS)
+        input
+            .disks()
+            .volumes()
+            .any(|other| other.node == fuller.node && fuller.percent() - other.percent() > UNEVEN_POINTS)
     };
     let is_uneven = input.cluster.rebalance == RebalancePolicy::Continuous
-        && (load.is_some_and(|load| load.imbalance() > UNEVEN_RATIO) || volumes(input).any(differ));
+        && (load.is_some_and(|load| load.imbalance() > UNEVEN_RATIO) || input.disks().volumes().any(differ));
     if !is_uneven {
         plan.report.uneven_since = None;
         plan.report.has_skipped_rebalance = false;

@@ -98,7 +98,10 @@ pub fn choose(
 /// A rebalance evens out the volumes of each broker once all replicas are on their brokers.
 fn moves_within_brokers(placement: &PlannerInput, planned: &Plan, moves: &mut ReplicaMoves) -> Vec<LogDirMove> {
     let is_due = moves.goal.goal == Some(RebalanceGoal::Spread) && planned.is_empty() && placement.ongoing.is_empty();
-    let (true, Some(left)) = (is_due, &mut moves.progress.left) else {
+    if !is_due {
+        return Vec::new();
+    }
+    let Some(left) = &mut moves.progress.left else {
         return Vec::new();
     };
 
@@ -121,7 +124,7 @@ fn begin_within_brokers(planned: &[LogDirMove], placement: &PlannerInput, moves:
 }
 
 fn growing_brokers(input: &ClusterInput) -> BTreeSet<i32> {
-    let volumes = input.snapshot.volumes.usage.iter().flat_map(|usage| &usage.volumes);
+    let volumes = input.disks().volumes();
     let growing = volumes.filter(|volume| crate::planner::cluster::disks::volume_growth::can_grow(input, volume));
     growing.map(|volume| volume.node).collect()
 }

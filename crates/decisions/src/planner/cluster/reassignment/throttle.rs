@@ -59,8 +59,9 @@ pub fn set(
     throttle.brokers = brokers.map(|id| (*id, rate(*id))).collect();
 
     // A copy within a broker must also gain on the producers of its partition.
+    let rates = input.snapshot.rates.as_deref();
     for next in within_brokers {
-        let measured = input.snapshot.rates.get(&next.id.topic, next.id.partition);
+        let measured = rates.and_then(|rates| rates.get(&next.id.topic, next.id.partition));
         let produced = measured.map_or(0, |measured| measured.traffic().produced);
         let floor = (produced * 3).next_multiple_of(FIRST_RATE);
 

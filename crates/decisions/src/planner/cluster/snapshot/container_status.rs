@@ -5,7 +5,7 @@
 use crate::model::start_check::{BLOCKED_EXIT_CODE, StartBlock};
 use crate::model::text::{first_chars, log_line};
 use crate::stored::start_block;
-use k8s_openapi::api::core::v1::{ContainerState, ContainerStateTerminated, ContainerStatus, PodStatus};
+use k8s_openapi::api::core::v1::{ContainerState, ContainerStateTerminated, ContainerStatus, PodCondition, PodStatus};
 
 /// Waiting reasons of a container that is still starting normally.
 const STARTING_REASONS: [&str; 2] = ["ContainerCreating", "PodInitializing"];
@@ -23,6 +23,22 @@ const CRASH_LOOP: &str = "CrashLoopBackOff";
 /// The kubelet forgets the crashes of a container after this time.
 const BACKOFF_RESET: jiff::SignedDuration = jiff::SignedDuration::from_mins(10);
 
+/// The container that runs Kafka.
+pub(super) fn kafka(status: &PodStatus) -> Option<&ContainerStatus> {
+    let mut containers = status.container_statuses.iter().flatten();
+    containers.find(|container| container.name == "kafka")
+}
+
+pub(super) fn pod_condition<'a>(status: &'a PodStatus, kind: &str) -> Option<&'a PodCondition> {
+    let mut conditions = status.conditions.iter().flatten();
+    conditions.find(|condition| condition.type_ == kind)
+}
+
+/// Its present state, and then the one before.
+fn history(container: &ContainerStatus) -> impl Iterator<Item = &ContainerState> {
+    container.state.iter().chain(&container.last_state)
+}
+
 /// Why a container isn't running: it exited with an error, or Kubernetes can't start it.
 pub fn not_running_reason(status: &PodStatus) -> Option<String> {
     all(status).find_map(|container| failing_now(container, container.state.as_ref()?))
@@ -39,11 +55,8 @@ pub fn last_failure(status: &PodStatus) -> Option<String> {
 
 /// Says so if Kafka isn't ready because it has shut down in its pod without an error, for example after a SIGTERM.
 pub(super) fn orderly_exit(status: &PodStatus) -> Option<String> {
-    let mut containers = status.container_statuses.iter().flatten();
-    let kafka = containers.find(|container| container.name == "kafka" && container.started != Some(true))?;
-
-    let mut history = kafka.state.iter().chain(&kafka.last_state);
-    let code = history.find_map(|state| state.terminated.as_ref())?.exit_code;
+    let kafka = kafka(status).filter(|container| container.started != Some(true))?;
+    let code = history(kafka).find_map(|state| state.terminated.as_ref())?.exit_code;
     [0, SIGTERM_EXIT_CODE]
         .contains(&code)
         .then(|| format!("Kafka has shut down with exit code {code}, and Kubernetes starts it again"))
@@ -82,25 +95,15 @@ pub fn volume_full_at(status: &PodStatus) -> Option<jiff::Timestamp> {
 }
 
 fn blocked_container(status: &PodStatus) -> Option<&ContainerStateTerminated> {
-    let mut containers = status.container_statuses.iter().flatten();
-    let kafka = containers.find(|container| container.name == "kafka")?;
-    let ended = kafka
-        .state
-        .iter()
-        .chain(&kafka.last_state)
-        .find_map(|state| state.terminated.as_ref())?;
+    let kafka = kafka(status)?;
+    let ended = history(kafka).find_map(|state| state.terminated.as_ref())?;
 
     (kafka.started != Some(true) && ended.exit_code == i32::from(BLOCKED_EXIT_CODE)).then_some(ended)
 }
 
 pub fn failed_init_container(status: &PodStatus) -> Option<String> {
     let has_failed = |container: &&ContainerStatus| {
-        !container.ready
-            && container
-                .state
-                .iter()
-                .chain(&container.last_state)
-                .any(|state| ended_badly(container, state).is_some())
+        !container.ready && history(container).any(|state| ended_badly(container, state).is_some())
     };
     status
         .init_container_statuses
@@ -139,7 +142,7 @@ pub(super) fn is_single_kill(status: &PodStatus) -> bool {
     let waits_for = state.and_then(|state| state.waiting.as_ref()?.reason.as_deref());
     let is_delayed = waits_for.is_some_and(|reason| reason == CRASH_LOOP || PULL_FAILURE_REASONS.contains(&reason));
 
-    let ended = container.state.iter().chain(&container.last_state).find_map(failure);
+    let ended = history(container).find_map(failure);
     let was_killed = ended
         .is_some_and(|ended| ended.exit_code == SIGKILL_EXIT_CODE && ended.reason.as_deref() != Some(OUT_OF_MEMORY));
     was_killed && !is_delayed

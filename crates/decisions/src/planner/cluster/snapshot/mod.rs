@@ -50,7 +50,7 @@ pub struct Snapshot {
     /// How long DNS caches keep an address. Only measured while a pod has a new one.
     pub dns_cache_time: Duration,
     /// The controllers that have reported their log. They're asked while there is no active controller.
-    pub log_ends: Vec<ControllerLogEnd>,
+    pub log_ends: Option<Vec<ControllerLogEnd>>,
     pub certificates: CertificateSnapshot,
     pub volumes: VolumeSnapshot,
     pub users: Option<UsersReport>,
@@ -61,8 +61,8 @@ pub struct Snapshot {
     pub losses: Option<LossCheck>,
     /// By ready broker.
     pub broker_load: Option<BTreeMap<i32, BrokerLoad>>,
-    /// They say themselves whether they're known.
-    pub rates: Arc<PartitionRates>,
+    /// They say themselves whether they were measured for long enough.
+    pub rates: Option<Arc<PartitionRates>>,
     pub tiered_storage: Option<TieredStorageSnapshot>,
     /// Times of `kubectl rollout restart`, by name of the StatefulSet.
     pub restart_requests: BTreeMap<String, Timestamp>,
@@ -90,6 +90,11 @@ impl Snapshot {
     pub fn elections_checked_until(&self) -> Option<i64> {
         let losses = self.losses.as_ref().filter(|losses| losses.unsaved.is_none())?;
         losses.elections.next_offset
+    }
+
+    /// The logs that controllers have reported.
+    pub fn controller_logs(&self) -> impl Iterator<Item = &ControllerLogEnd> {
+        self.log_ends.iter().flatten()
     }
 
     /// The brokers whose load is measured.

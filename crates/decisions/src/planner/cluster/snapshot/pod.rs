@@ -1,6 +1,6 @@
 //! What decisions need to know about a Kafka pod, taken from the watch. The rest of the pod isn't remembered.
 
-use super::container_status;
+use super::container_status::{self, pod_condition};
 use super::pod_phase::{FORCE, RESTART};
 use crate::model::start_check::{ACCEPT_DATA_LOSS, StartBlock};
 use crate::model::version::KAFKA_VERSION;
@@ -179,11 +179,7 @@ impl KafkaPod {
 
 /// Identifies the Kafka process in the pod. Each new process has read its settings again.
 pub fn process(pod: &Pod) -> Option<String> {
-    let mut containers = pod
-        .status
-        .iter()
-        .flat_map(|status| status.container_statuses.iter().flatten());
-    let kafka = containers.find(|container| container.name == "kafka")?;
+    let kafka = container_status::kafka(pod.status.as_ref()?)?;
     let running = kafka.state.as_ref()?.running.as_ref()?;
     let since = running.started_at.as_ref().map(|time| time.0.to_string());
     Some(format!("{} {}", pod.uid()?, since.unwrap_or_default()))
@@ -193,8 +189,7 @@ pub fn process(pod: &Pod) -> Option<String> {
 fn address_since(pod: &Pod) -> Option<jiff::Timestamp> {
     let status = pod.status.as_ref().filter(|status| status.pod_ip.is_some())?;
 
-    let mut conditions = status.conditions.iter().flatten();
-    let sandbox = conditions.find(|condition| condition.type_ == "PodReadyToStartContainers");
+    let sandbox = pod_condition(status, "PodReadyToStartContainers");
     let since = sandbox.and_then(|sandbox| sandbox.last_transition_time.clone());
     since.or_else(|| pod.creation_timestamp()).map(|time| time.0)
 }
@@ -232,26 +227,14 @@ fn listener_keys(spec: &PodSpec) -> Vec<String> {
 }
 
 fn is_ready(status: &PodStatus) -> bool {
-    status
-        .conditions
-        .iter()
-        .flatten()
-        .any(|condition| condition.type_ == "Ready" && condition.status == "True")
+    pod_condition(status, "Ready").is_some_and(|ready| ready.status == "True")
 }
 
 fn unready_since(status: &PodStatus) -> Option<jiff::Timestamp> {
-    let kafka = status
-        .container_statuses
-        .iter()
-        .flatten()
-        .find(|container| container.name == "kafka" && container.started == Some(true))?;
+    let kafka = container_status::kafka(status).filter(|container| container.started == Some(true))?;
     let started = kafka.state.as_ref()?.running.as_ref()?.started_at.as_ref()?.0;
 
-    let unready = status
-        .conditions
-        .iter()
-        .flatten()
-        .find(|condition| condition.type_ == "Ready" && condition.status != "True")?;
+    let unready = pod_condition(status, "Ready").filter(|ready| ready.status != "True")?;
 
     // A quick restart can be noticed after the next process has started. Three failed probes take longer.
     let since = unready.last_transition_time.as_ref()?.0;
@@ -269,11 +252,7 @@ fn is_running(status: &PodStatus) -> bool {
 
 /// Why the pod has no Kubernetes node.
 fn unscheduled_reason(status: &PodStatus) -> Option<String> {
-    let condition = status
-        .conditions
-        .iter()
-        .flatten()
-        .find(|condition| condition.type_ == "PodScheduled" && condition.status == "False")?;
+    let condition = pod_condition(status, "PodScheduled").filter(|scheduled| scheduled.status == "False")?;
     let why = condition.message.as_deref().or(condition.reason.as_deref())?;
 
     // After this the scheduler describes what preemption would do, which doesn't help anybody.

@@ -1,6 +1,6 @@
 //! Converts the pods of a live list to what the rollout planner needs: what each was created from, and its phase.
 
-use super::container_status;
+use super::container_status::{self, pod_condition};
 use crate::planner::rolling_update::{Phase, Pod as RolloutPod, Recovery, Software};
 use crate::render::labels;
 use jiff::Timestamp;
@@ -59,11 +59,7 @@ fn pod_phase(pod: &Pod, lost: Option<String>, recovery: Recovery, created: Times
         return pending(created, "its status isn't known yet");
     };
 
-    let kafka = status
-        .container_statuses
-        .iter()
-        .flatten()
-        .find(|status| status.name == KAFKA);
+    let kafka = container_status::kafka(status);
     let running = kafka.and_then(|status| Some((status, status.state.as_ref()?.running.as_ref()?)));
 
     if !matches!(recovery, Recovery::Progressing { .. }) && container_status::start_blocked(status).is_some() {
@@ -94,15 +90,7 @@ fn pod_phase(pod: &Pod, lost: Option<String>, recovery: Recovery, created: Times
 }
 
 fn ready_since(status: &PodStatus) -> Option<Timestamp> {
-    let ready = status
-        .conditions
-        .iter()
-        .flatten()
-        .find(|condition| condition.type_ == "Ready")?;
-    if ready.status != "True" {
-        return None;
-    }
-
+    let ready = pod_condition(status, "Ready").filter(|ready| ready.status == "True")?;
     ready.last_transition_time.as_ref().map(|time| time.0)
 }
 
@@ -112,12 +100,7 @@ fn not_running(status: &PodStatus, created: Timestamp) -> Phase {
         return Phase::Failing { why };
     }
 
-    let scheduled = status
-        .conditions
-        .iter()
-        .flatten()
-        .find(|condition| condition.type_ == "PodScheduled");
-    let why = scheduled
+    let why = pod_condition(status, "PodScheduled")
         .filter(|condition| condition.status == "False")
         .and_then(|condition| condition.message.clone());
 

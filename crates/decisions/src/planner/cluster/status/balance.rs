@@ -39,7 +39,7 @@ fn load_percent_for_status(
         bytes_in: measured.bytes_in.then(|| percent(ratios.bytes_in, before.bytes_in)),
         bytes_out: measured.bytes_out.then(|| percent(ratios.bytes_out, before.bytes_out)),
     };
-    if !input.snapshot.rates.is_known() {
+    if !input.snapshot.rates.as_ref().is_some_and(|rates| rates.is_known()) {
         load.bytes_in = before.bytes_in;
         load.bytes_out = before.bytes_out;
     }

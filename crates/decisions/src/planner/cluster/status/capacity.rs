@@ -170,7 +170,7 @@ pub fn has_shared_disk(status: &ProductionKafkaStatus) -> bool {
 /// The volumes that are so full that somebody has to act.
 pub fn full_volumes(input: &ClusterInput, notices: &[Notice]) -> Option<Notice> {
     let limit = input.cluster.thresholds.disk_critical_percent;
-    let volumes = input.snapshot.volumes.usage.iter().flat_map(|usage| &usage.volumes);
+    let volumes = input.disks().volumes();
     let full = volumes.filter(|volume| volume.percent() >= limit);
     let offline = input.snapshot.volumes.brokers_with_offline_full();
     let full: BTreeSet<i32> = full.map(|volume| volume.node).chain(offline).collect();

@@ -187,7 +187,7 @@ fn of_quorum(input: &ClusterInput, status: &ProductionKafkaStatus) -> Option<Not
     }
 
     // An empty disk has no vote, so waiting doesn't help if another controller has metadata and no majority is left.
-    let logs = &input.snapshot.log_ends;
+    let logs = input.snapshot.log_ends.as_deref().unwrap_or_default();
     let all = input.state.controllers.len();
     let mut empty = unsafe_recovery::empty_nodes(input);
     empty.extend(logs.iter().filter(|log| log.log_end == 0).map(|log| log.id));

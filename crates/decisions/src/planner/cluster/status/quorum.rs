@@ -69,8 +69,7 @@ pub fn status(view: &QuorumView, input: &ClusterInput) -> Option<QuorumStatus> {
 pub fn without_leader(input: &ClusterInput) -> Option<QuorumStatus> {
     let mut survivors: Vec<SurvivorStatus> = input
         .snapshot
-        .log_ends
-        .iter()
+        .controller_logs()
         .map(|log| SurvivorStatus {
             id: log.id,
             epoch: log.epoch,

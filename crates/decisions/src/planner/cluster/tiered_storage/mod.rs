@@ -11,9 +11,8 @@ use crate::model::Node;
 use crate::model::principals::EVERYONE;
 use crate::model::state::observed_state::{TieredStorageState, UploadedSegments};
 use crate::model::tiered_storage::METADATA_TOPIC;
-use productionkafka_kafka_client::{
-    AclBinding, AclOperation, AclPatternType, AclPermission, AclResourceType, ConfigOp, ConfigSource,
-};
+use crate::planner::users::acl::bindings::topic_denial;
+use productionkafka_kafka_client::{AclBinding, AclOperation, ConfigOp, ConfigSource};
 use std::collections::BTreeSet;
 
 pub fn plan(input: &ClusterInput, plan: &mut Plan) {
@@ -89,15 +88,7 @@ fn missing_settings(input: &ClusterInput, topic: &MetadataTopic) -> Vec<ConfigOp
 
 /// The role `Admin` could delete the topic. Brokers and the operator are super users, to whom no ACL applies.
 fn denials() -> BTreeSet<AclBinding> {
-    let denial = |operation| AclBinding {
-        principal: EVERYONE.to_owned(),
-        resource_type: AclResourceType::Topic,
-        resource_name: METADATA_TOPIC.to_owned(),
-        pattern_type: AclPatternType::Literal,
-        operation,
-        permission: AclPermission::Deny,
-        host: "*".to_owned(),
-    };
+    let denial = |operation| topic_denial(EVERYONE, METADATA_TOPIC, operation);
     [
         AclOperation::Write,
         AclOperation::Delete,

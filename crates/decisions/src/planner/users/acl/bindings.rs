@@ -192,6 +192,19 @@ const fn resource_type(kind: productionkafka_api::AclResourceType) -> AclResourc
     }
 }
 
+/// Denies an operation on the topic with exactly this name.
+pub fn topic_denial(principal: &str, topic: &str, operation: AclOperation) -> AclBinding {
+    AclBinding {
+        principal: principal.to_owned(),
+        resource_type: AclResourceType::Topic,
+        resource_name: topic.to_owned(),
+        pattern_type: AclPatternType::Literal,
+        operation,
+        permission: AclPermission::Deny,
+        host: "*".to_owned(),
+    }
+}
+
 const fn operation(operation: productionkafka_api::AclOperation) -> AclOperation {
     match operation {
         productionkafka_api::AclOperation::All => AclOperation::All,

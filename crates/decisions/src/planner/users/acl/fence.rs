@@ -1,7 +1,7 @@
 //! Keeps applications from writing to topics that are copied from another cluster. A Deny overrides every Allow, so
 //! users keep their ACLs. Pure.
 
-use super::bindings::pattern_type;
+use super::bindings::{pattern_type, topic_denial};
 use productionkafka_api::{Pattern, PatternType};
 use productionkafka_kafka_client::{AclBinding, AclOperation, AclPatternType, AclPermission, AclResourceType};
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,13 +15,8 @@ pub fn denials(principal: &str, acls: &BTreeSet<AclBinding>, closed: &[Pattern])
 
 fn denial(principal: &str, pattern: &Pattern) -> AclBinding {
     AclBinding {
-        principal: principal.to_owned(),
-        resource_type: AclResourceType::Topic,
-        resource_name: pattern.name.clone(),
         pattern_type: pattern_type(pattern.pattern_type),
-        operation: AclOperation::Write,
-        permission: AclPermission::Deny,
-        host: "*".to_owned(),
+        ..topic_denial(principal, &pattern.name, AclOperation::Write)
     }
 }
 

@@ -8,21 +8,14 @@ use crate::model::time::age::is_recent;
 use crate::planner::cluster::action::{Action, Event, Plan};
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::snapshot::live::Read;
+use crate::planner::users::acl::bindings::topic_denial;
 use productionkafka_kafka_client::topics::internal_topics::belongs_to_cluster;
-use productionkafka_kafka_client::{AclBinding, AclOperation, AclPatternType, AclPermission, AclResourceType};
+use productionkafka_kafka_client::{AclBinding, AclOperation};
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 pub fn denial(topic: &str) -> AclBinding {
-    AclBinding {
-        principal: EVERYONE.to_owned(),
-        resource_type: AclResourceType::Topic,
-        resource_name: topic.to_owned(),
-        pattern_type: AclPatternType::Literal,
-        operation: AclOperation::Write,
-        permission: AclPermission::Deny,
-        host: "*".to_owned(),
-    }
+    topic_denial(EVERYONE, topic, AclOperation::Write)
 }
 
 /// A connector that would drop records is awaited without a time limit: an outage loses none.

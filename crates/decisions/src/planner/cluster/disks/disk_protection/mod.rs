@@ -151,7 +151,7 @@ pub(crate) fn brokers_blocking_restarts(input: &ClusterInput) -> BTreeSet<i32> {
             .kafka()
             .is_some_and(|kafka| kafka.all_serving().any(|other| other == *id))
     };
-    let volumes = input.snapshot.volumes.usage.iter().flat_map(|usage| &usage.volumes);
+    let volumes = input.disks().volumes();
     let filling = volumes.filter(|volume| is_full_soon(input, volume));
     let brokers: BTreeSet<i32> = filling.map(|volume| volume.node).filter(serves).collect();
 

@@ -8,14 +8,7 @@ use std::collections::BTreeMap;
 /// In bytes per second. No single user writes faster.
 pub fn of_busiest_leader(loss: &Loss<'_>) -> u64 {
     let mut filled: BTreeMap<i32, u64> = BTreeMap::new();
-    for volume in loss
-        .input
-        .snapshot
-        .volumes
-        .usage
-        .iter()
-        .flat_map(|usage| &usage.volumes)
-    {
+    for volume in loss.input.disks().volumes() {
         // Several brokers may fill one disk.
         let rate = Filling::of(loss.input.disks(), volume).last_rate;
         let rate = if volume.last_log_rate.0 > 0 {
@@ -28,12 +21,9 @@ pub fn of_busiest_leader(loss: &Loss<'_>) -> u64 {
         *of_broker = of_broker.saturating_add(rate.0);
     }
 
+    let rates = loss.input.snapshot.rates.as_deref();
     let produced = |partition: &Partition| {
-        let rate = loss
-            .input
-            .snapshot
-            .rates
-            .get(&partition.id.topic, partition.id.partition);
+        let rate = rates.and_then(|rates| rates.get(&partition.id.topic, partition.id.partition));
         rate.map_or(0, |rate| rate.last_written)
     };
     estimate(&filled, &loss.placement.partitions, produced, loss.copies())
