@@ -191,6 +191,11 @@ fn a_template_is_inherited_once_a_broker_runs_with_it_as_the_plan_says() {
         expected.sort_unstable();
         assert_eq!(planned, expected);
 
+        simulation.api.state().forbidden = Some("kafkabackups");
+        let notes = simulation.plan(file.clone()).await.notes.concat();
+        assert!(notes.contains("you may not list KafkaBackups"), "{notes}");
+        simulation.api.state().forbidden = None;
+
         simulation.apply(&file);
         let is_inherited = |simulation: &Simulation| {
             PODS.iter()

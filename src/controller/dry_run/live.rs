@@ -14,7 +14,7 @@ use kube::api::{Api, ListParams};
 use kube::core::{DeserializeGuard, NamespaceResourceScope};
 use kube::runtime::watcher::Event;
 use kube::{Resource, ResourceExt};
-use productionkafka_api::{ProductionKafka, Team};
+use productionkafka_api::{KafkaResource, ProductionKafka, Team};
 use productionkafka_decisions::model::names::ClusterKey;
 use productionkafka_decisions::render::labels::{CLUSTER as CLUSTER_LABEL, MANAGED_BY, OPERATOR};
 use productionkafka_decisions::render::{ObjectKind, PREPARE};
@@ -55,8 +55,8 @@ pub async fn as_applied(
     Ok((resource, Some(live)))
 }
 
-/// Fills the watch caches from lists.
-pub async fn fill(context: &Context, key: &ClusterKey, teams: &[Team]) -> Result<(), ReconcileError> {
+/// Fills the watch caches from lists. Returns notes on what it may not list.
+pub async fn fill(context: &Context, key: &ClusterKey, teams: &[Team]) -> Result<Vec<String>, ReconcileError> {
     children::<ConfigMap>(context, key, ObjectKind::ConfigMap).await?;
     children::<Service>(context, key, ObjectKind::Service).await?;
     children::<NetworkPolicy>(context, key, ObjectKind::NetworkPolicy).await?;
@@ -73,30 +73,37 @@ pub async fn fill(context: &Context, key: &ClusterKey, teams: &[Team]) -> Result
         .map(|team| &team.namespace)
         .chain([&key.namespace])
         .collect();
+    let mut notes = Vec::new();
     for namespace in namespaces {
         let stores = &context.stores;
         let scope = Some(namespace.clone());
-        feed(resources(context, namespace).await?, |event| {
+        feed(resources(context, namespace, &mut notes).await?, |event| {
             _ = stores.users.event(&scope, event);
         });
-        feed(resources(context, namespace).await?, |event| {
+        feed(resources(context, namespace, &mut notes).await?, |event| {
             _ = stores.topics.event(&scope, event);
         });
     }
-    Ok(())
+    Ok(notes)
 }
 
-/// Without permission to list them, the preview has no ACLs or replication factors.
-pub async fn resources<K>(context: &Context, namespace: &str) -> Result<Vec<DeserializeGuard<K>>, ReconcileError>
-where
-    K: Resource<DynamicType = (), Scope = NamespaceResourceScope> + Clone + DeserializeOwned + Debug,
-{
+/// Without permission to list them there are none, and `notes` says so.
+pub async fn resources<K: KafkaResource>(
+    context: &Context,
+    namespace: &str,
+    notes: &mut Vec<String>,
+) -> Result<Vec<DeserializeGuard<K>>, ReconcileError> {
     let api = Api::<Guarded<K>>::namespaced(context.client.clone(), namespace);
-    let all = ListParams::default();
-    let listed = bounded("list", "resources", namespace, "", api.list(&all)).await;
+    let listed = bounded("list", "resources", namespace, "", api.list(&ListParams::default())).await;
 
-    let items = allowed(listed)?.map(|list| list.items).unwrap_or_default();
-    Ok(items.into_iter().map(|guarded| guarded.0).collect())
+    let Some(list) = allowed(listed)? else {
+        let kind = K::KIND;
+        notes.push(format!(
+            "you may not list {kind}s in namespace {namespace}, so it is not known what the edit does to them"
+        ));
+        return Ok(Vec::new());
+    };
+    Ok(list.items.into_iter().map(|guarded| guarded.0).collect())
 }
 
 async fn children<K>(context: &Context, key: &ClusterKey, kind: ObjectKind) -> Result<(), ReconcileError>

@@ -92,12 +92,13 @@ pub async fn draft_with_request(
     let (resource, before) = live::as_applied(context, given).await?;
     let mut teams = resource.spec.teams.clone();
     teams.extend(before.iter().flat_map(|before| before.spec.teams.clone()));
-    live::fill(context, &key, &teams).await?;
+    let unlisted = live::fill(context, &key, &teams).await?;
     let mut state_cache = StateCache::default();
     let gathering = validation_facts::gather(context, &resource, CachedFacts::default(), &mut state_cache);
     let facts = Box::pin(gathering).await?;
 
     let mut preview = Preview::of(&key.namespace, &key.name);
+    preview.notes = unlisted;
     preview.exists = resource.uid().is_some();
     if is_deletion_blocked(&resource) {
         let note =
@@ -234,7 +235,8 @@ async fn fill_preview(
     );
 
     if let (Some(before), Some(state)) = (before, &draft.validation_facts.state) {
-        preview.other_restarts = workloads::restarts(context, (before, state), (&end.cluster, &end.state)).await?;
+        let after = (&*end.cluster, &end.state);
+        preview.other_restarts = workloads::restarts(context, (before, state), after, &mut preview.notes).await?;
     }
 
     notes::describe(draft, &forecast, preview);

@@ -28,19 +28,20 @@ pub struct WorkloadRestart {
 
 type Version<'a> = (&'a Cluster, &'a ClusterState);
 
-/// Without permission to list a kind, its pods are left out.
+/// Without permission to list a kind, its pods are left out, and `notes` says so.
 pub async fn restarts(
     context: &Context,
     before: Version<'_>,
     after: Version<'_>,
+    notes: &mut Vec<String>,
 ) -> Result<Vec<WorkloadRestart>, ReconcileError> {
     let (cluster, state) = before;
     let (new_cluster, new_state) = after;
     let resources = Resources {
-        mirrors: resources_of(context, cluster).await?,
-        backups: resources_of(context, cluster).await?,
-        restores: resources_of(context, cluster).await?,
-        connects: resources_of(context, cluster).await?,
+        mirrors: resources_of(context, cluster, notes).await?,
+        backups: resources_of(context, cluster, notes).await?,
+        restores: resources_of(context, cluster, notes).await?,
+        connects: resources_of(context, cluster, notes).await?,
     };
 
     let mut restarts = Vec::new();
@@ -115,8 +116,12 @@ fn reason(cluster: &Cluster, before: &WorkloadObjects, after: &WorkloadObjects) 
 }
 
 /// The operator leaves the pods of a resource alone that it can't read.
-async fn resources_of<K: KafkaResource>(context: &Context, cluster: &Cluster) -> Result<Vec<K>, ReconcileError> {
-    let listed = live::resources::<K>(context, &cluster.names.namespace).await?;
+async fn resources_of<K: KafkaResource>(
+    context: &Context,
+    cluster: &Cluster,
+    notes: &mut Vec<String>,
+) -> Result<Vec<K>, ReconcileError> {
+    let listed = live::resources::<K>(context, &cluster.names.namespace, notes).await?;
     let mut readable: Vec<K> = listed.into_iter().filter_map(|guard| guard.0.ok()).collect();
     readable.retain(|resource| resource.cluster() == Some(cluster.names.cluster.as_str()));
     Ok(readable)
