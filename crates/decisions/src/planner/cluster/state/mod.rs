@@ -45,6 +45,12 @@ pub fn with_nodes(view: KubernetesView<'_>, zones: &Zones) -> ClusterState {
         state.observed.listeners = ListenerRecords::default();
     }
 
+    if !cluster.version.formats_for_itself() {
+        // Volumes that were only planned before a downgrade are formatted by this version.
+        let was_created = |id: i32| existing.contains(&id) || view.state.may_have_run(id);
+        state.formatted_by.retain(|id, _| was_created(*id));
+    }
+
     let mut state = with_listeners(state, cluster, view.now);
     state.part(&cluster.pools, existing);
     state
@@ -86,4 +92,36 @@ pub fn plan_former_listeners(view: KubernetesView<'_>, live: &ObjectReads) -> Re
     }
 
     Ok(StatePlan { state, notes })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::KafkaVersion;
+    use crate::model::state::next_state::StateInput;
+    use crate::planner::cluster::snapshot::objects::WatchedObjects;
+    use crate::test_support::resource::valid_cluster;
+
+    #[test]
+    fn a_downgrade_forgets_the_format_of_volumes_that_were_only_planned() {
+        let mut cluster = valid_cluster();
+        cluster.version = KafkaVersion::parse("4.3.1").unwrap();
+        let input = StateInput {
+            names: &cluster.names,
+            pools: &cluster.pools,
+            zones: &[],
+        };
+        let mut state = input.complete(None, &mut || [1; 16]);
+        state.formatted_by = [101, 102].map(|id| (id, "4.4.0".to_owned())).into();
+        state.observed.volumes_in_use.insert(101, Vec::new());
+
+        let view = KubernetesView {
+            cluster: &cluster,
+            state: &state,
+            watched: &WatchedObjects::default(),
+            now: Timestamp::UNIX_EPOCH,
+        };
+        let next = with_nodes(view, &Zones::of_new_nodes(&cluster.pools, &[]));
+        assert!(next.formatted_by.keys().eq(&[101]));
+    }
 }
