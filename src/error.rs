@@ -115,6 +115,16 @@ pub fn in_kafka(what: &'static str) -> impl Fn(KafkaError) -> ReconcileError + C
 }
 
 impl ReconcileError {
+    /// What this object contains can't be used.
+    pub fn content(kind: &'static str, namespace: &str, name: &str, problem: impl Into<String>) -> Self {
+        Self::Content {
+            kind,
+            namespace: namespace.to_owned(),
+            name: name.to_owned(),
+            problem: problem.into(),
+        }
+    }
+
     /// Whether the API server doesn't know the kind or the object.
     pub fn is_unknown_kind(&self) -> bool {
         let Self::Kubernetes { source, .. } = self else {

@@ -7,13 +7,20 @@ use kube::runtime::events::{Event, EventType};
 use productionkafka_api::ProductionKafka;
 use productionkafka_runtime::telemetry::message;
 
+/// The reason of the warning that the operator has undone what somebody had changed in Kafka.
+pub const SETTING_REVERTED: &str = "SettingReverted";
+
 /// Publishes an event of the resource. An error is only logged.
 pub async fn publish_event(context: &Context, resource: &ProductionKafka, type_: EventType, reason: &str, note: &str) {
-    publish_event_of(context, &resource.object_ref(&()), type_, reason, note).await;
+    publish(context, &resource.object_ref(&()), type_, reason, note).await;
 }
 
-/// The same for an object of any kind.
-pub async fn publish_event_of(context: &Context, object: &ObjectReference, type_: EventType, reason: &str, note: &str) {
+/// Publishes a warning about an object of any kind.
+pub async fn publish_warning(context: &Context, object: &ObjectReference, reason: &str, note: &str) {
+    publish(context, object, EventType::Warning, reason, note).await;
+}
+
+async fn publish(context: &Context, object: &ObjectReference, type_: EventType, reason: &str, note: &str) {
     let event = Event {
         type_,
         reason: reason.to_owned(),

@@ -3,6 +3,7 @@
 
 use super::resource::is_older;
 use crate::error::{ReconcileError, in_kafka};
+use crate::k8s::apply::applied_cache::local_hash;
 use jiff::Timestamp;
 use productionkafka_api::Pattern;
 use productionkafka_decisions::planner::users::acl::bindings::pattern_type;
@@ -11,7 +12,6 @@ use productionkafka_kafka_client::{
     AclBinding, AclFilter, AclOperation, AclPermission, AclResourceType, KafkaError, Outcomes,
 };
 use std::collections::BTreeSet;
-use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::time::Duration;
 
 /// ACLs in one request. Kafka rejects a request that changes more than 10,000.
@@ -42,7 +42,7 @@ impl GrantCache {
         grants: Vec<Grant>,
         now: Timestamp,
     ) -> Result<(), ReconcileError> {
-        let hash = Some(BuildHasherDefault::<DefaultHasher>::new().hash_one(&grants));
+        let hash = Some(local_hash(&grants));
         if self.hash == hash && !is_older(self.compared_at, CHECK_INTERVAL, now) {
             return Ok(());
         }
@@ -152,12 +152,7 @@ async fn create_missing(
 /// Fails if Kafka has rejected any of the ACLs.
 pub fn first_error(outcomes: Outcomes<AclBinding>) -> Result<(), ReconcileError> {
     for (acl, outcome) in outcomes {
-        outcome.map_err(|error| ReconcileError::Content {
-            kind: "ACL",
-            namespace: String::new(),
-            name: acl.principal,
-            problem: error.to_string(),
-        })?;
+        outcome.map_err(|error| ReconcileError::content("ACL", "", &acl.principal, error.to_string()))?;
     }
     Ok(())
 }

@@ -1,6 +1,7 @@
 //! Writes the status of a resource.
 
 use super::access::Kubernetes;
+use super::apply::applied_cache::local_hash;
 use super::request::{bounded, merge_parameters};
 use crate::error::ReconcileError;
 use kube::ResourceExt;
@@ -9,7 +10,6 @@ use productionkafka_api::{KafkaResource, ResourceStatus};
 use productionkafka_runtime::metrics::Verb;
 use serde::Serialize;
 use serde_json::{Value, json};
-use std::hash::{DefaultHasher, Hash, Hasher};
 
 /// Hash of a status without its transition times, which differ each time the status is computed.
 pub fn hash_of<S: Serialize>(status: &S) -> u64 {
@@ -19,9 +19,7 @@ pub fn hash_of<S: Serialize>(status: &S) -> u64 {
         condition.remove("lastTransitionTime");
     }
 
-    let mut hasher = DefaultHasher::new();
-    status.hash(&mut hasher);
-    hasher.finish()
+    local_hash(status)
 }
 
 /// The API, namespace and name of an object, for a write. Fails if this process is not the leader.

@@ -60,17 +60,8 @@ pub async fn write(
         None if is_incomplete => (ConditionStatus::False, state.reason(), state.message()),
         None => (ConditionStatus::Unknown, state.reason(), state.message()),
     };
-    let complete = merge(
-        Some(&old.conditions),
-        vec![condition(
-            ConditionType::Complete,
-            is_complete,
-            reason,
-            message,
-            generation,
-        )],
-        now,
-    );
+    let complete = condition(ConditionType::Complete, is_complete, reason, message, generation);
+    let complete = merge(Some(&old.conditions), vec![complete], now);
 
     let new = KafkaBackupStatus {
         observed_generation: generation,

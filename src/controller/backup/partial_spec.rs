@@ -68,11 +68,8 @@ async fn applied_spec(context: &Context, group: &Group) -> Result<Option<KafkaBa
         .as_ref()
         .and_then(|own| own.data.get("data")?.get(APPLIED_SPEC)?.as_str());
     let spec = text.map(serde_json::from_str);
-    spec.transpose()
-        .map_err(|error: serde_json::Error| ReconcileError::Content {
-            kind: "ConfigMap",
-            namespace: group.namespace.clone(),
-            name: group.name.clone(),
-            problem: format!("{APPLIED_SPEC}: {error}"),
-        })
+    spec.transpose().map_err(|error: serde_json::Error| {
+        let problem = format!("{APPLIED_SPEC}: {error}");
+        ReconcileError::content("ConfigMap", &group.namespace, &group.name, problem)
+    })
 }

@@ -67,11 +67,7 @@ pub async fn reconcile(
         .workloads
         .retain(|uid, _| active.iter().any(|workload| workload.settings.uid == *uid));
 
-    let cluster = if context.stores.is_hibernated(key) {
-        None
-    } else {
-        cluster
-    };
+    let cluster = cluster.filter(|_| !context.stores.is_hibernated(key));
     let Some(handle) = cluster else {
         cache.granted = GrantCache::default();
         if is_empty {
@@ -91,13 +87,8 @@ pub async fn reconcile(
     // Also without any resource: one that was deleted before this process started may have left its ACLs.
     let granted = grant(context, handle, &active, cache).await;
 
-    let written = resources
-        .reconcile_each(
-            context,
-            &granted.as_ref().map(|()| handle).map_err(ReadyState::from),
-            cache,
-        )
-        .await;
+    let cluster = granted.as_ref().map(|()| handle).map_err(ReadyState::from);
+    let written = resources.reconcile_each(context, &cluster, cache).await;
     Some(match granted {
         Ok(()) => delete_topics(handle, unused, cache).await.and(written),
         Err(error) => Err(error),
@@ -249,13 +240,8 @@ async fn reconcile_workload<R: DeserializeOwned>(
 
     match cluster {
         Ok(handle) => {
-            workload
-                .reconcile(
-                    context,
-                    handle,
-                    cache.workloads.entry(group.owner.uid.clone()).or_default(),
-                )
-                .await
+            let cache = cache.workloads.entry(group.owner.uid.clone()).or_default();
+            workload.reconcile(context, handle, cache).await
         }
         Err(state) if must_stop(context, &key) => {
             let stopped = hibernate(context, group).await;

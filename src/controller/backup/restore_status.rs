@@ -131,17 +131,14 @@ pub async fn write(
         }
         _ => (ConditionStatus::False, RestoreReason::NotRestored, state.message()),
     };
-    let complete = merge(
-        Some(&old.conditions),
-        vec![condition(
-            ConditionType::Complete,
-            is_complete,
-            reason.into_str(),
-            message,
-            generation,
-        )],
-        now,
+    let complete = condition(
+        ConditionType::Complete,
+        is_complete,
+        reason.into_str(),
+        message,
+        generation,
     );
+    let complete = merge(Some(&old.conditions), vec![complete], now);
 
     let new = KafkaRestoreStatus {
         observed_generation: generation,

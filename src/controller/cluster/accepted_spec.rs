@@ -103,8 +103,7 @@ pub async fn resource(
 
 async fn read_stored_spec(context: &Context, current: &ProductionKafka) -> Result<Option<StoredSpec>, ReconcileError> {
     let names = names_of(context, current);
-    let namespace = names.namespace.clone();
-    let key = ObjectKey::new(ObjectKind::ConfigMap, &namespace, &names.accepted());
+    let key = ObjectKey::new(ObjectKind::ConfigMap, &names.namespace, &names.accepted());
     let Some(object) = request::get(context, &key).await? else {
         return Ok(None);
     };
@@ -120,13 +119,10 @@ async fn read_stored_spec(context: &Context, current: &ProductionKafka) -> Resul
         .pointer(&format!("/data/{ACCEPTED}"))
         .and_then(Value::as_str);
     // Without that spec, the rules that protect records couldn't tell what an edit changes.
-    let unreadable = |error| ReconcileError::Content {
-        kind: "ConfigMap",
-        namespace,
-        name: key.name.clone(),
-        problem: format!(
+    let unreadable = |error| {
+        key.unusable(format!(
             "{ACCEPTED}: {error}; check that the resource describes the running cluster, and then delete this ConfigMap"
-        ),
+        ))
     };
     serde_json::from_str(text.unwrap_or_default())
         .map(Some)

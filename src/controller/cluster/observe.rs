@@ -233,7 +233,7 @@ fn snapshot(context: &Context, base: &BaseInput<'_>, lost_claims: &BTreeSet<Stri
         consumer_lag: measured.map(|measured| measured.consumer_lag.clone()),
         losses: measured.map(|measured| measured.losses.clone()),
         broker_load: measured.map(|measured| measured.broker_load.clone()),
-        rates: measured.map_or_else(Arc::default, |measured| Arc::clone(&measured.rates)),
+        rates: measured.map(|measured| Arc::clone(&measured.rates)),
         tiered_storage: measured.map(|measured| measured.tiered_storage.clone()),
         restart_requests: pods.restart_requests,
         replication_factors: replication_factors.unwrap_or_default(),

@@ -3,7 +3,7 @@
 use super::render_cache::RenderedCluster;
 use crate::controller::context::Context;
 use crate::error::ReconcileError;
-use crate::k8s::apply::applied_cache::ObjectKey;
+use crate::k8s::apply::applied_cache::{ObjectKey, local_hash};
 use crate::k8s::apply::{self, HashedObject};
 use crate::k8s::pods::eviction::{self, Removal, RemovalMethod};
 use crate::k8s::request;
@@ -20,7 +20,6 @@ use productionkafka_decisions::planner::cluster::rolling_update::pod_templates::
 };
 use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
 use productionkafka_decisions::render::{DesiredObject, ObjectKind};
-use std::hash::{DefaultHasher, Hash, Hasher};
 
 /// The cluster state in which pods keep the revisions that another version of the operator has given them. `None`: there
 /// is none to add. It writes nothing, and reads only the nodes whose revision has changed without an edit of the spec.
@@ -122,9 +121,7 @@ pub async fn apply(context: &Context, input: &BaseInput<'_>, sets: &[&HashedObje
 
 /// The hash that the applied-object cache stores for a StatefulSet whose template waits.
 fn mark(desired: &HashedObject, update: &TemplateUpdate) -> u64 {
-    let mut hasher = DefaultHasher::new();
-    (desired.hash, update).hash(&mut hasher);
-    hasher.finish()
+    local_hash((desired.hash, update))
 }
 
 async fn apply_template(

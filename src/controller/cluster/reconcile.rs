@@ -98,10 +98,7 @@ pub async fn reconcile(
 
     let protection = ensure_protection(context, resource).await?;
     if protection == Protection::Released {
-        return Ok(Requeue {
-            outcome: Outcome::Completed,
-            again: IDLE_INTERVAL,
-        });
+        return Ok(Requeue::after(IDLE_INTERVAL));
     }
 
     let metadata = MetadataProblems {

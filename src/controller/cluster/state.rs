@@ -67,12 +67,7 @@ pub async fn load(
 }
 
 fn parse_state(key: &ObjectKey, object: &DynamicObject) -> Result<ClusterState, ReconcileError> {
-    stored::cluster_state::read(&object.data).map_err(|problem| ReconcileError::Content {
-        kind: "ConfigMap",
-        namespace: key.namespace.clone(),
-        name: key.name.clone(),
-        problem,
-    })
+    stored::cluster_state::read(&object.data).map_err(|problem| key.unusable(problem))
 }
 
 /// Returns the identity with everything that the cluster's pools need, and stores it before anything is built on it.
@@ -206,12 +201,7 @@ async fn write_state(
 /// Uses the identity that somebody else has created in the meantime.
 async fn adopt(context: &Context, key: &ObjectKey, cache: &mut StateCache) -> Result<ClusterState, ReconcileError> {
     let Some(live) = request::get(context, key).await? else {
-        return Err(ReconcileError::Content {
-            kind: "ConfigMap",
-            namespace: key.namespace.clone(),
-            name: key.name.clone(),
-            problem: "appeared and vanished while it was created".to_owned(),
-        });
+        return Err(key.unusable("appeared and vanished while it was created"));
     };
 
     let adopted = parse_state(key, &live)?;

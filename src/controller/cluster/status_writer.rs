@@ -111,14 +111,8 @@ async fn publish_events(
     if let Some(loss) = &new.data_loss
         && former_loss.is_none_or(|former| former.entries != loss.entries)
     {
-        publish_event(
-            context,
-            resource,
-            EventType::Warning,
-            Cause::DataLost.reason(),
-            &loss.message,
-        )
-        .await;
+        let reason = Cause::DataLost.reason();
+        publish_event(context, resource, EventType::Warning, reason, &loss.message).await;
     }
 
     let is_rolling = new

@@ -4,7 +4,7 @@ use super::databases::Connection;
 use super::decide::{self, Action, History};
 use super::requests::Refusal;
 use crate::controller::context::Context;
-use crate::controller::events::publish_event_of;
+use crate::controller::events::publish_warning;
 use crate::controller::gauges::readings::TaskCounts;
 use crate::controller::status::finish_status;
 use crate::controller::workload::{Pods, Secrets};
@@ -13,7 +13,6 @@ use crate::k8s::bulk;
 use http::StatusCode;
 use jiff::Timestamp;
 use kube::Resource;
-use kube::runtime::events::EventType;
 use productionkafka_api::{KafkaConnector, KafkaConnectorStatus, KafkaResource, OnDeniedWrite, TaskState, TaskStatus};
 use productionkafka_decisions::model::validate::findings::Findings;
 use productionkafka_decisions::planner::connect::access::{WorkerAccess, missing_acl};
@@ -385,7 +384,7 @@ async fn write_one(context: &Context, report: Report) -> Result<(), ReconcileErr
 
     if is_written && ready.has_reason(ConnectorReason::TaskFailed) && old.iter().all(|old| old.reason != TASK_FAILED) {
         let reference = resource.object_ref(&());
-        publish_event_of(context, &reference, EventType::Warning, TASK_FAILED, ready.message()).await;
+        publish_warning(context, &reference, TASK_FAILED, ready.message()).await;
     }
     Ok(())
 }

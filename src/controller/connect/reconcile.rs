@@ -8,6 +8,7 @@ use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::controller::queue::requeue::{PENDING_REQUEST_INTERVAL, Requeue};
 use crate::controller::status::finish_status;
+use crate::controller::watch::kinds;
 use crate::controller::workload::{self, Pods, Secrets};
 use crate::error::ReconcileError;
 use crate::k8s::apply;
@@ -67,10 +68,7 @@ pub async fn reconcile(
         pods,
     };
 
-    let cluster_key = ClusterKey {
-        namespace: key.namespace.clone(),
-        name: connect.spec.cluster.clone(),
-    };
+    let cluster_key = kinds::cluster_of(connect.as_ref());
     let written = match cluster_of(&cluster_key) {
         Some(cluster) if !context.stores.is_hibernated(&cluster_key) => {
             reconciliation

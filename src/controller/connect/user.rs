@@ -67,19 +67,11 @@ pub async fn apply(
         },
     });
 
-    if !context.leads() {
-        return Err(ReconcileError::NotLeading.into());
-    }
+    context.ensure_leader()?;
     let parameters = PatchParams::apply(FIELD_MANAGER).force();
     let patch = Patch::Apply(&body);
-    let user = bounded(
-        "apply",
-        "KafkaUser",
-        namespace,
-        name,
-        api.patch(name, &parameters, &patch),
-    )
-    .await?;
+    let call = api.patch(name, &parameters, &patch);
+    let user = bounded("apply", "KafkaUser", namespace, name, call).await?;
     context.metrics.kube_write("KafkaUser", Verb::Apply);
 
     *known = user.uid();

@@ -68,7 +68,7 @@ pub async fn measure_traffic(
     read_consumers(context, input, &brokers, &mut consumers).await;
     rates.record_consumers(&ConsumerRates::by_topic(consumers.values()));
     rates.assume_known();
-    input.snapshot.rates = Arc::new(rates);
+    input.snapshot.rates = Some(Arc::new(rates));
 
     preview.notes.push(format!(
         "the traffic was measured for {} s; the operator uses the last hour, so it may choose other moves",

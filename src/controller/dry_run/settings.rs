@@ -4,7 +4,6 @@ use super::SettingChange;
 use productionkafka_decisions::model::Cluster;
 use productionkafka_decisions::model::settings::{broker_tuning, dynamic_config};
 use productionkafka_decisions::planner::cluster::input::ClusterInput;
-use productionkafka_decisions::planner::settings::broker_config;
 use productionkafka_kafka_client::configs::ConfigOp;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -31,7 +30,7 @@ pub fn changes(input: &ClusterInput, edits: &[ConfigOp]) -> Vec<SettingChange> {
         }
     };
 
-    edits.iter().map(broker_config::key).map(change).collect()
+    edits.iter().map(ConfigOp::name).map(change).collect()
 }
 
 /// Settings that differ between two `.properties` files.

@@ -89,11 +89,7 @@ async fn reconcile_mirrors(
     cache: &mut MirrorsCache,
 ) -> Result<Requeue, ReconcileError> {
     let mut requeue = Requeue::after(IDLE_INTERVAL);
-    let cluster = if context.stores.is_hibernated(key) {
-        None
-    } else {
-        cluster
-    };
+    let cluster = cluster.filter(|_| !context.stores.is_hibernated(key));
     let granted = match cluster {
         Some(handle) => grant_mirror_acls(context, handle, mirrors, cache).await,
         None => Ok(()),

@@ -19,11 +19,9 @@ pub async fn read(handle: &ClusterHandle, mirror: &str) -> Result<Option<Report>
     let Some(value) = value else { return Ok(None) };
 
     // Without its report, a primary cluster would count as one that has never led.
-    let report = Report::parse(&value).ok_or_else(|| ReconcileError::Content {
-        kind: "the report of KafkaMirror",
-        namespace: handle.key.namespace.clone(),
-        name: mirror.to_owned(),
-        problem: ReportError::Invalid(own_name(mirror)).to_string(),
+    let report = Report::parse(&value).ok_or_else(|| {
+        let problem = ReportError::Invalid(own_name(mirror)).to_string();
+        ReconcileError::content("the report of KafkaMirror", &handle.key.namespace, mirror, problem)
     })?;
     Ok(Some(report))
 }
@@ -88,12 +86,8 @@ async fn retire(handle: &ClusterHandle, mirror: &str) -> Result<(), ReconcileErr
         return Ok(());
     };
 
-    let value = serde_json::to_vec(&report.retired()).map_err(|error| ReconcileError::Content {
-        kind: "KafkaMirror",
-        namespace: handle.key.namespace.clone(),
-        name: mirror.to_owned(),
-        problem: error.to_string(),
-    })?;
+    let value = serde_json::to_vec(&report.retired())
+        .map_err(|error| ReconcileError::content("KafkaMirror", &handle.key.namespace, mirror, error.to_string()))?;
     let appended = handle.admin.append_value(own_name(mirror), value.into()).await;
     appended.map_err(in_kafka("write the mirror's last report"))
 }

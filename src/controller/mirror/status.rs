@@ -10,6 +10,7 @@ use crate::controller::resource::is_older;
 use crate::controller::status::finish_status;
 use crate::error::ReconcileError;
 use jiff::Timestamp;
+use productionkafka_api::conditions::rfc3339;
 use productionkafka_api::{KafkaMirrorStatus, MirrorPhase};
 use productionkafka_transfer::mirror::report::LISTED;
 use std::time::Duration;
@@ -69,7 +70,6 @@ fn mirror_status(
     let phase = seen.phase.or(report.map(|report| report.phase)).unwrap_or_default();
     let is_calm = matches!(phase, MirrorPhase::Mirroring | MirrorPhase::Primary);
     let numbers = if is_calm { None } else { report };
-    let text = |time: Timestamp| time.strftime("%Y-%m-%dT%H:%M:%SZ").to_string();
 
     KafkaMirrorStatus {
         observed_generation: mirror.metadata.generation,
@@ -78,9 +78,9 @@ fn mirror_status(
             seen.writes
                 .unwrap_or_else(|| read_only_topics::writes(mirror, report.map(|report| report.open))),
         ),
-        complete_until: numbers.and_then(|report| report.complete_until).map(text),
+        complete_until: numbers.and_then(|report| report.complete_until).map(rfc3339),
         if_promoted_now: numbers.map(|report| report.effect),
-        counted_at: numbers.and_then(|report| report.counted_at).map(text),
+        counted_at: numbers.and_then(|report| report.counted_at).map(rfc3339),
         copied: report.and_then(|report| report.copied),
         owned_topics: Some(owner.topics.clone()),
         behind: numbers.map(|report| report.behind.clone()).unwrap_or_default(),

@@ -3,13 +3,12 @@
 use super::cache::TopicsCache;
 use super::reconciliation::{CHUNK, Reconciliation};
 use crate::controller::context::Context;
-use crate::controller::events::publish_event_of;
+use crate::controller::events::{SETTING_REVERTED, publish_warning};
 use crate::controller::queue::requeue::RECHECK_INTERVAL;
 use crate::controller::status::finish_status;
 use crate::error::ReconcileError;
 use crate::k8s::{bulk, resource_status};
 use kube::Resource as _;
-use kube::runtime::events::EventType;
 use productionkafka_api::{KafkaTopic, KafkaTopicStatus, TeamResource};
 use productionkafka_decisions::planner::ready_state::{self, ReadyState};
 use productionkafka_decisions::planner::topics::applied::AppliedConfig;
@@ -52,14 +51,7 @@ async fn report_lost_topic(context: &Context, update: &StatusUpdate) {
             "topic {} with the id {id} was deleted or lost, with all its records",
             name_of(&update.topic)
         );
-        publish_event_of(
-            context,
-            &update.topic.object_ref(&()),
-            EventType::Warning,
-            "TopicLost",
-            &note,
-        )
-        .await;
+        publish_warning(context, &update.topic.object_ref(&()), "TopicLost", &note).await;
     }
 }
 
@@ -72,7 +64,7 @@ pub(crate) async fn report_reverts(context: &Context, mut reverts: Vec<(Arc<Kafk
     reverts.truncate(CHUNK);
     let events = reverts.into_iter().map(|(topic, note)| async move {
         let resource = topic.object_ref(&());
-        publish_event_of(context, &resource, EventType::Warning, "SettingReverted", &note).await;
+        publish_warning(context, &resource, SETTING_REVERTED, &note).await;
     });
     bulk::send(events.collect()).await;
 }

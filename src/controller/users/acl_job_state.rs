@@ -4,6 +4,7 @@
 
 use super::cache::UsersCache;
 use crate::controller::cluster::handle::ClusterHandle;
+use crate::controller::cluster::snapshot::objects::list_of;
 use crate::controller::context::Context;
 use crate::error::ReconcileError;
 use crate::k8s::apply::applied_cache::ObjectKey;
@@ -14,7 +15,7 @@ use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::{ContainerStateTerminated, Pod, PodTemplateSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use kube::ResourceExt;
-use kube::api::{Api, ListParams};
+use kube::api::ListParams;
 use kube::core::DynamicObject;
 use productionkafka_api::json;
 use productionkafka_decisions::model::names::ClusterKey;
@@ -226,11 +227,8 @@ pub fn ended(job: &Value, now: Timestamp) -> Option<End> {
 }
 
 async fn pods(context: &Context, namespace: &str, job: &str) -> Result<Vec<Pod>, ReconcileError> {
-    let api: Api<Pod> = Api::namespaced(context.client.clone(), namespace);
     let parameters = ListParams::default().labels(&format!("batch.kubernetes.io/job-name={job}"));
-    let list = request::bounded("list", "Pod", namespace, "", api.list(&parameters)).await?;
-
-    let mut pods = list.items;
+    let mut pods: Vec<Pod> = list_of(context, namespace, &parameters).await?;
     pods.sort_by_key(ResourceExt::creation_timestamp);
     Ok(pods)
 }

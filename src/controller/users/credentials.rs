@@ -150,10 +150,8 @@ pub async fn keep(
 pub async fn stored(context: &Context, user: &KafkaUser) -> Result<Option<Option<StoredCredentials>>, ReconcileError> {
     let data = secrets::of_user(context, user).await?;
     let credentials = data.map(|data| usable_credentials(data, context.now()));
-    credentials.transpose().map_err(|unreadable| ReconcileError::Content {
-        kind: "Secret",
-        namespace: user.namespace().unwrap_or_default(),
-        name: names::credentials(&user.name_any()),
-        problem: unreadable.to_string(),
-    })
+    let namespace = user.namespace().unwrap_or_default();
+    let name = names::credentials(&user.name_any());
+    let credentials = credentials.transpose();
+    credentials.map_err(|unreadable| ReconcileError::content("Secret", &namespace, &name, unreadable.to_string()))
 }

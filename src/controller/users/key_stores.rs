@@ -42,11 +42,9 @@ pub async fn files(
 
     let mut files = match existing.and_then(|existing| still_valid(&existing, texts)) {
         Some(stores) => stores,
-        None => create(texts).map_err(|error| ReconcileError::Content {
-            kind: "Secret",
-            namespace,
-            name,
-            problem: format!("can't create its PKCS#12 stores: {error}"),
+        None => create(texts).map_err(|error| {
+            let problem = format!("can't create its PKCS#12 stores: {error}");
+            ReconcileError::content("Secret", &namespace, &name, problem)
         })?,
     };
 

@@ -2,10 +2,9 @@
 
 use super::reconciliation::CHUNK;
 use crate::controller::context::Context;
-use crate::controller::events::publish_event_of;
+use crate::controller::events::publish_warning;
 use crate::k8s::bulk;
 use kube::Resource as _;
-use kube::runtime::events::EventType;
 use productionkafka_decisions::planner::users::reverts::Revert;
 
 /// Logs all of them, and publishes a limited number.
@@ -17,7 +16,7 @@ pub(super) async fn report(context: &Context, mut reverts: Vec<Revert>) {
     reverts.truncate(CHUNK);
     let events = reverts.into_iter().map(|revert| async move {
         let user = revert.user.object_ref(&());
-        publish_event_of(context, &user, EventType::Warning, revert.reason, &revert.note).await;
+        publish_warning(context, &user, revert.reason, &revert.note).await;
     });
     bulk::send(events.collect()).await;
 }

@@ -121,12 +121,12 @@ async fn ensure_guard_credential(
     let credentials: Vec<(String, ScramCredential)> = upserts.iter().map(described).collect();
     let outcomes = send(admin, upserts, Vec::new()).await?;
     if let Some(error) = outcomes.into_values().find_map(Result::err) {
-        return Err(ReconcileError::Content {
-            kind: "SCRAM credential",
-            namespace: String::new(),
-            name: GUARD.into(),
-            problem: error.to_string(),
-        });
+        return Err(ReconcileError::content(
+            "SCRAM credential",
+            "",
+            GUARD,
+            error.to_string(),
+        ));
     }
 
     for (user, credential) in credentials {

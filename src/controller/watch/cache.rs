@@ -73,6 +73,26 @@ pub struct WatchCache {
     ready: tokio::sync::Notify,
 }
 
+/// Applies an event to the table of its watch, which keeps the `value` of the object. Returns the clusters to reconcile.
+fn feed<O: ResourceExt, V>(
+    tables: &Mutex<Tables<V>>,
+    scope: &WatchNamespace,
+    event: Event<O>,
+    value: fn(&O) -> V,
+) -> Vec<ClusterKey> {
+    let touched = object_of(&event).and_then(|object| cluster_of(object.meta()));
+
+    let row = |object: &O| {
+        (
+            (object.namespace().unwrap_or_default(), object.name_any()),
+            value(object),
+        )
+    };
+    let mut tables = lock(tables);
+    tables.entry(scope.clone()).or_insert_with(Table::new).feed(event, row);
+    touched.into_iter().collect()
+}
+
 impl WatchCache {
     pub fn new(memory: MemoryLimit) -> Self {
         Self {
@@ -147,37 +167,16 @@ impl WatchCache {
         if let Some(pod) = object_of(&event) {
             self.evictions.note(pod);
         }
-        let touched = object_of(&event).and_then(|pod| cluster_of(&pod.metadata));
 
-        let row = |pod: &Pod| {
-            let watched = WatchedPod {
-                pod: KafkaPod::of(pod),
-                summary: PodSummary::of(pod),
-            };
-            ((pod.namespace().unwrap_or_default(), pod.name_any()), watched)
-        };
-        lock(&self.pods)
-            .entry(scope.clone())
-            .or_insert_with(Table::new)
-            .feed(event, row);
-
-        touched.into_iter().collect()
+        feed(&self.pods, scope, event, |pod| WatchedPod {
+            pod: KafkaPod::of(pod),
+            summary: PodSummary::of(pod),
+        })
     }
 
     /// Applies an event about an EndpointSlice. Returns the clusters to reconcile.
     pub fn slice_event(&self, scope: &WatchNamespace, event: Event<EndpointSlice>) -> Vec<ClusterKey> {
-        let touched = object_of(&event).and_then(|slice| cluster_of(&slice.metadata));
-
-        let row = |slice: &EndpointSlice| {
-            let key = (slice.namespace().unwrap_or_default(), slice.name_any());
-            (key, Slice::of(slice))
-        };
-        lock(&self.slices)
-            .entry(scope.clone())
-            .or_insert_with(Table::new)
-            .feed(event, row);
-
-        touched.into_iter().collect()
+        feed(&self.slices, scope, event, Slice::of)
     }
 
     /// Number of endpoints of a Service that accept connections; `None` if it has no EndpointSlice.

@@ -13,7 +13,6 @@ use productionkafka_decisions::model::Cluster;
 use productionkafka_decisions::pki::{
     self, AuthorityRequest, CertificateAuthority, ExistingLeaf, LeafDecision, LeafRequest, PkiError, Renewal, Usages,
 };
-use productionkafka_decisions::planner::cluster::certificates::keys::algorithm;
 use productionkafka_decisions::render::hash_of;
 use productionkafka_decisions::render::pods::workload::Group;
 use productionkafka_decisions::render::workers::{STORE, STORE_PASSWORD};
@@ -84,12 +83,9 @@ pub async fn certificate(
         chain: file("tls.crt"),
         key: Secret::new(file("tls.key")),
     };
-    let tls = identity.client_config().map_err(|error| ReconcileError::Content {
-        kind: "Secret",
-        namespace: group.namespace.clone(),
-        name,
-        problem: error.to_string(),
-    })?;
+    let tls = identity
+        .client_config()
+        .map_err(|error| key.unusable(error.to_string()))?;
 
     let certificate = Arc::new(Certificate {
         tls,
@@ -106,7 +102,7 @@ fn leaf_request(cluster: &Cluster, group: &Group) -> LeafRequest {
         dns_names: vec![group.host("*")],
         ip_addresses: Vec::new(),
         usages: Usages::Both,
-        algorithm: algorithm(cluster.security.key_algorithm),
+        algorithm: cluster.security.key_algorithm,
         lifetime: cluster.security.node_leaf_lifetime,
     }
 }

@@ -2,7 +2,7 @@
 //! for a kubelet that doesn't answer. Deleting it by force is safe: if the old process still runs, Kafka fences it.
 
 use crate::controller::context::Context;
-use crate::controller::events::publish_event_of;
+use crate::controller::events::publish_warning;
 use crate::error::ReconcileError;
 use crate::k8s::pods::eviction::{self, Removal, RemovalMethod};
 use crate::k8s::request::bounded;
@@ -10,7 +10,6 @@ use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::{ObjectReference, Pod};
 use kube::ResourceExt;
 use kube::api::Api;
-use kube::runtime::events::EventType;
 use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
 use productionkafka_decisions::render::labels::{CLUSTER, INSTANCE};
 use productionkafka_decisions::render::pods::workload::Group;
@@ -72,7 +71,7 @@ async fn force_delete_pod(
         let node = pod.spec.and_then(|spec| spec.node_name).unwrap_or_default();
         let message =
             format!("deleted pod {name} by force, so that it's replaced: Kubernetes node {node} didn't end it in time");
-        publish_event_of(context, owner, EventType::Warning, "PodReplaced", &message).await;
+        publish_warning(context, owner, "PodReplaced", &message).await;
     }
 
     Ok(removal)

@@ -65,12 +65,8 @@ impl Rehearsals {
 async fn rehearse(context: &Context, trial: &Trial<'_>, template: &Value) -> Result<Option<String>, ReconcileError> {
     let workload = trial.workload;
     let Group { namespace, name, .. } = &workload.group;
-    let template: PodTemplateSpec = json::typed(template).map_err(|error| ReconcileError::Content {
-        kind: "StatefulSet",
-        namespace: namespace.clone(),
-        name: name.clone(),
-        problem: error.to_string(),
-    })?;
+    let template: PodTemplateSpec = json::typed(template)
+        .map_err(|error| ReconcileError::content("StatefulSet", namespace, name, error.to_string()))?;
     let source = PodSource::Workload {
         kind: workload.kind,
         has_template: workload.has_template,

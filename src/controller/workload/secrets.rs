@@ -93,13 +93,14 @@ impl Secrets {
             .map(|(key, value)| 2 * key.len() + value.len().min(BEGINNING) + 128)
             .sum::<usize>();
         if self.bytes > MAX_REMEMBERED_BYTES {
-            return Err(ReconcileError::Content {
-                kind: "Secret",
-                namespace: secret.namespace().unwrap_or_default(),
-                name: secret.name_any(),
-                problem: "the Secrets of these workers have too many keys: use smaller ones, or several KafkaConnects"
-                    .into(),
-            });
+            let namespace = secret.namespace().unwrap_or_default();
+            let problem = "the Secrets of these workers have too many keys: use smaller ones, or several KafkaConnects";
+            return Err(ReconcileError::content(
+                "Secret",
+                &namespace,
+                &secret.name_any(),
+                problem,
+            ));
         }
 
         self.hash = hash_of(

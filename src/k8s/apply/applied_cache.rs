@@ -2,10 +2,11 @@
 //! nor the live object has changed, nothing is read or written. It's only a cache: losing it costs reads, but never
 //! causes a wrong write. So its size is limited, and what hasn't been needed for longest is lost first.
 
+use crate::error::ReconcileError;
 use productionkafka_decisions::render::ObjectKind;
 use productionkafka_runtime::mutex::lock;
 use std::collections::HashMap;
-use std::hash::{DefaultHasher, Hash, Hasher};
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
 use std::sync::Mutex;
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -22,6 +23,11 @@ impl ObjectKey {
             namespace: namespace.to_owned(),
             name: name.to_owned(),
         }
+    }
+
+    /// The error for this object if its content can't be used.
+    pub fn unusable(&self, problem: impl Into<String>) -> ReconcileError {
+        ReconcileError::content(self.kind.as_str(), &self.namespace, &self.name, problem)
     }
 }
 
@@ -82,16 +88,14 @@ impl AppliedCache {
     }
 }
 
-/// Hash of a desired object. Valid only within this process.
+/// The [`local_hash`] of a desired object's JSON text.
 pub fn content_hash(body: &serde_json::Value) -> u64 {
-    text_hash(&body.to_string())
+    local_hash(body.to_string())
 }
 
-/// The same for an object that is JSON text already.
-pub fn text_hash(json: &str) -> u64 {
-    let mut hasher = DefaultHasher::new();
-    json.hash(&mut hasher);
-    hasher.finish()
+/// A hash that is only compared within this process.
+pub fn local_hash(value: impl Hash) -> u64 {
+    BuildHasherDefault::<DefaultHasher>::new().hash_one(value)
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! A desired object in the form in which it's cached between reconciliations.
 
-use super::applied_cache::{ObjectKey, text_hash};
+use super::applied_cache::{ObjectKey, local_hash};
 use crate::error::ReconcileError;
 use productionkafka_decisions::render::{DesiredObject, ObjectKind};
 use serde_json::Value;
@@ -82,7 +82,7 @@ impl HashedObject {
         Self {
             kind: object.kind,
             name: object.name.clone(),
-            hash: text_hash(json),
+            hash: local_hash(json),
             texts: Arc::clone(texts),
             start,
             length: json.len(),

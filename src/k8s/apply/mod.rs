@@ -357,15 +357,11 @@ pub async fn create(
 ) -> Result<Option<DynamicObject>, ReconcileError> {
     kubernetes.ensure_leader()?;
 
-    let child = &stamped(child);
     let key = key_of(namespace, child);
-    let object = object_of(&key, &child.body)?;
+    let object = object_of(&key, &stamped(child).body)?;
 
     let api = api(kubernetes, child.kind, namespace);
-    let parameters = PostParams {
-        field_manager: Some(MANAGER.into()),
-        ..PostParams::default()
-    };
+    let parameters = post_parameters();
     match call("create", &key, api.create(&parameters, &object)).await {
         Ok(created) => {
             kubernetes.metrics.kube_write(key.kind.as_str(), Verb::Create);
@@ -385,16 +381,12 @@ pub async fn replace(
 ) -> Result<DynamicObject, ReconcileError> {
     kubernetes.ensure_leader()?;
 
-    let child = &stamped(child);
     let key = key_of(namespace, child);
-    let mut object = object_of(&key, &child.body)?;
+    let mut object = object_of(&key, &stamped(child).body)?;
     object.metadata.resource_version = Some(resource_version.to_owned());
 
     let api = api(kubernetes, child.kind, namespace);
-    let parameters = PostParams {
-        field_manager: Some(MANAGER.into()),
-        ..PostParams::default()
-    };
+    let parameters = post_parameters();
     let written = call("replace", &key, api.replace(&key.name, &parameters, &object)).await?;
     kubernetes.metrics.kube_write(key.kind.as_str(), Verb::Apply);
     Ok(written)
@@ -443,11 +435,13 @@ pub async fn delete(kubernetes: &Kubernetes, key: &ObjectKey, uid: &str) -> Resu
     }
 }
 
+fn post_parameters() -> PostParams {
+    PostParams {
+        field_manager: Some(MANAGER.into()),
+        ..PostParams::default()
+    }
+}
+
 fn object_of(key: &ObjectKey, body: &Value) -> Result<DynamicObject, ReconcileError> {
-    serde_json::from_value(body.clone()).map_err(|error| ReconcileError::Content {
-        kind: key.kind.as_str(),
-        namespace: key.namespace.clone(),
-        name: key.name.clone(),
-        problem: error.to_string(),
-    })
+    serde_json::from_value(body.clone()).map_err(|error| key.unusable(error.to_string()))
 }

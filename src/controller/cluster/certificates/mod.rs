@@ -7,7 +7,7 @@ pub mod served;
 
 use super::snapshot::objects::ask_planner;
 use crate::controller::context::Context;
-use crate::controller::events::publish_event_of;
+use crate::controller::events::publish_warning;
 use crate::error::ReconcileError;
 use crate::k8s::apply::HashedObject;
 use crate::k8s::{apply, secrets};
@@ -15,7 +15,6 @@ use jiff::Timestamp;
 use k8s_openapi::api::core::v1::ObjectReference;
 use keys::{KeyBudget, off_thread};
 use kube::Resource;
-use kube::runtime::events::EventType;
 use productionkafka_api::ProductionKafka;
 use productionkafka_decisions::model::{Cluster, ObservedListeners};
 use productionkafka_decisions::pki::issue;
@@ -242,14 +241,7 @@ async fn report_unreadable_formers(context: &Context, cluster: &Cluster, stored:
                 "can't read {FORMER} in Secret {secret} ({error}): its node is restarted if it runs with a former \
                  certificate, and the next renewal writes the key again"
             );
-            publish_event_of(
-                context,
-                &resource,
-                EventType::Warning,
-                "FormerCertificatesUnreadable",
-                &note,
-            )
-            .await;
+            publish_warning(context, &resource, "FormerCertificatesUnreadable", &note).await;
         }
     }
 }

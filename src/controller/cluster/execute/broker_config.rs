@@ -1,20 +1,21 @@
 //! Changes the dynamic configuration of running nodes.
 
 use super::executor::{Executor, first_error};
-use crate::controller::events::publish_event;
+use crate::controller::events::{SETTING_REVERTED, publish_event};
 use crate::error::{ReconcileError, in_kafka};
 use futures::future::join_all;
 use kube::runtime::events::EventType;
+use productionkafka_api::{KafkaResource, ProductionKafka, ResourceStatus};
 use productionkafka_decisions::model::text::first_chars;
 use productionkafka_decisions::planner::cluster::action::LogLevelChange;
 use productionkafka_decisions::planner::cluster::settings::broker_config::result;
 use productionkafka_decisions::planner::cluster::snapshot::live::BrokerSettings;
-use productionkafka_decisions::planner::settings::broker_config::{describe, key, validating_broker};
-use productionkafka_kafka_client::KafkaAdmin;
+use productionkafka_decisions::planner::settings::broker_config::{describe, validating_broker};
 use productionkafka_kafka_client::configs::{ConfigChange, ConfigOp, ConfigResource};
+use productionkafka_kafka_client::{KafkaAdmin, KafkaError, Outcomes};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The reason of the events that say what the operator has changed in Kafka.
+/// The reason of the events that say what an edit has changed in Kafka.
 const SETTING_CHANGED: &str = "SettingChanged";
 
 /// A key that the operator never sets in the dynamic configuration of a broker.
@@ -26,32 +27,39 @@ pub async fn alter(executor: &mut Executor<'_>, edits: &[ConfigOp]) -> Result<()
     let admin = executor.admin()?;
     let input = &mut executor.input;
     let settings = input.live.broker_settings.take().unwrap_or_default();
-    let keys: Vec<&str> = edits.iter().map(key).collect();
+    let keys: Vec<&str> = edits.iter().map(ConfigOp::name).collect();
     tracing::info!(cluster = %input.cluster.names.cluster, keys = keys.join(", "), "changing dynamic configuration");
 
     let defaults = settings.defaults.as_deref().unwrap_or_default();
     let are_applied = edits.len() > 1 && send(&*admin, &settings, edits.to_vec()).await?.is_none();
 
+    let (type_, reason) = event_of_change(&input.resource);
     let mut refused = BTreeMap::new();
     for edit in edits {
         if !are_applied && let Some(message) = send(&*admin, &settings, vec![edit.clone()]).await? {
-            refused.insert(key(edit).to_owned(), first_chars(&message, 400));
+            refused.insert(edit.name().to_owned(), first_chars(&message, 400));
         } else {
             let note = describe(edit, defaults);
-            publish_event(
-                executor.context,
-                &input.resource,
-                EventType::Normal,
-                SETTING_CHANGED,
-                &note,
-            )
-            .await;
+            publish_event(executor.context, &input.resource, type_, reason, &note).await;
         }
     }
 
     executor.is_busy |= refused.len() < edits.len();
     input.report.broker_config = Some(result(input, &settings, edits, refused));
     Ok(())
+}
+
+/// If Kafka has had the present spec already, somebody else has caused the difference.
+fn event_of_change(resource: &ProductionKafka) -> (EventType, &'static str) {
+    if resource.is_ready() && resource.status.as_ref().is_some_and(ResourceStatus::is_idle) {
+        (EventType::Warning, SETTING_REVERTED)
+    } else {
+        (EventType::Normal, SETTING_CHANGED)
+    }
+}
+
+fn problem_of<K>(answer: Result<Outcomes<K>, KafkaError>) -> Option<String> {
+    answer.map_or_else(|error| Some(error.explain()), first_error)
 }
 
 async fn send(
@@ -74,24 +82,15 @@ pub async fn set_log_levels(
     changes: &BTreeMap<i32, LogLevelChange>,
 ) -> Result<(), ReconcileError> {
     let admin = executor.admin()?;
+    let context = executor.context;
     let input = &mut executor.input;
     let set = |(id, change): (&i32, &LogLevelChange)| admin.alter_loggers(input.target(*id), change.levels.clone());
     let requests: Vec<_> = changes.iter().map(set).collect();
 
     for ((node, change), answer) in changes.iter().zip(join_all(requests).await) {
-        let problem = match answer {
-            Ok(outcomes) => first_error(outcomes),
-            Err(error) => Some(error.explain()),
-        };
+        let problem = problem_of(answer);
         if let (None, Some(note)) = (&problem, &change.put_back) {
-            publish_event(
-                executor.context,
-                &input.resource,
-                EventType::Normal,
-                SETTING_CHANGED,
-                note,
-            )
-            .await;
+            publish_event(context, &input.resource, EventType::Warning, SETTING_REVERTED, note).await;
         }
         if let (Some(problem), Some(report)) = (problem, &mut input.report.log_levels) {
             tracing::warn!(node, %problem, "can't set log levels");
@@ -113,11 +112,7 @@ pub async fn reload_certificates(executor: &mut Executor<'_>, brokers: &BTreeSet
     let requests: Vec<_> = brokers.iter().map(reload).collect();
 
     for (broker, answer) in brokers.iter().zip(join_all(requests).await) {
-        let problem = match answer {
-            Ok(outcomes) => first_error(outcomes),
-            Err(error) => Some(error.explain()),
-        };
-        if let Some(problem) = problem {
+        if let Some(problem) = problem_of(answer) {
             tracing::warn!(broker, %problem, "the broker doesn't reload its certificates");
             continue;
         }

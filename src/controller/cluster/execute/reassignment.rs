@@ -6,7 +6,7 @@ use productionkafka_api::RebalanceGoal;
 use productionkafka_decisions::planner::cluster::action::ReplicaMoves;
 use productionkafka_decisions::planner::cluster::report::RejectedMove;
 use productionkafka_decisions::planner::reassignment::status;
-use productionkafka_decisions::planner::settings::broker_config::key;
+use productionkafka_kafka_client::ConfigOp;
 use productionkafka_kafka_client::{BrokerError, ErrorCode, KafkaAdmin, KafkaError, Outcomes, TopicPartition};
 use std::collections::BTreeMap;
 
@@ -43,7 +43,7 @@ async fn send_replica_moves(
 ) -> Result<Vec<String>, KafkaError> {
     for changes in &moves.settings {
         for change in changes {
-            let keys: Vec<&str> = change.ops.iter().map(key).collect();
+            let keys: Vec<&str> = change.ops.iter().map(ConfigOp::name).collect();
             tracing::info!(resource = %change.resource, keys = keys.join(", "), "changing settings of a rebalance");
         }
 

@@ -29,7 +29,7 @@ const GAUGES: [&str; 3] = [
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ControllerLogEnds {
     at: Option<Timestamp>,
-    pub found: Vec<ControllerLogEnd>,
+    pub found: Option<Vec<ControllerLogEnd>>,
 }
 
 /// Asks all running controllers. `last` is the result of the last call.
@@ -52,7 +52,7 @@ pub async fn observe(context: &Context, input: &BaseInput<'_>, last: ControllerL
     let found = futures::future::join_all(requests).await;
     ControllerLogEnds {
         at: Some(now),
-        found: found.into_iter().flatten().collect(),
+        found: Some(found.into_iter().flatten().collect()),
     }
 }
 

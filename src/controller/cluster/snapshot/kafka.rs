@@ -38,7 +38,7 @@ pub struct KafkaReading {
     pub current: Option<Arc<KafkaSnapshot>>,
     /// What the previous reconciliation has observed.
     pub before: Option<Arc<KafkaSnapshot>>,
-    pub log_ends: Vec<ControllerLogEnd>,
+    pub log_ends: Option<Vec<ControllerLogEnd>>,
 }
 
 impl KafkaReading {
@@ -47,7 +47,7 @@ impl KafkaReading {
         admin: None,
         current: None,
         before: None,
-        log_ends: Vec::new(),
+        log_ends: None,
     };
 
     pub fn partitions(&self) -> Option<&PartitionsView> {

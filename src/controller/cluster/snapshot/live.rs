@@ -92,8 +92,10 @@ impl<'a> LiveReader<'a> {
                     cluster.max_fill_percent(),
                 )
                 .await;
-                if let Ok(replicas) = &mut replicas {
-                    input.snapshot.rates.add_to(&mut replicas.input);
+                if let Ok(replicas) = &mut replicas
+                    && let Some(rates) = &input.snapshot.rates
+                {
+                    rates.add_to(&mut replicas.input);
                 }
                 input.live.replicas = Some(replicas.map_err(|error| error.explain()));
             }
@@ -128,8 +130,10 @@ impl<'a> LiveReader<'a> {
                 None,
             ) => {}
             (Read::Traffic, _) => {
-                if let Some(Ok(replicas)) = &mut input.live.replicas {
-                    input.snapshot.rates.add_to(&mut replicas.input);
+                if let Some(Ok(replicas)) = &mut input.live.replicas
+                    && let Some(rates) = &input.snapshot.rates
+                {
+                    rates.add_to(&mut replicas.input);
                 }
             }
             (Read::Claim(name), _) => {

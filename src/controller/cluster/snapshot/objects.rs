@@ -67,12 +67,7 @@ pub async fn ask_planner<T>(
             }
             Undecided::NeedsRandomText => live.random_text = Some(context.random_text()?),
             Undecided::InvalidSecret { name, problem } => {
-                return Err(ReconcileError::Content {
-                    kind: "Secret",
-                    namespace: namespace.clone(),
-                    name,
-                    problem,
-                });
+                return Err(ReconcileError::content("Secret", namespace, &name, problem));
             }
         }
     }

@@ -158,10 +158,12 @@ fn a_broker_with_other_settings_is_named_and_corrected() {
     });
 }
 
-/// The notes of the events about changed settings, which it then forgets.
+/// The notes of the events about reverted settings, which it then forgets.
 fn take_changes(simulation: &Simulation) -> Vec<String> {
     let events = std::mem::take(&mut simulation.api.state().events);
-    let changes = events.iter().filter(|event| event["reason"] == "SettingChanged");
+    let changes = events
+        .iter()
+        .filter(|event| event["reason"] == "SettingReverted" && event["type"] == "Warning");
     changes
         .map(|event| event["note"].as_str().unwrap().to_owned())
         .collect()

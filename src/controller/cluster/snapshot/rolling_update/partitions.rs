@@ -8,7 +8,7 @@ use productionkafka_kafka_client::connection::endpoint::Target;
 use productionkafka_kafka_client::errors::KafkaError;
 use productionkafka_kafka_client::partition::{Reassignment, TopicPartition};
 use productionkafka_kafka_client::views::{ClusterView, PartitionState, PartitionsView, QuorumView};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Reads everything at once. Returns `None` if Kafka can't be reached. An incomplete result is marked as such.
 /// `error` is set to the first error of any request, also if there is a result.
@@ -56,14 +56,8 @@ pub async fn observe(admin: &dyn KafkaAdmin, now: Timestamp, error: &mut Option<
 }
 
 fn topics(view: &PartitionsView) -> Vec<String> {
-    let mut topics: Vec<String> = view
-        .partitions
-        .iter()
-        .map(|partition| partition.topic.clone())
-        .collect();
-    topics.sort_unstable();
-    topics.dedup();
-    topics
+    let names: BTreeSet<&String> = view.partitions.iter().map(|partition| &partition.topic).collect();
+    names.into_iter().cloned().collect()
 }
 
 type Answer<T> = Result<T, KafkaError>;
