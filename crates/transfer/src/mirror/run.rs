@@ -3,7 +3,7 @@
 use super::clients::Clients;
 use super::peer::{Mirrors, Observation, PeerWatch, SourceCluster};
 use super::report::notices;
-use super::report::problems::{Problem, SOURCE, Severity};
+use super::report::problems::{Problem, Severity, Subject};
 use super::report::report_topic::ReportError;
 use super::report::reporter::Reporter;
 use super::report::{Engine, PendingDecision, Report};
@@ -179,7 +179,7 @@ impl Mirror {
                 is_wrong,
             },
             Err(text) => SourceState {
-                problems: vec![Problem::new(Severity::Missing, SOURCE, text)],
+                problems: vec![Problem::new(Severity::Missing, Subject::Source, text)],
                 mirrors: None,
                 is_wrong,
             },

@@ -13,7 +13,7 @@ use crate::agent::node_init::properties::NodeConfig;
 use crate::agent::node_init::{NodeInitError, config_files, own_vote};
 use productionkafka_decisions::model::start_check::{self, StartBlock, StartCheck};
 use productionkafka_decisions::planner::start_check::broker_start::{
-    REASONS_PREFIX, REPORT_PREFIX, StartObstacle, WAIT_ENDED, WaitReasons,
+    REASONS_PREFIX, REPORT_PREFIX, StartObstacle, WaitReasons,
 };
 use productionkafka_decisions::planner::start_check::start_decision::{KnownLogs, SHORT_WAIT, StartDecision};
 use serde::{Deserialize, Serialize};
@@ -176,7 +176,8 @@ async fn wait_until_unblocked(
     }
 
     if has_waited {
-        println!("{WAIT_ENDED}");
+        // The pod's status keeps its message until Kafka has recovered its logs, so the log withdraws the reports.
+        println!("{REPORT_PREFIX}null\n{REASONS_PREFIX}null\nthe broker no longer waits, and starts");
     }
 
     // The loop has just found space in the metadata directory, and each probe writes to the disk.

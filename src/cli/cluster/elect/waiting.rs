@@ -12,10 +12,10 @@ use productionkafka_api::conditions::rfc3339;
 use productionkafka_decisions::model::start_check::{ACCEPT_DATA_LOSS, BLOCK_PREFIX};
 use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
 use productionkafka_decisions::planner::start_check::broker_start::{
-    REASONS_PREFIX, REPORT_PREFIX, WAIT_ENDED, WaitReasons, WaitingReplicas,
+    REASONS_PREFIX, REPORT_PREFIX, WaitReasons, WaitingReplicas,
 };
 use productionkafka_decisions::render::labels::BROKER;
-use productionkafka_decisions::stored::start_block::FORMER_VOLUME_FULL;
+use productionkafka_decisions::stored::start_block::{FORMER_VOLUME_FULL, FORMER_WAIT_ENDED};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::json;
@@ -111,14 +111,14 @@ pub fn all_wait_or_are_absent(cluster: &SelectedCluster, waiting: &[WaitingBroke
 /// Whether the container's first check of the replicas still runs.
 fn is_before_first_result(log: &str) -> bool {
     let is_whole = log.lines().count() < LOG_LINES.into();
-    let results = [REPORT_PREFIX, WAIT_ENDED, BLOCK_PREFIX, FORMER_VOLUME_FULL];
+    let results = [REPORT_PREFIX, BLOCK_PREFIX, FORMER_WAIT_ENDED, FORMER_VOLUME_FULL];
 
     is_whole && !results.iter().any(|result| log.contains(result))
 }
 
 fn last_report<T: DeserializeOwned>(log: &str, prefix: &str) -> Option<T> {
-    let mut lines = log.lines().rev().take_while(|line| *line != WAIT_ENDED);
-    lines.find_map(|line| serde_json::from_str(line.strip_prefix(prefix)?).ok())
+    let mut lines = log.lines().rev().take_while(|line| *line != FORMER_WAIT_ENDED);
+    lines.find_map(|line| serde_json::from_str::<Option<T>>(line.strip_prefix(prefix)?).ok())?
 }
 
 impl WaitingBroker {
@@ -186,8 +186,10 @@ mod tests {
         let log = format!("{REPORT_PREFIX}[1]\n{REPORT_PREFIX}[2]\n{REPORT_PREFIX}[3");
         assert_eq!(last_report(&log, REPORT_PREFIX), Some([2]));
 
-        let log = format!("{log}\n{WAIT_ENDED}\nINFO Recovering 40 logs");
-        assert_eq!(last_report::<[i32; 1]>(&log, REPORT_PREFIX), None);
+        for end in [format!("{REPORT_PREFIX}null"), FORMER_WAIT_ENDED.to_owned()] {
+            let log = format!("{log}\n{end}\nINFO Recovering 40 logs");
+            assert_eq!(last_report::<[i32; 1]>(&log, REPORT_PREFIX), None);
+        }
     }
 
     #[test]
@@ -197,7 +199,7 @@ mod tests {
             ("broker 100 doesn't report its logs: timed out".to_owned(), true),
             (format!("{REPORT_PREFIX}{{}}"), false),
             (format!("/data-0 {FORMER_VOLUME_FULL}"), false),
-            (format!("{WAIT_ENDED}\nINFO Recovering 40 logs"), false),
+            (format!("{FORMER_WAIT_ENDED}\nINFO Recovering 40 logs"), false),
             ("INFO Loading a log\n".repeat(LOG_LINES.into()), false),
         ] {
             assert_eq!(is_before_first_result(&log), expected, "{log:.80}");

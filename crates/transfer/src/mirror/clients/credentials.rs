@@ -145,7 +145,9 @@ impl SecretFiles {
     /// the properties for Java clients name it.
     async fn mechanism(&self) -> ScramMechanism {
         let properties = read(&self.dir.join("client.properties")).await.unwrap_or_default();
-        if String::from_utf8_lossy(&properties).contains("SCRAM-SHA-256") {
+        let properties = String::from_utf8_lossy(&properties);
+        let mut entries = properties.lines().filter_map(|line| line.split_once('='));
+        if entries.any(|(key, value)| key.trim() == "sasl.mechanism" && value.trim() == "SCRAM-SHA-256") {
             ScramMechanism::Sha256
         } else {
             ScramMechanism::Sha512

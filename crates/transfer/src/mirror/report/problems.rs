@@ -7,14 +7,28 @@ use std::sync::{Mutex, MutexGuard};
 /// Losses that a report lists. The log has all of them.
 const MAX_LISTED_LOSSES: usize = 100;
 
-/// What a problem is about if the source can't be reached.
-pub const SOURCE: &str = "the source cluster";
+/// What a problem is about.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Subject {
+    /// A topic, a group, or a part of the mirror.
+    Named(String),
+    /// The topics whose names begin like this. The mirror may not see all of them.
+    TopicPrefix(String),
+    /// The source can't be reached.
+    Source,
+}
+
+impl<T: Into<String>> From<T> for Subject {
+    fn from(name: T) -> Self {
+        Self::Named(name.into())
+    }
+}
 
 /// Something that isn't copied, or differs. Unlike a loss, it is only reported while it lasts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Problem {
-    /// A topic, a group, or a part of the mirror. Only the first problem about the same thing is reported.
-    pub about: String,
+    /// Only the first problem about the same thing is reported.
+    pub about: Subject,
     pub text: String,
     pub severity: Severity,
     /// It concerns one partition of the topic that it is about.
@@ -32,7 +46,7 @@ pub enum Severity {
 }
 
 impl Problem {
-    pub fn new(severity: Severity, about: impl Into<String>, text: String) -> Self {
+    pub fn new(severity: Severity, about: impl Into<Subject>, text: String) -> Self {
         Self {
             about: about.into(),
             text,
@@ -49,7 +63,7 @@ impl Problem {
     }
 
     /// A request has failed. `what` says what didn't happen because of that.
-    pub fn failed(about: impl Into<String>, what: &str, error: &KafkaError) -> Self {
+    pub fn failed(about: impl Into<Subject>, what: &str, error: &KafkaError) -> Self {
         let severity = if error.is_transient() {
             Severity::Transient
         } else {

@@ -76,7 +76,7 @@ impl Reporter {
 
     /// Notes what the mirror's work has found, with these problems of the mirror itself.
     pub fn update(&mut self, summary: Summary, mut problems: Vec<Problem>) {
-        let own_subjects: BTreeSet<String> = problems.iter().map(|problem| problem.about.clone()).collect();
+        let own_subjects: BTreeSet<_> = problems.iter().map(|problem| problem.about.clone()).collect();
         for problem in summary.problems {
             if !own_subjects.contains(&problem.about) {
                 problems.push(problem);

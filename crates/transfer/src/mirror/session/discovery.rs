@@ -2,7 +2,7 @@
 
 use super::partition::Side;
 use super::state::{Copies, Part, SessionContext, SourceTopic, SourceTopics, State, pause};
-use crate::mirror::report::problems::{Problem, SOURCE, Severity, no_answer};
+use crate::mirror::report::problems::{Problem, Severity, Subject, no_answer};
 use crate::mirror::resume::Restart;
 use jiff::Timestamp;
 use productionkafka_api::Pattern;
@@ -106,7 +106,7 @@ pub async fn watch_source(shared: Arc<SessionContext>) {
                     use_listing(&shared, listing);
                     problems
                 }
-                Err(text) => vec![Problem::new(Severity::Transient, SOURCE, text)],
+                Err(text) => vec![Problem::new(Severity::Transient, Subject::Source, text)],
             };
             shared.state().report(Part::Source, problems);
         }
@@ -181,7 +181,7 @@ pub fn name_to_check(pattern: &Pattern) -> String {
 
 async fn source_layout(shared: &SessionContext, of: Option<Vec<String>>) -> Result<ClusterMetadata, String> {
     let layout = shared.clients.source.layout(of).await;
-    let layout = layout.map_err(|error| no_answer(SOURCE, &error))?;
+    let layout = layout.map_err(|error| no_answer("the source cluster", &error))?;
 
     // The stored positions mean nothing in another cluster.
     if layout.cluster_id != shared.terms.source_id {
@@ -224,7 +224,8 @@ fn selected_topics_and_problems(
                     "topics may be missing: the mirror's ACLs on the source cluster don't cover all names that match \
                      {start}* ({error}); add them, or name the topics in spec.topics"
                 );
-                problems.push(Problem::new(Severity::Missing, name, text));
+                let about = Subject::TopicPrefix(start.to_owned());
+                problems.push(Problem::new(Severity::Missing, about, text));
             }
         } else if error.code != ErrorCode::UNKNOWN_TOPIC_OR_PARTITION {
             let text = format!(
@@ -307,7 +308,7 @@ fn note_new_partitions(state: &mut State, listing: &SourceTopics) {
     let was_covered = findings
         .into_iter()
         .flatten()
-        .all(|(problem, _)| !problem.about.ends_with(PROBE));
+        .all(|(problem, _)| !matches!(problem.about, Subject::TopicPrefix(_)));
 
     for id in listing.partitions().filter(|id| !before.has(id)) {
         state.last_growth = listing.at;

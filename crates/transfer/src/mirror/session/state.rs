@@ -253,7 +253,7 @@ impl State {
         let findings = self.findings.entry(part).or_default();
         findings.is_checked |= problems.iter().all(|problem| problem.severity != Severity::Transient);
 
-        let earlier: BTreeMap<String, Instant> = std::mem::take(&mut findings.problems)
+        let earlier: BTreeMap<_, Instant> = std::mem::take(&mut findings.problems)
             .into_iter()
             .map(|(problem, since)| (problem.about, since))
             .collect();

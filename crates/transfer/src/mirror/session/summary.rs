@@ -4,7 +4,7 @@ use super::partition::{Failure, Partition, Step};
 use super::starter::NO_LEADER;
 use super::state::{Drain, Part, SourceTopics, State};
 use crate::mirror::report::LISTED;
-use crate::mirror::report::problems::{Problem, SOURCE, Severity};
+use crate::mirror::report::problems::{Problem, Severity, Subject};
 use jiff::{SignedDuration, Timestamp};
 use productionkafka_api::{CopiedCounts, TopicBehind};
 use productionkafka_kafka_client::TopicPartition;
@@ -197,9 +197,9 @@ fn problems_to_report(state: &State) -> Vec<Problem> {
     }
 
     // If the other cluster is gone, the same is wrong with everything else.
-    let is_source_gone = problems.iter().any(|problem| problem.about == SOURCE);
+    let is_source_gone = problems.iter().any(|problem| problem.about == Subject::Source);
     if is_source_gone {
-        problems.retain(|problem| problem.severity != Severity::Transient || problem.about == SOURCE);
+        problems.retain(|problem| problem.severity != Severity::Transient || problem.about == Subject::Source);
     }
 
     for (id, partition) in &state.partitions {
