@@ -5,6 +5,8 @@ use crate::model::start_check::{BLOCK_PREFIX, StartBlock};
 
 /// Such a pod writes these words after a full log directory.
 pub const FORMER_VOLUME_FULL: &str = " is full; enlarge the volume";
+/// Such a pod logs this line, and no `null`, when its wait has ended.
+pub const FORMER_WAIT_ENDED: &str = "the broker no longer waits, and starts";
 
 /// Splits a termination message into the message for people, and the reason.
 pub fn read(report: &str) -> (&str, StartBlock) {

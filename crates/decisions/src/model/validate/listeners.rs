@@ -98,12 +98,7 @@ fn check_network_peer(peer: &NetworkPeer, path: &str, findings: &mut Findings) {
         findings.add(path, "has ipBlock beside a selector: make two peers of them");
     }
     for network in std::iter::once(&block.cidr).chain(block.except.iter().flatten()) {
-        if !is_network(network) {
-            findings.add(
-                format!("{path}.ipBlock"),
-                format!("{network:?} isn't a network in CIDR notation, such as 192.0.2.0/24"),
-            );
-        }
+        check_network(network, &format!("{path}.ipBlock"), findings);
     }
 }
 
@@ -138,12 +133,7 @@ fn check_exposure(listener: &Listener, path: &str, findings: &mut Findings) {
         dns_name(domain, &format!("{path}.domain"), findings);
     }
     for range in &balancer.source_ranges {
-        if !is_network(range) {
-            findings.add(
-                format!("{path}.sourceRanges"),
-                format!("{range:?} isn't a network in CIDR notation, such as 192.0.2.0/24"),
-            );
-        }
+        check_network(range, &format!("{path}.sourceRanges"), findings);
     }
 
     let of_brokers = balancer.brokers.iter().flat_map(|broker| broker.annotations.keys());
@@ -253,8 +243,11 @@ fn domains(listeners: &[Listener], findings: &mut Findings) {
     }
 }
 
-fn is_network(text: &str) -> bool {
-    text.parse::<IpNet>().is_ok()
+fn check_network(text: &str, path: &str, findings: &mut Findings) {
+    if text.parse::<IpNet>().is_err() {
+        let message = format!("{text:?} isn't a network in CIDR notation, such as 192.0.2.0/24");
+        findings.add(path, message);
+    }
 }
 
 /// A Secret that a listener refers to.

@@ -3,6 +3,7 @@
 
 use super::{ThrottleChange, ThrottleTarget};
 use productionkafka_kafka_client::configs::{ConfigChange, ConfigOp, ConfigResource};
+use productionkafka_kafka_client::topics::topic_config;
 use std::collections::BTreeSet;
 
 /// Log directories of a broker that get no new replicas (KIP-1066); `*` means all.
@@ -50,14 +51,7 @@ fn request(changes: &[ThrottleChange]) -> Vec<ConfigChange> {
 }
 
 fn op(name: &str, value: Option<&str>) -> ConfigOp {
-    let name = name.to_owned();
-    match value {
-        Some(value) => ConfigOp::Set {
-            name,
-            value: value.to_owned(),
-        },
-        None => ConfigOp::Delete { name },
-    }
+    topic_config::change(name.to_owned(), value.map(str::to_owned))
 }
 
 /// Cordons the brokers in `leaving` that are `up`. Uncordons those in `left` whose decommissioning was cancelled.

@@ -10,12 +10,11 @@ use productionkafka_kafka_client::{LogEnd, PartitionState, ReplicaLogs};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A blocked broker logs its [`WaitingReplicas`] as JSON after this text.
+/// A blocked broker logs its [`WaitingReplicas`] as JSON after this key, and `null` when its wait has ended. Running
+/// pods and the command `elect` may be of different versions, so the keys never change.
 pub const REPORT_PREFIX: &str = "replicas without a leader: ";
-/// It logs its [`WaitReasons`] as JSON after this text.
+/// It logs its [`WaitReasons`] in the same way after this key.
 pub const REASONS_PREFIX: &str = "reasons to wait: ";
-/// The reports before this line are outdated. The pod's status keeps its message until Kafka has recovered its logs.
-pub const WAIT_ENDED: &str = "the broker no longer waits, and starts";
 
 /// The broker's own replica of a partition.
 #[derive(Clone, Copy, Debug)]

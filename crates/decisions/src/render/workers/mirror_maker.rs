@@ -3,7 +3,7 @@
 use super::group::Workers;
 use super::pod::{OAUTH_MODULE, PLAIN_MODULE};
 use crate::model::connect::{SecretReference, with_secret_paths};
-use crate::model::settings::properties;
+use crate::model::settings::properties::{self, Properties};
 use crate::model::{Cluster, ClusterState};
 use crate::render::desired_object::DesiredObject;
 use crate::render::network_policies::Manager;
@@ -184,7 +184,8 @@ struct Sasl<'a> {
 
 fn source_sasl<'a>(source: &'a MirrorSource, secret: &'a Texts) -> Result<Option<Sasl<'a>>, &'static str> {
     // In the Secret of a `KafkaUser`, the mechanism alternates with each new password.
-    let is_second = value(secret, "client.properties").is_ok_and(|text| text.contains("SCRAM-SHA-256"));
+    let generated = Properties::parse(value(secret, "client.properties").unwrap_or_default());
+    let is_second = generated.get("sasl.mechanism") == Some("SCRAM-SHA-256");
     let (mechanism, module) = match source.authentication.kind {
         MirrorAuthenticationType::Mtls | MirrorAuthenticationType::None => return Ok(None),
         MirrorAuthenticationType::OAuth => return oauth_sasl(source, secret).map(Some),

@@ -1,6 +1,6 @@
 //! The ACLs of clients without a login. Pure.
 
-use super::bindings::pattern_type;
+use super::bindings::{pattern_type, topic_denial};
 use super::roles;
 use crate::model::connect::ConnectNames;
 use crate::model::principals::ANONYMOUS;
@@ -68,12 +68,8 @@ pub fn are_managed(acls: &BTreeSet<AclBinding>) -> bool {
 
 fn denial(kind: AclResourceType, name: &str, pattern_type: AclPatternType, operation: AclOperation) -> AclBinding {
     AclBinding {
-        principal: ANONYMOUS.to_owned(),
         resource_type: kind,
-        resource_name: name.to_owned(),
         pattern_type,
-        operation,
-        permission: AclPermission::Deny,
-        host: "*".to_owned(),
+        ..topic_denial(ANONYMOUS, name, operation)
     }
 }

@@ -5,7 +5,7 @@
 
 use super::limits::MAX_NAME_BYTES;
 use crate::model::disks::throttled_writes::{FormerQuota, QuotaUser, ThrottledWrites};
-use crate::planner::users::quotas::PRODUCER_BYTE_RATE;
+use crate::planner::users::quotas::{self, PRODUCER_BYTE_RATE};
 use productionkafka_kafka_client::{QuotaChange, QuotaEntity, QuotaName, QuotaValues};
 use std::collections::BTreeMap;
 
@@ -108,13 +108,9 @@ fn removals_of_default_clients(throttled: &ThrottledWrites) -> Vec<QuotaChange> 
 }
 
 fn entity(user: &QuotaUser) -> QuotaEntity {
-    let user = match user {
-        QuotaUser::Default => QuotaName::Default,
-        QuotaUser::Named(name) => QuotaName::Named(name.clone()),
-    };
-    QuotaEntity {
-        user: Some(user),
-        client_id: None,
+    match user {
+        QuotaUser::Default => quotas::default_entity(),
+        QuotaUser::Named(name) => quotas::entity(name),
     }
 }
 
