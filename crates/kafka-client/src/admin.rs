@@ -132,13 +132,7 @@ pub trait KafkaAdmin: Send + Sync {
                 match entries {
                     Ok(entries) => tiered.extend(Uploads::of(&entries).map(|uploads| (name, uploads))),
                     Err(error) if error.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => {}
-                    Err(error) => {
-                        return Err(KafkaError::Broker {
-                            api: "DescribeConfigs",
-                            address: format!("the cluster for topic {name}"),
-                            error,
-                        });
-                    }
+                    Err(error) => return Err(KafkaError::of_topic("DescribeConfigs", &name, error)),
                 }
             }
             Ok(tiered)

@@ -222,6 +222,18 @@ impl KafkaError {
         Self::Broker { api, address, error }
     }
 
+    /// The same for a request that any broker may have got.
+    pub fn of_cluster(api: &'static str, error: BrokerError) -> Self {
+        let address = "the cluster".to_owned();
+        Self::Broker { api, address, error }
+    }
+
+    /// The same for a topic.
+    pub fn of_topic(api: &'static str, topic: &str, error: BrokerError) -> Self {
+        let address = format!("the cluster for topic {topic}");
+        Self::Broker { api, address, error }
+    }
+
     /// A response says nothing about an item of its request.
     pub fn missing(api: &'static str, what: &dyn fmt::Display) -> Self {
         Self::Protocol {

@@ -4,12 +4,13 @@
 
 use super::KafkaClient;
 use super::call::Api;
+use crate::admin::KafkaAdmin as _;
 use crate::configs::{ConfigChange, ConfigQuery, ConfigResource};
 use crate::connection::endpoint::Target;
 use crate::errors::{BrokerError, ErrorCode, KafkaError, Outcomes, ResourceConfigs};
 use crate::partition::{LogDir, TopicPartition};
 use crate::users::acls::AclBinding;
-use crate::views::{NewPartitions, NewTopic, PartitionsView};
+use crate::views::PartitionsView;
 use crate::wire;
 use crate::wire::reassignments::ElectionType;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -31,6 +32,22 @@ const MAX_RECORDS_PER_REQUEST: usize = 5_000;
 const FEW_RECORDS: usize = 500;
 
 impl KafkaClient {
+    /// Sends at most `size` items in each request.
+    async fn in_chunks<T: Clone, K: Ord, V, A: Api<Output = BTreeMap<K, V>>>(
+        &self,
+        target: Target,
+        items: &[T],
+        size: usize,
+        request: impl Fn(Vec<T>) -> A,
+    ) -> Result<A::Output, KafkaError> {
+        let mut answers = BTreeMap::new();
+        for chunk in items.chunks(size) {
+            let api = request(chunk.to_vec());
+            answers.extend(self.caller.call(target, api).await?);
+        }
+        Ok(answers)
+    }
+
     pub(crate) async fn configs_of(
         &self,
         resources: Vec<ConfigResource>,
@@ -45,14 +62,12 @@ impl KafkaClient {
         };
 
         for (target, resources) in by_target(resources, |resource| resource) {
-            for batch in resources.chunks(batch_size) {
-                let api = wire::configs::DescribeConfigs {
-                    resources: batch.to_vec(),
-                    query: query.clone(),
-                    listed: Arc::clone(&listed),
-                };
-                described.extend(self.caller.call(target, api).await?);
-            }
+            let request = |resources| wire::configs::DescribeConfigs {
+                resources,
+                query: query.clone(),
+                listed: Arc::clone(&listed),
+            };
+            described.extend(self.in_chunks(target, &resources, batch_size, request).await?);
         }
 
         Ok(described)
@@ -72,53 +87,16 @@ impl KafkaClient {
                 target => target,
             };
 
-            for batch in changes.chunks(CHANGE_BATCH) {
-                let api = wire::configs::AlterConfigs {
-                    changes: batch.to_vec(),
-                    validate_only,
-                };
-                outcomes.extend(self.caller.call(target, api).await?);
-            }
+            let request = |changes| wire::configs::AlterConfigs { changes, validate_only };
+            outcomes.extend(self.in_chunks(target, &changes, CHANGE_BATCH, request).await?);
         }
 
         Ok(outcomes)
     }
 
-    pub(crate) async fn make_topics(
-        &self,
-        topics: Vec<NewTopic>,
-        validate_only: bool,
-    ) -> Result<Outcomes<String>, KafkaError> {
-        let timeout_ms = self.broker_timeout_ms();
-        let records = |topic: &NewTopic| 1 + partition_count(topic.partitions) + topic.config.len();
-        let request = |topics| wire::topics::CreateTopics {
-            topics,
-            validate_only,
-            timeout_ms,
-        };
-
-        self.in_batches(topics, records, request).await
-    }
-
-    pub(crate) async fn more_partitions(
-        &self,
-        topics: Vec<NewPartitions>,
-        validate_only: bool,
-    ) -> Result<Outcomes<String>, KafkaError> {
-        let timeout_ms = self.broker_timeout_ms();
-        let records = |topic: &NewPartitions| partition_count(Some(topic.count));
-        let request = |topics| wire::topics::CreatePartitions {
-            topics,
-            validate_only,
-            timeout_ms,
-        };
-
-        self.in_batches(topics, records, request).await
-    }
-
     /// Sends the items in batches that stay below Kafka's limit of metadata records. If Kafka rejects all items of a
     /// batch because of a policy, the batch may still have been too large, so its halves are tried.
-    async fn in_batches<T: Clone + Send, A: Api<Output = Outcomes<String>>>(
+    pub(super) async fn in_batches<T: Clone + Send, A: Api<Output = Outcomes<String>>>(
         &self,
         items: Vec<T>,
         records: impl Fn(&T) -> usize + Send,
@@ -149,26 +127,13 @@ impl KafkaClient {
         Ok(outcomes)
     }
 
-    pub(crate) async fn change_acls(
+    pub(crate) async fn change_acls<A: Api<Output = Outcomes<AclBinding>>>(
         &self,
         bindings: Vec<AclBinding>,
-        grant: bool,
+        request: fn(Vec<AclBinding>) -> A,
     ) -> Result<Outcomes<AclBinding>, KafkaError> {
-        let distinct: Vec<_> = bindings.into_iter().collect::<BTreeSet<_>>().into_iter().collect();
-
-        let mut outcomes = Outcomes::new();
-        for batch in distinct.chunks(CHANGE_BATCH) {
-            let bindings = batch.to_vec();
-            let batch_outcomes = if grant {
-                let api = wire::acls::CreateAcls { bindings };
-                self.caller.call(Target::Brokers, api).await?
-            } else {
-                let api = wire::acls::DeleteAcls { bindings };
-                self.caller.call(Target::Brokers, api).await?
-            };
-            outcomes.extend(batch_outcomes);
-        }
-        Ok(outcomes)
+        let distinct = Vec::from_iter(BTreeSet::from_iter(bindings));
+        self.in_chunks(Target::Brokers, &distinct, CHANGE_BATCH, request).await
     }
 
     pub(crate) async fn reassign(
@@ -178,17 +143,12 @@ impl KafkaClient {
     ) -> Result<Outcomes<TopicPartition>, KafkaError> {
         let timeout_ms = self.broker_timeout_ms();
         let targets: Vec<_> = targets.into_iter().collect();
-
-        let mut outcomes = Outcomes::new();
-        for batch in targets.chunks(CHANGE_BATCH) {
-            let api = wire::reassignments::AlterReassignments {
-                targets: batch.to_vec(),
-                allow_factor_change,
-                timeout_ms,
-            };
-            outcomes.extend(self.caller.call(Target::Brokers, api).await?);
-        }
-        Ok(outcomes)
+        let request = |targets| wire::reassignments::AlterReassignments {
+            targets,
+            allow_factor_change,
+            timeout_ms,
+        };
+        self.in_chunks(Target::Brokers, &targets, CHANGE_BATCH, request).await
     }
 
     /// Elects the preferred leaders of these partitions; `None` means all partitions.
@@ -198,25 +158,18 @@ impl KafkaClient {
         partitions: Option<Vec<TopicPartition>>,
     ) -> Result<Outcomes<TopicPartition>, KafkaError> {
         let timeout_ms = self.broker_timeout_ms();
+        let request = |partitions| wire::reassignments::ElectLeaders {
+            election,
+            partitions,
+            timeout_ms,
+        };
         let Some(partitions) = partitions else {
-            let api = wire::reassignments::ElectLeaders {
-                election,
-                partitions: None,
-                timeout_ms,
-            };
-            return self.caller.call(Target::Brokers, api).await;
+            return self.caller.call(Target::Brokers, request(None)).await;
         };
 
-        let mut outcomes = Outcomes::new();
-        for batch in partitions.chunks(ELECTION_BATCH) {
-            let api = wire::reassignments::ElectLeaders {
-                election,
-                partitions: Some(batch.to_vec()),
-                timeout_ms,
-            };
-            outcomes.extend(self.caller.call(Target::Brokers, api).await?);
-        }
-        Ok(outcomes)
+        let of_chunk = |chunk| request(Some(chunk));
+        self.in_chunks(Target::Brokers, &partitions, ELECTION_BATCH, of_chunk)
+            .await
     }
 
     /// Gives partitions without a leader the first of their replicas that runs. Records that it doesn't have are lost.
@@ -244,17 +197,13 @@ impl KafkaClient {
         let pages = wire::partitions::PartitionPages::default();
         match self.caller.call(Target::Brokers, pages).await {
             Ok(page) => Ok(page.view),
-            Err(KafkaError::UnsupportedApi { .. }) => {
-                self.caller
-                    .call(Target::Brokers, wire::partitions::Partitions::default())
-                    .await
-            }
+            Err(KafkaError::UnsupportedApi { .. }) => self.partitions().await,
             Err(error) => Err(error),
         }
     }
 }
 
-fn partition_count(partitions: Option<i32>) -> usize {
+pub(super) fn partition_count(partitions: Option<i32>) -> usize {
     partitions.and_then(|count| usize::try_from(count).ok()).unwrap_or(1)
 }
 

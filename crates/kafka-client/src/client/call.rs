@@ -311,11 +311,7 @@ impl Caller {
         }
 
         api.read(response).map_err(|refusal| match refusal {
-            Refusal::Broker(error) => KafkaError::Broker {
-                api: A::NAME,
-                address: endpoint.address.clone(),
-                error,
-            },
+            Refusal::Broker(error) => connection.rejection(A::NAME, error),
             Refusal::Fault(what) => connection.fault(A::NAME, what),
         })
     }

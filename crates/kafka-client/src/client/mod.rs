@@ -28,8 +28,9 @@ use super::views::{
     QuorumView, ScramCredential, ScramDeletion, ScramUpsert, VoterEndpoint, VoterKey,
 };
 use super::wire;
+use batches::partition_count;
 use bytes::Bytes;
-use call::{Caller, Limits, Observer};
+use call::{Api, Caller, Limits, Observer};
 use futures::FutureExt;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -140,6 +141,10 @@ impl KafkaClient {
         self.caller.set_brokers(layout.brokers.clone());
     }
 
+    fn ask<'a, A: Api + 'a>(&'a self, target: Target, api: A) -> AdminFuture<'a, A::Output> {
+        self.caller.call(target, api).boxed()
+    }
+
     /// The timeout that Kafka gets for a change. It is shorter than the client's own, so that Kafka reports the
     /// timeout.
     pub(crate) fn broker_timeout_ms(&self) -> i32 {
@@ -149,24 +154,20 @@ impl KafkaClient {
 
 impl KafkaAdmin for KafkaClient {
     fn describe_quorum(&self, target: Target) -> AdminFuture<'_, QuorumView> {
-        self.caller.call(target, wire::quorum::DescribeQuorum).boxed()
+        self.ask(target, wire::quorum::DescribeQuorum)
     }
 
     fn describe_cluster(&self, include_fenced: bool) -> AdminFuture<'_, ClusterView> {
         let api = wire::cluster::DescribeCluster::Brokers { include_fenced };
-        self.caller.call(Target::Brokers, api).boxed()
+        self.ask(Target::Brokers, api)
     }
 
     fn describe_controllers(&self, target: Target) -> AdminFuture<'_, ClusterView> {
-        self.caller
-            .call(target, wire::cluster::DescribeCluster::Controllers)
-            .boxed()
+        self.ask(target, wire::cluster::DescribeCluster::Controllers)
     }
 
     fn partitions(&self) -> AdminFuture<'_, PartitionsView> {
-        self.caller
-            .call(Target::Brokers, wire::partitions::Partitions::default())
-            .boxed()
+        self.ask(Target::Brokers, wire::partitions::Partitions::default())
     }
 
     fn partitions_with_elr(&self) -> AdminFuture<'_, PartitionsView> {
@@ -218,7 +219,7 @@ impl KafkaAdmin for KafkaClient {
             changes: vec![ConfigChange { resource, ops }],
             validate_only: false,
         };
-        self.caller.call(Target::Node(via), api).boxed()
+        self.ask(Target::Node(via), api)
     }
 
     fn describe_loggers(&self, node: Target) -> AdminFuture<'_, ResourceConfigs> {
@@ -234,24 +235,32 @@ impl KafkaAdmin for KafkaClient {
     }
 
     fn create_topics(&self, topics: Vec<NewTopic>, validate_only: bool) -> AdminFuture<'_, Outcomes<String>> {
-        self.make_topics(topics, validate_only).boxed()
+        let records = |topic: &NewTopic| 1 + partition_count(topic.partitions) + topic.config.len();
+        let request = move |topics| wire::topics::CreateTopics {
+            topics,
+            validate_only,
+            timeout_ms: self.broker_timeout_ms(),
+        };
+        self.in_batches(topics, records, request).boxed()
     }
 
     fn create_partitions(&self, topics: Vec<NewPartitions>, validate_only: bool) -> AdminFuture<'_, Outcomes<String>> {
-        self.more_partitions(topics, validate_only).boxed()
+        let records = |topic: &NewPartitions| partition_count(Some(topic.count));
+        let request = move |topics| wire::topics::CreatePartitions {
+            topics,
+            validate_only,
+            timeout_ms: self.broker_timeout_ms(),
+        };
+        self.in_batches(topics, records, request).boxed()
     }
 
     fn delete_topics(&self, topics: Vec<TopicId>) -> AdminFuture<'_, Outcomes<TopicId>> {
         let timeout_ms = self.broker_timeout_ms();
-        self.caller
-            .call(Target::Brokers, wire::topics::DeleteTopics { topics, timeout_ms })
-            .boxed()
+        self.ask(Target::Brokers, wire::topics::DeleteTopics { topics, timeout_ms })
     }
 
     fn describe_user_scram(&self, users: Vec<String>) -> AdminFuture<'_, BTreeMap<String, Vec<ScramCredential>>> {
-        self.caller
-            .call(Target::Brokers, wire::scram::DescribeScram { users })
-            .boxed()
+        self.ask(Target::Brokers, wire::scram::DescribeScram { users })
     }
 
     fn alter_user_scram(
@@ -259,27 +268,25 @@ impl KafkaAdmin for KafkaClient {
         upserts: Vec<ScramUpsert>,
         deletions: Vec<ScramDeletion>,
     ) -> AdminFuture<'_, Outcomes<String>> {
-        self.caller
-            .call(Target::Brokers, wire::scram::AlterScram { upserts, deletions })
-            .boxed()
+        self.ask(Target::Brokers, wire::scram::AlterScram { upserts, deletions })
     }
 
     fn describe_acls(&self, filter: AclFilter) -> AdminFuture<'_, Vec<AclBinding>> {
-        self.caller
-            .call(Target::Brokers, wire::acls::DescribeAcls { filter })
-            .boxed()
+        self.ask(Target::Brokers, wire::acls::DescribeAcls { filter })
     }
 
     fn create_acls(&self, bindings: Vec<AclBinding>) -> AdminFuture<'_, Outcomes<AclBinding>> {
-        self.change_acls(bindings, true).boxed()
+        self.change_acls(bindings, |bindings| wire::acls::CreateAcls { bindings })
+            .boxed()
     }
 
     fn delete_acls(&self, bindings: Vec<AclBinding>) -> AdminFuture<'_, Outcomes<AclBinding>> {
-        self.change_acls(bindings, false).boxed()
+        self.change_acls(bindings, |bindings| wire::acls::DeleteAcls { bindings })
+            .boxed()
     }
 
     fn describe_features(&self, target: Target) -> AdminFuture<'_, FeaturesView> {
-        self.caller.call(target, wire::features::DescribeFeatures).boxed()
+        self.ask(target, wire::features::DescribeFeatures)
     }
 
     fn update_features(&self, changes: Vec<FeatureChange>, validate_only: bool) -> AdminFuture<'_, Outcomes<String>> {
@@ -289,7 +296,7 @@ impl KafkaAdmin for KafkaClient {
             validate_only,
             timeout_ms,
         };
-        self.caller.call(Target::Brokers, api).boxed()
+        self.ask(Target::Brokers, api)
     }
 
     fn elect_preferred_leaders(
@@ -310,9 +317,7 @@ impl KafkaAdmin for KafkaClient {
 
     fn list_partition_reassignments(&self) -> AdminFuture<'_, BTreeMap<TopicPartition, Reassignment>> {
         let timeout_ms = self.broker_timeout_ms();
-        self.caller
-            .call(Target::Brokers, wire::reassignments::ListReassignments { timeout_ms })
-            .boxed()
+        self.ask(Target::Brokers, wire::reassignments::ListReassignments { timeout_ms })
     }
 
     fn describe_log_dirs(&self, brokers: Vec<i32>) -> AdminFuture<'_, BTreeMap<i32, Result<Vec<LogDir>, KafkaError>>> {
@@ -333,9 +338,7 @@ impl KafkaAdmin for KafkaClient {
         leader: i32,
         epochs: BTreeMap<TopicPartition, i32>,
     ) -> AdminFuture<'_, BTreeMap<TopicPartition, i64>> {
-        self.caller
-            .call(Target::Node(leader), wire::log_ends::EpochEnds { epochs })
-            .boxed()
+        self.ask(Target::Node(leader), wire::log_ends::EpochEnds { epochs })
     }
 
     fn unclean_elections(&self, controller: Leader, offset: i64) -> AdminFuture<'_, ElectionPage> {
@@ -348,9 +351,7 @@ impl KafkaAdmin for KafkaClient {
         moves: BTreeMap<TopicPartition, String>,
     ) -> AdminFuture<'_, Outcomes<TopicPartition>> {
         let moves = moves.into_iter().collect();
-        self.caller
-            .call(Target::Node(broker), wire::log_dirs::AlterLogDirs { moves })
-            .boxed()
+        self.ask(Target::Node(broker), wire::log_dirs::AlterLogDirs { moves })
     }
 
     fn last_value(&self, topic: String) -> AdminFuture<'_, Option<Bytes>> {
@@ -370,9 +371,7 @@ impl KafkaAdmin for KafkaClient {
     }
 
     fn describe_client_quotas(&self, filter: QuotaFilter) -> AdminFuture<'_, BTreeMap<QuotaEntity, QuotaValues>> {
-        self.caller
-            .call(Target::Brokers, wire::quotas::DescribeQuotas { filter })
-            .boxed()
+        self.ask(Target::Brokers, wire::quotas::DescribeQuotas { filter })
     }
 
     fn alter_client_quotas(
@@ -381,7 +380,7 @@ impl KafkaAdmin for KafkaClient {
         validate_only: bool,
     ) -> AdminFuture<'_, Outcomes<QuotaEntity>> {
         let api = wire::quotas::AlterQuotas { changes, validate_only };
-        self.caller.call(Target::Brokers, api).boxed()
+        self.ask(Target::Brokers, api)
     }
 
     fn add_raft_voter(
@@ -398,28 +397,24 @@ impl KafkaAdmin for KafkaClient {
             listeners,
             timeout_ms,
         };
-        self.caller.call(target, api).boxed()
+        self.ask(target, api)
     }
 
     fn remove_raft_voter(&self, target: Target, cluster_id: String, voter: VoterKey) -> AdminFuture<'_, ()> {
-        self.caller
-            .call(target, wire::voters::RemoveVoter { cluster_id, voter })
-            .boxed()
+        self.ask(target, wire::voters::RemoveVoter { cluster_id, voter })
     }
 
     fn register_controller(&self, registration: ControllerRegistration) -> AdminFuture<'_, ()> {
         let api = wire::registrations::RegisterController { registration };
-        self.caller.call(Target::Controllers, api).boxed()
+        self.ask(Target::Controllers, api)
     }
 
     fn unregister_controller(&self, controller_id: i32) -> AdminFuture<'_, ()> {
         let api = wire::registrations::UnregisterController { controller_id };
-        self.caller.call(Target::Brokers, api).boxed()
+        self.ask(Target::Brokers, api)
     }
 
     fn unregister_broker(&self, broker_id: i32) -> AdminFuture<'_, ()> {
-        self.caller
-            .call(Target::Brokers, wire::registrations::UnregisterBroker { broker_id })
-            .boxed()
+        self.ask(Target::Brokers, wire::registrations::UnregisterBroker { broker_id })
     }
 }

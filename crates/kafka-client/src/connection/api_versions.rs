@@ -54,11 +54,7 @@ async fn request_api_versions(connection: &Connection, version: i16) -> Result<A
             .ok_or_else(undecodable);
     }
 
-    BrokerError::check(code, None).map_err(|error| KafkaError::Broker {
-        api: API,
-        address: connection.address().to_owned(),
-        error,
-    })?;
+    BrokerError::check(code, None).map_err(|error| connection.rejection(API, error))?;
 
     answer::read::<ApiVersionsRequest>(body, version)
         .map(Answer::Supported)

@@ -17,7 +17,7 @@ pub mod served_certificate;
 pub(crate) mod sizes;
 pub mod tls;
 
-use super::errors::{KafkaError, ProtocolFault};
+use super::errors::{BrokerError, KafkaError, ProtocolFault};
 use super::mutex::lock;
 use bytes::{BufMut, Bytes, BytesMut};
 use endpoint::Endpoint;
@@ -157,7 +157,7 @@ impl Connection {
         let id = self.next_id.fetch_add(1, Ordering::Relaxed);
         let frame = self
             .encode(request, version, id)
-            .map_err(|_| self.fault(api, ProtocolFault::Unencodable { version }))?;
+            .ok_or_else(|| self.fault(api, ProtocolFault::Unencodable { version }))?;
 
         let default_limit = sizes::largest::<R>().min(self.settings.max_frame);
         let largest = match self.settings.max_fetch {
@@ -179,22 +179,21 @@ impl Connection {
         answer::body(frame, header).ok_or_else(|| self.fault(api, ProtocolFault::Undecodable))
     }
 
-    fn encode<R: Request>(&self, request: &R, version: i16, id: i32) -> Result<Bytes, EncodeFailed> {
+    /// The codec's errors are text without structure, so callers report the version instead.
+    fn encode<R: Request>(&self, request: &R, version: i16, id: i32) -> Option<Bytes> {
         let header = RequestHeader::default()
             .with_request_api_key(R::KEY)
             .with_request_api_version(version)
             .with_correlation_id(id)
             .with_client_id(Some(StrBytes::from_string(self.settings.client_id.clone())));
         let header_size = header.compute_size(R::header_version(version));
-        let size = header_size.map_err(|_| EncodeFailed)? + request.compute_size(version).map_err(|_| EncodeFailed)?;
+        let size = header_size.ok()? + request.compute_size(version).ok()?;
 
         let mut frame = BytesMut::with_capacity(size + 4);
-        frame.put_i32(i32::try_from(size).map_err(|_| EncodeFailed)?);
-        header
-            .encode(&mut frame, R::header_version(version))
-            .map_err(|_| EncodeFailed)?;
-        request.encode(&mut frame, version).map_err(|_| EncodeFailed)?;
-        Ok(frame.freeze())
+        frame.put_i32(i32::try_from(size).ok()?);
+        header.encode(&mut frame, R::header_version(version)).ok()?;
+        request.encode(&mut frame, version).ok()?;
+        Some(frame.freeze())
     }
 
     fn register(&self, id: i32, expected: PendingRequest) -> Result<PendingGuard<'_>, Fault> {
@@ -231,6 +230,11 @@ impl Connection {
         }
     }
 
+    pub(crate) fn rejection(&self, api: &'static str, error: BrokerError) -> KafkaError {
+        let address = self.endpoint.address.clone();
+        KafkaError::Broker { api, address, error }
+    }
+
     pub(crate) fn fault(&self, api: &'static str, what: ProtocolFault) -> KafkaError {
         KafkaError::Protocol {
             api,
@@ -239,9 +243,6 @@ impl Connection {
         }
     }
 }
-
-/// A request could not be encoded. The codec's reason is text without structure, so callers report the version instead.
-struct EncodeFailed;
 
 /// Removes a request from the waiting list when its caller has the response or has stopped waiting.
 struct PendingGuard<'a> {

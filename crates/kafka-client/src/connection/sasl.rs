@@ -119,11 +119,7 @@ async fn send(connection: &Connection, auth_bytes: Vec<u8>) -> Result<SaslAuthen
 }
 
 fn checked(connection: &Connection, api: &'static str, code: i16, message: Option<&str>) -> Result<(), KafkaError> {
-    BrokerError::check(code, message).map_err(|error| KafkaError::Broker {
-        api,
-        address: connection.address().to_owned(),
-        error,
-    })
+    BrokerError::check(code, message).map_err(|error| connection.rejection(api, error))
 }
 
 /// The messages of RFC 5802. The client also checks that the server knows the password.

@@ -1,7 +1,7 @@
 //! Reads and writes the logs of partitions. Unlike administrative calls, most of these have to reach one particular
 //! broker.
 
-use super::{ClusterMetadata, FetchedPartition, Leader, LogPosition, ReadFrom};
+use super::{ClusterMetadata, FetchedPartition, Leader, LogPosition, ReadFrom, TopicLayout};
 use crate::client::KafkaClient;
 use crate::connection::endpoint::Target;
 use crate::connection::sizes::LARGEST;
@@ -45,26 +45,37 @@ pub struct Log {
     pub leader: Leader,
 }
 
-impl ClusterMetadata {
-    /// `None` while the partition doesn't exist, or has no leader.
-    pub fn log(&self, id: &TopicPartition) -> Option<Log> {
-        let topic = self.topics.get(&id.topic)?;
+impl TopicLayout {
+    /// A partition of this topic; `None` while it doesn't exist, or has no leader.
+    pub fn log(&self, partition: TopicPartition) -> Option<Log> {
         Some(Log {
-            partition: id.clone(),
-            topic: topic.id,
-            leader: topic.leader(id.partition)?,
+            topic: self.id,
+            leader: self.leader(partition.partition)?,
+            partition,
         })
     }
 }
 
-impl Log {
-    /// The offset that its leader has given to the first record of a batch.
-    fn base_offset(&self, mut outcomes: Offsets) -> Result<i64, KafkaError> {
-        let outcome = outcomes.remove(&self.partition);
-        let outcome = outcome.ok_or_else(|| KafkaError::missing("Produce", &self.partition))?;
-        outcome.map_err(|error| KafkaError::rejected("Produce", self.leader.id, error))
+impl ClusterMetadata {
+    /// `None` while the partition doesn't exist, or has no leader.
+    pub fn log(&self, id: &TopicPartition) -> Option<Log> {
+        self.topics.get(&id.topic)?.log(id.clone())
     }
+}
 
+/// Removes the offset of a partition from what its leader has answered to the request `api`.
+pub fn take_offset(
+    answer: &mut Result<Offsets, KafkaError>,
+    api: &'static str,
+    leader: i32,
+    id: &TopicPartition,
+) -> Result<i64, KafkaError> {
+    let offsets = answer.as_mut().map_err(|error| error.clone())?;
+    let offset = offsets.remove(id).ok_or_else(|| KafkaError::missing(api, id))?;
+    offset.map_err(|error| KafkaError::rejected(api, leader, error))
+}
+
+impl Log {
     pub fn from(&self, position: LogPosition) -> ReadFrom {
         ReadFrom {
             partition: self.partition.clone(),
@@ -160,8 +171,8 @@ impl KafkaClient {
             timeout_ms: self.broker_timeout_ms(),
         };
 
-        let outcomes = self.caller.call(Target::Node(log.leader.id), api).await?;
-        log.base_offset(outcomes)
+        let mut answer = self.caller.call(Target::Node(log.leader.id), api).await;
+        take_offset(&mut answer, "Produce", log.leader.id, &log.partition)
     }
 
     /// Writes a batch that has no sequence number. After an error, Kafka may or may not have it.
@@ -173,8 +184,8 @@ impl KafkaClient {
             timeout_ms: self.broker_timeout_ms(),
         });
 
-        let outcomes = self.caller.call(Target::Node(log.leader.id), api).await?;
-        log.base_offset(outcomes)
+        let mut answer = self.caller.call(Target::Node(log.leader.id), api).await;
+        take_offset(&mut answer, "Produce", log.leader.id, &log.partition)
     }
 
     /// Deletes the records before these offsets. Returns the first offset that each log still has.
@@ -218,12 +229,7 @@ impl KafkaClient {
             let mut answer = self.caller.call(Target::Node(leader), api).await;
 
             for id in batch {
-                let offset = match answer.as_mut().map(|offsets| offsets.remove(id)) {
-                    Ok(Some(offset)) => offset.map_err(|error| KafkaError::rejected("ListOffsets", leader, error)),
-                    Ok(None) => Err(KafkaError::missing("ListOffsets", id)),
-                    Err(error) => Err(error.clone()),
-                };
-                all.push((id.clone(), offset));
+                all.push((id.clone(), take_offset(&mut answer, "ListOffsets", leader, id)));
             }
         }
         all
@@ -268,11 +274,7 @@ impl KafkaClient {
     pub async fn first_log(&self, topic: &str) -> Result<Option<Log>, KafkaError> {
         let mut layout = self.layout(Some(vec![topic.to_owned()])).await?;
 
-        let failed = |error| KafkaError::Broker {
-            api: "Metadata",
-            address: format!("the cluster for topic {topic}"),
-            error,
-        };
+        let failed = |error| KafkaError::of_topic("Metadata", topic, error);
         match layout.errors.remove(topic) {
             Some(error) if error.code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => return Ok(None),
             Some(error) => return Err(failed(error)),
@@ -284,11 +286,7 @@ impl KafkaClient {
             .get(topic)
             .ok_or_else(|| KafkaError::missing("Metadata", &topic))?;
         let no_leader = || failed(BrokerError::new(ErrorCode::LEADER_NOT_AVAILABLE, None));
-        Ok(Some(Log {
-            partition: TopicPartition::new(topic, 0),
-            topic: found.id,
-            leader: found.leader(0).ok_or_else(no_leader)?,
-        }))
+        found.log(TopicPartition::new(topic, 0)).map(Some).ok_or_else(no_leader)
     }
 
     /// The last record of a topic with one partition, or the last one before an offset. `None` if there's no such topic

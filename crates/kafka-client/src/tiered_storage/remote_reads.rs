@@ -9,8 +9,7 @@ use crate::log::log_client::{Edge, Offsets};
 use crate::partition::TopicPartition;
 use crate::views::PartitionState;
 use crate::wire::groups::LogOffsets;
-use crate::wire::log_ends::{ReplicaOffsets, UploadedOffsets};
-use crate::wire::logs::{Fetch, FetchUncommitted};
+use crate::wire::log_ends::ReplicaOffsets;
 use futures::future::join_all;
 use jiff::Timestamp;
 use std::time::Duration;
@@ -83,13 +82,7 @@ impl KafkaClient {
 
     async fn read_batch(&self, broker: i32, from: ReadFrom) -> RemoteRead {
         let partition = from.partition.clone();
-        let api = FetchUncommitted(Fetch {
-            from: vec![from],
-            wait_ms: 0,
-            most: 1,
-        });
-
-        let cause = match self.caller.call(Target::Node(broker), api).await {
+        let cause = match self.fetch_uncommitted(broker, vec![from], 1).await {
             Ok(mut parts) => match parts.pop() {
                 Some((_, Ok(part))) if !part.records.is_empty() => return RemoteRead::Succeeded,
                 Some((_, Err(error))) => format!("Kafka answers {error}, and its log has the cause"),
@@ -114,8 +107,7 @@ impl KafkaClient {
             let local_starts = self.replica_offsets(broker, Edge::LocalStart, &ids).await?;
             let starts = self.replica_offsets(broker, Edge::Start, &ids).await?;
             let ends = self.replica_offsets(broker, Edge::End, &ids).await?;
-            let api = UploadedOffsets(self.offsets_request(Edge::End, &ids));
-            let uploaded = self.caller.call(Target::Node(broker), api).await?;
+            let uploaded = self.replica_offsets(broker, Edge::Uploaded, &ids).await?;
 
             logs.extend(batch.iter().filter_map(|partition| {
                 let offset = |offsets: &Offsets| offsets.get(&partition.id())?.as_ref().ok().copied();
@@ -152,16 +144,11 @@ impl KafkaClient {
     }
 
     async fn replica_offsets(&self, broker: i32, edge: Edge, ids: &[TopicPartition]) -> Result<Offsets, KafkaError> {
-        self.caller
-            .call(Target::Node(broker), self.offsets_request(edge, ids))
-            .await
-    }
-
-    fn offsets_request(&self, edge: Edge, ids: &[TopicPartition]) -> ReplicaOffsets {
-        ReplicaOffsets(LogOffsets {
+        let api = ReplicaOffsets(LogOffsets {
             edge,
             partitions: ids.to_vec(),
             timeout_ms: self.broker_timeout_ms(),
-        })
+        });
+        self.caller.call(Target::Node(broker), api).await
     }
 }

@@ -66,7 +66,7 @@ impl<'a> CleanupPolicy<'a> {
 
     /// Compaction and retention each remove records that the other one keeps.
     pub fn removes_records_kept_by(self, other: Self) -> bool {
-        self.0.split(',').any(|policy| !other.0.contains(policy))
+        self.0.split(',').any(|policy| !other.0.contains(policy.trim()))
     }
 }
 

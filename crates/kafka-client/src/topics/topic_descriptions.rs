@@ -18,11 +18,9 @@ pub async fn describe_topics(client: &KafkaClient, names: Vec<String>) -> Config
     for name in names {
         let resource = ConfigResource::Topic(name.clone());
         let config = match described.as_mut().map(|by_resource| by_resource.remove(&resource)) {
-            Ok(Some(entries)) => entries.map(TopicConfig::of).map_err(|error| KafkaError::Broker {
-                api: "DescribeConfigs",
-                address: "the cluster".to_owned(),
-                error,
-            }),
+            Ok(Some(entries)) => entries
+                .map(TopicConfig::of)
+                .map_err(|error| KafkaError::of_cluster("DescribeConfigs", error)),
             Ok(None) => Err(KafkaError::missing("DescribeConfigs", &name)),
             Err(error) => Err(error.clone()),
         };

@@ -28,6 +28,8 @@ pub enum Edge {
     Start,
     /// The first offset on the broker's own volume. Earlier ones are only in remote storage (KIP-405).
     LocalStart,
+    /// The last offset in tiered storage (KIP-1005). It is -1 before the first upload.
+    Uploaded,
     /// The first record with this time or a later one, in milliseconds since 1970. Its offset is -1 if there's none.
     Time(i64),
 }
@@ -167,6 +169,7 @@ pub(super) fn list_offsets(edge: Edge, partitions: &[TopicPartition], version: i
         Edge::End | Edge::Stable => -1,
         Edge::LocalStart if version >= FIRST_WITH_LOCAL_START => -4,
         Edge::Start | Edge::LocalStart => -2,
+        Edge::Uploaded => -5,
         Edge::Time(time) => time.max(0),
     };
 

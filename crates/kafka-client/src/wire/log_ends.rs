@@ -33,9 +33,6 @@ pub(crate) struct ListEnds<'a> {
 /// Like [`LogOffsets`], but followers answer too. Partitions with an error have that error.
 pub(crate) struct ReplicaOffsets(pub LogOffsets);
 
-/// Asks for the last offset in tiered storage instead of the edge (KIP-1005). It is -1 before the first upload.
-pub(crate) struct UploadedOffsets(pub ReplicaOffsets);
-
 /// Asks a leader at which offset an earlier epoch ends in its log.
 pub(crate) struct EpochEnds {
     pub epochs: BTreeMap<TopicPartition, i32>,
@@ -91,27 +88,6 @@ impl Api for ReplicaOffsets {
 
     fn request(&self, version: i16) -> Result<ListOffsetsRequest, ProtocolFault> {
         Ok(self.0.request(version)?.with_replica_id(DEBUGGING))
-    }
-
-    fn read(&self, response: ListOffsetsResponse) -> Result<Self::Output, Refusal> {
-        self.0.read(response)
-    }
-}
-
-impl Api for UploadedOffsets {
-    const NAME: &'static str = ReplicaOffsets::NAME;
-    const REPEAT: Repeat = Repeat::Safe;
-    type Request = ListOffsetsRequest;
-    type Output = <ReplicaOffsets as Api>::Output;
-
-    fn request(&self, version: i16) -> Result<ListOffsetsRequest, ProtocolFault> {
-        const LATEST_TIERED: i64 = -5;
-
-        let mut request = self.0.request(version)?;
-        for partition in request.topics.iter_mut().flat_map(|topic| &mut topic.partitions) {
-            partition.timestamp = LATEST_TIERED;
-        }
-        Ok(request)
     }
 
     fn read(&self, response: ListOffsetsResponse) -> Result<Self::Output, Refusal> {

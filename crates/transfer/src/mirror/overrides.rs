@@ -43,11 +43,7 @@ pub async fn restore(clients: &Clients) -> Result<(), KafkaError> {
         if let Err(error) = outcome
             && error.code != ErrorCode::TOPIC_AUTHORIZATION_FAILED
         {
-            result = Err(KafkaError::Broker {
-                api: "IncrementalAlterConfigs",
-                address: format!("the cluster for topic {topic}"),
-                error,
-            });
+            result = Err(KafkaError::of_topic("IncrementalAlterConfigs", &topic, error));
         } else {
             restored.insert(topic, Originals::new());
         }

@@ -52,11 +52,7 @@ fn internal_logs(metadata: &ClusterMetadata, topic: &str) -> Result<Vec<Log>, Cu
     if let Some(error) = metadata.errors.get(topic)
         && error.code != ErrorCode::UNKNOWN_TOPIC_OR_PARTITION
     {
-        return Err(CutError::Kafka(KafkaError::Broker {
-            api: "Metadata",
-            address: format!("the cluster for topic {topic}"),
-            error: error.clone(),
-        }));
+        return Err(CutError::Kafka(KafkaError::of_topic("Metadata", topic, error.clone())));
     }
 
     let layout = metadata.topics.get(topic);

@@ -148,11 +148,9 @@ pub async fn create(client: &KafkaClient, topic: &str) -> Result<(), KafkaError>
 
     let outcomes = client.create_topics(vec![new_topic], false).await?;
     match outcomes.into_values().next() {
-        Some(Err(error)) if error.code != ErrorCode::TOPIC_ALREADY_EXISTS => Err(KafkaError::Broker {
-            api: "CreateTopics",
-            address: format!("the cluster for topic {topic}"),
-            error,
-        }),
+        Some(Err(error)) if error.code != ErrorCode::TOPIC_ALREADY_EXISTS => {
+            Err(KafkaError::of_topic("CreateTopics", topic, error))
+        }
         _ => Ok(()),
     }
 }

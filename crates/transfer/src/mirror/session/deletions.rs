@@ -8,6 +8,7 @@ use super::topics::TOPICS_PER_CHUNK;
 use crate::mirror::report::problems::{Problem, Severity};
 use crate::mirror::retention;
 use futures::future::join_all;
+use productionkafka_kafka_client::log::log_client::take_offset;
 use productionkafka_kafka_client::topics::topic_descriptions::describe_topics;
 use productionkafka_kafka_client::{KafkaError, TopicPartition};
 use std::collections::{BTreeMap, BTreeSet};
@@ -148,12 +149,7 @@ async fn delete_target_records(shared: &SessionContext, leader: i32, mut deletio
     let mut state = shared.state();
     let mut problems = Vec::new();
     for deletion in deletions {
-        let outcome = match answer.as_mut().map(|offsets| offsets.remove(&deletion.id)) {
-            Ok(Some(outcome)) => outcome.map_err(|error| KafkaError::rejected("DeleteRecords", leader, error)),
-            Ok(None) => Err(KafkaError::missing("DeleteRecords", &deletion.id)),
-            Err(error) => Err(error.clone()),
-        };
-        match outcome {
+        match take_offset(&mut answer, "DeleteRecords", leader, &deletion.id) {
             Ok(log_start_offset) => note_deleted(&mut state, &deletion, log_start_offset),
             Err(error) => problems.push(not_deleted(&deletion, &error)),
         }

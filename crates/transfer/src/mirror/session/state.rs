@@ -121,11 +121,7 @@ impl SourceTopics {
     /// The original of a partition; `None` while it has no leader.
     pub fn log(&self, id: &TopicPartition) -> Option<Log> {
         let topic = self.topics.get(&id.topic)?;
-        Some(Log {
-            partition: TopicPartition::new(topic.name.clone(), id.partition),
-            topic: topic.layout.id,
-            leader: topic.layout.leader(id.partition)?,
-        })
+        topic.layout.log(TopicPartition::new(&topic.name, id.partition))
     }
 }
 
@@ -136,12 +132,7 @@ pub struct Copies(pub BTreeMap<String, TopicLayout>);
 impl Copies {
     /// `None` while the partition doesn't exist, or has no leader.
     pub fn log(&self, id: &TopicPartition) -> Option<Log> {
-        let topic = self.0.get(&id.topic)?;
-        Some(Log {
-            partition: id.clone(),
-            topic: topic.id,
-            leader: topic.leader(id.partition)?,
-        })
+        self.0.get(&id.topic)?.log(id.clone())
     }
 }
 

@@ -8,7 +8,7 @@ use super::partition::{AuditPosition, QueuedBatch};
 use crate::mirror::position::StoredPosition;
 use futures::future::join_all;
 use productionkafka_kafka_client::groups::coordinators::{Coordinator, Transactional};
-use productionkafka_kafka_client::log::log_client::{Log, LogRange};
+use productionkafka_kafka_client::log::log_client::{Log, LogRange, take_offset};
 use productionkafka_kafka_client::records::{Origin, Run};
 use productionkafka_kafka_client::{BrokerError, ErrorCode, KafkaClient, KafkaError, LogPosition, Positions};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -273,12 +273,9 @@ impl Transactions {
 
             let mut answer = self.client.produce(leader, batches, Some(self.producer.id())).await;
             for write in sent {
-                let id = &write.target.partition;
-                match answer.as_mut().map(|offsets| offsets.remove(id)) {
-                    Ok(Some(Ok(offset))) => write.note_written(offset),
-                    Ok(Some(Err(error))) => write.note_error(KafkaError::rejected("Produce", leader, error))?,
-                    Ok(None) => write.note_error(KafkaError::missing("Produce", id))?,
-                    Err(error) => write.note_error(error.clone())?,
+                match take_offset(&mut answer, "Produce", leader, &write.target.partition) {
+                    Ok(offset) => write.note_written(offset),
+                    Err(error) => write.note_error(error)?,
                 }
 
                 if write.has_next_batch() && Instant::now() < deadline {
