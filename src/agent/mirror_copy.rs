@@ -1,11 +1,10 @@
 //! The process in the pod of a `KafkaMirror`.
 
 use productionkafka_runtime::shutdown;
-use productionkafka_runtime::telemetry::{self, LogFormat, print_error};
+use productionkafka_runtime::telemetry::{self, LogFormat};
 use productionkafka_transfer::mirror::settings::Settings;
 use std::io;
 use std::path::PathBuf;
-use std::process::ExitCode;
 use thiserror::Error;
 
 /// Copy topics from another cluster.
@@ -29,7 +28,7 @@ pub struct Args {
 }
 
 #[derive(Debug, Error)]
-enum CopyError {
+pub enum CopyError {
     #[error(transparent)]
     Telemetry(#[from] telemetry::TelemetryError),
     #[error("listen for signals")]
@@ -43,15 +42,7 @@ enum CopyError {
 }
 
 /// Runs until the pod is stopped.
-pub async fn run(args: Args) -> ExitCode {
-    let Err(error) = Box::pin(copy(args)).await else {
-        return ExitCode::SUCCESS;
-    };
-    print_error(&error);
-    ExitCode::FAILURE
-}
-
-async fn copy(args: Args) -> Result<(), CopyError> {
+pub async fn run(args: Args) -> Result<(), CopyError> {
     telemetry::install(args.log_format, &args.log)?;
     let shutdown = shutdown::on_signals().map_err(CopyError::Signals)?;
 

@@ -1,11 +1,11 @@
 //! `capacity`: compares what the workload in a file needs with what its cluster provides, and shows the arithmetic.
 //! Sends no requests. The condition `CapacitySufficient` contains the same numbers.
 
+use super::error::exit_code;
 use super::manifests::offline::{self, OfflineError, Source};
 use super::output;
 use productionkafka_decisions::model::Cluster;
 use productionkafka_decisions::planner::capacity::{Estimate, Figure, Supply, Unit, estimate, expected_disk_percent};
-use productionkafka_runtime::telemetry::print_error;
 use serde_json::{Value, json};
 use std::fmt::Write as _;
 use std::process::ExitCode;
@@ -32,7 +32,7 @@ enum Output {
 }
 
 #[derive(Debug, thiserror::Error)]
-enum CapacityError {
+pub enum CapacityError {
     #[error(transparent)]
     Offline(#[from] OfflineError),
     #[error("spec.capacity.workload is missing: set messagesPerSecond, messageBytes and retention")]
@@ -69,29 +69,13 @@ impl Report {
     }
 }
 
-pub fn run(args: &Args) -> ExitCode {
-    match calculated(args) {
-        Ok(report) => {
-            match args.output {
-                Output::Table => output::print(report_table(&report)),
-                Output::Json => output::print(format_args!("{:#}\n", report_json(&report))),
-            }
-
-            if report.estimate.suffices() {
-                ExitCode::SUCCESS
-            } else {
-                ExitCode::from(3)
-            }
-        }
-        Err(error) => {
-            print_error(&error);
-            ExitCode::FAILURE
-        }
+pub fn run(args: &Args) -> Result<ExitCode, CapacityError> {
+    let report = Report::of(&offline::cluster(&args.source)?)?;
+    match args.output {
+        Output::Table => output::print(report_table(&report)),
+        Output::Json => output::json(&report_json(&report)),
     }
-}
-
-fn calculated(args: &Args) -> Result<Report, CapacityError> {
-    Report::of(&offline::cluster(&args.source)?)
+    Ok(exit_code(!report.estimate.suffices()))
 }
 
 /// One line for each number, the expected disk usage, and a last line with everything that isn't sufficient.

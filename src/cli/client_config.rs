@@ -12,9 +12,7 @@ use productionkafka_api::{
 use productionkafka_decisions::model::settings::client_tuning::Partitioner;
 use productionkafka_decisions::planner::users::credentials::stored_credentials::stored_rotation;
 use productionkafka_decisions::render::{ClientCredentials, LIBRDKAFKA_FILE, SYSTEM_TRUST, client_files};
-use productionkafka_runtime::telemetry::print_error;
 use std::collections::BTreeMap;
-use std::process::ExitCode;
 
 /// Arguments of `client-config`.
 #[derive(Debug, clap::Args)]
@@ -55,7 +53,7 @@ impl Format {
 }
 
 #[derive(Debug, thiserror::Error)]
-enum ConfigError {
+pub enum ConfigError {
     #[error(transparent)]
     Client(#[from] ClientError),
     #[error("read {0}")]
@@ -64,21 +62,14 @@ enum ConfigError {
     Unusable(String),
 }
 
-pub async fn run(args: Args) -> ExitCode {
-    match fetch_client_config(&args).await {
-        Ok(text) => {
-            if args.output.is_json() {
-                output::json(&serde_json::json!({"file": args.format.file(), "content": text}));
-            } else {
-                output::file(&text);
-            }
-            ExitCode::SUCCESS
-        }
-        Err(error) => {
-            print_error(&error);
-            ExitCode::FAILURE
-        }
+pub async fn run(args: Args) -> Result<(), ConfigError> {
+    let text = fetch_client_config(&args).await?;
+    if args.output.is_json() {
+        output::json(&serde_json::json!({"file": args.format.file(), "content": text}));
+    } else {
+        output::file(&text);
     }
+    Ok(())
 }
 
 async fn fetch_client_config(args: &Args) -> Result<String, ConfigError> {

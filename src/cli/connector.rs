@@ -2,6 +2,7 @@
 //! the caller's own permissions.
 
 use super::flags::KubeFlags;
+use super::kubernetes::objects::Namespaced;
 use super::kubernetes::port_forward::client_identity;
 use super::manifests::text;
 use super::output;
@@ -11,7 +12,6 @@ use futures::future::BoxFuture;
 use http::{Request, Response, StatusCode};
 use k8s_openapi::api::core::v1::{Pod, Secret};
 use kube::api::{Api, ListParams};
-use kube::core::NamespaceResourceScope;
 use productionkafka_api::{ConnectorState, KafkaConnect, KafkaConnector, KafkaUser};
 use productionkafka_decisions::model::connect::ConnectNames;
 use productionkafka_decisions::model::listeners::ports;
@@ -23,7 +23,6 @@ use productionkafka_kafka_client::{AclOperation, AclResourceType, TlsError};
 use productionkafka_runtime::http::{exchange, start_tls};
 use productionkafka_transfer::connect::{ConnectClient, ConnectError, LARGEST, Offset, Transport};
 use serde::Deserialize;
-use serde::de::DeserializeOwned;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -167,10 +166,7 @@ fn read(path: &Path) -> io::Result<Vec<Offset>> {
     Ok(document.offsets)
 }
 
-async fn get<K>(client: &kube::Client, namespace: &str, name: &str) -> Result<K, ConnectorError>
-where
-    K: kube::Resource<DynamicType = (), Scope = NamespaceResourceScope> + Clone + DeserializeOwned + std::fmt::Debug,
-{
+async fn get<K: Namespaced>(client: &kube::Client, namespace: &str, name: &str) -> Result<K, ConnectorError> {
     let read = Api::namespaced(client.clone(), namespace).get(name).await;
     read.map_err(|error| ConnectorError::Read(format!("{} {name}", K::kind(&())), error.into()))
 }
@@ -193,7 +189,7 @@ async fn connect_to_ready_worker(
         .find(|pod| pod.ready && !pod.terminating);
     let pod = pod.ok_or_else(|| ConnectorError::NoWorker(connect.to_owned()))?.name;
 
-    let identity = client_identity(get::<Secret>(client, namespace, &group.tls_secret()).await?);
+    let identity = client_identity(&get::<Secret>(client, namespace, &group.tls_secret()).await?);
     let host = group.host(&pod);
     let tls = identity.client_config()?;
     Ok(ConnectClient::over(

@@ -80,6 +80,15 @@ impl OutputFlag {
         }
     }
 
+    /// The same for a text that is escaped already, and may have colours.
+    pub fn styled(self, value: &impl Serialize, text: &str) {
+        if self.is_json() {
+            output::json(value);
+        } else {
+            output::styled(text);
+        }
+    }
+
     /// Prints what happens meanwhile. It must not mix with JSON.
     pub fn progress(self, text: impl std::fmt::Display) {
         if self.is_json() {

@@ -19,7 +19,6 @@ use productionkafka_api::{
 };
 use productionkafka_transfer::mirror::settings::{PREFIX, REQUEST_FORMAT};
 use serde_json::json;
-use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 /// Time for a switch. It normally takes seconds.
@@ -72,7 +71,7 @@ struct MirrorArgs {
 }
 
 #[derive(Debug, thiserror::Error)]
-enum MirrorError {
+pub enum MirrorError {
     #[error(transparent)]
     Client(#[from] ClientError),
     #[error("read KafkaMirror {0}")]
@@ -99,12 +98,8 @@ enum MirrorError {
     Yaml(#[from] yaml::YamlError),
 }
 
-pub async fn run(args: Args) -> ExitCode {
-    output::exit(carry_out(args.command).await)
-}
-
-async fn carry_out(command: Command) -> Result<(), MirrorError> {
-    match command {
+pub async fn run(args: Args) -> Result<(), MirrorError> {
+    match args.command {
         Command::Status(place) => {
             let mirror = read(&mirrors(None, &place).await?, &place.name).await?;
             place.output.print(&mirror.status, || summary(&mirror));

@@ -7,6 +7,7 @@ use crate::agent::{self, acl_sync, mirror_copy, node_init, node_tuning, plugin, 
 use clap::{Parser, Subcommand};
 use cluster::edit::{self, EditArgs, request::Request};
 use output::exit;
+use std::error::Error;
 use std::process::ExitCode;
 pub(crate) mod backup;
 mod capacity;
@@ -208,23 +209,23 @@ fn dispatch_command(chosen: Command) -> ExitCode {
         Command::Validate(args) => validate::run(&args),
         Command::Plan(args) => block_on(false, plan::run(args)),
         Command::Render(args) => exit(render::run(&args)),
-        Command::Capacity(args) => capacity::run(&args),
-        Command::ClientConfig(args) => block_on(false, client_config::run(args)),
-        Command::Connector(args) => block_on(false, async { exit(connector::run(args).await) }),
+        Command::Capacity(args) => capacity::run(&args).unwrap_or_else(|error| exit(Err(error))),
+        Command::ClientConfig(args) => complete(client_config::run(args)),
+        Command::Connector(args) => complete(connector::run(args)),
         Command::InstallPlugin(args) => exit(plugin::run(&args)),
-        Command::Backup(args) => block_on(false, async { exit(backup::run(args).await) }),
+        Command::Backup(args) => complete(backup::run(args)),
         Command::BackupPod(args) => block_on(true, agent::backup::run(args)),
         Command::Import(args) => match (args.operator, args.kafka) {
             (Some(import::Operator::Strimzi(args)), _) => finish(import::strimzi::run(args)),
-            (None, Some(kafka)) => block_on(false, import::run(kafka, args.output)),
+            (None, Some(kafka)) => complete(import::run(kafka, args.output)),
             (None, None) => unparsed(&clap::Error::new(clap::error::ErrorKind::MissingRequiredArgument)),
         },
         Command::SwitchFromStrimzi(args) => finish(cluster::switch::run(args)),
-        Command::Mirror(args) => block_on(false, mirror::run(args)),
-        Command::Quorum(args) => block_on(false, quorum::run(args)),
-        Command::Verify(args) => block_on(false, verify::run(args)),
+        Command::Mirror(args) => complete(mirror::run(args)),
+        Command::Quorum(args) => complete(quorum::run(args)),
+        Command::Verify(args) => finish(verify::run(args)),
         Command::AclSync(args) => block_on(false, acl_sync::run(args)),
-        Command::MirrorCopy(args) => block_on(true, mirror_copy::run(args)),
+        Command::MirrorCopy(args) => block_on(true, async { exit(Box::pin(mirror_copy::run(args)).await) }),
         Command::NodeInit(args) => block_on(false, init_node(args)),
         Command::NodeTuning(args) => block_on(false, node_tuning::run(args)),
         Command::Probe(args) => block_on(false, probe::run(args)),
@@ -232,10 +233,15 @@ fn dispatch_command(chosen: Command) -> ExitCode {
     }
 }
 
-fn finish(command: impl Future<Output = error::CommandResult>) -> ExitCode {
+fn finish<E: Error>(command: impl Future<Output = Result<ExitCode, E>>) -> ExitCode {
     block_on(false, async {
         Box::pin(command).await.unwrap_or_else(|error| exit(Err(error)))
     })
+}
+
+/// The same for a command that only succeeds or fails.
+fn complete<E: Error>(command: impl Future<Output = Result<(), E>>) -> ExitCode {
+    finish(async { command.await.map(|()| ExitCode::SUCCESS) })
 }
 
 /// Prints the requested help or the error in the arguments. Errors exit with 1 instead of clap's 2, because 2 means

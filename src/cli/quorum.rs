@@ -7,7 +7,6 @@
 use super::error::CommandError;
 use super::flags::{KubeFlags, OutputFlag};
 use super::kubernetes::cluster_name::ClusterName;
-use super::output;
 use crate::cli::kubernetes::field_managers;
 use crate::k8s::client::ClientError;
 use kube::api::{Api, Patch};
@@ -18,7 +17,6 @@ use productionkafka_kafka_client::unsafe_recovery::checks::{LogEnd, LostQuorum, 
 use serde_json::json;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
-use std::process::ExitCode;
 
 /// Arguments of `quorum`.
 #[derive(Debug, clap::Args)]
@@ -38,7 +36,7 @@ pub struct Args {
 }
 
 #[derive(Debug, thiserror::Error)]
-enum QuorumError {
+pub enum QuorumError {
     #[error(transparent)]
     Client(#[from] ClientError),
     #[error(transparent)]
@@ -51,11 +49,7 @@ enum QuorumError {
     Refused(String),
 }
 
-pub async fn run(args: Args) -> ExitCode {
-    output::exit(explain_or_recover(&args).await)
-}
-
-async fn explain_or_recover(args: &Args) -> Result<(), QuorumError> {
+pub async fn run(args: Args) -> Result<(), QuorumError> {
     let client = args.kube.client().await?;
     let name = &args.name.resolve(&client).await?;
     let api: Api<ProductionKafka> = Api::default_namespaced(client);

@@ -8,9 +8,10 @@ mod readers;
 
 use self::account::{Account, Clients, deployment};
 use self::ask::{MAX_CONCURRENT_REQUESTS, ask};
-use super::error::CommandError;
+use super::error::{CommandError, exit_code};
 use super::flags::KubeFlags;
 use super::kubernetes::cluster_name::ClusterName;
+use super::kubernetes::objects::Namespaced;
 use super::output;
 use crate::k8s::client::{ClientError, KubeContext};
 use account::value;
@@ -21,8 +22,7 @@ use k8s_openapi::api::networking::v1::NetworkPolicy;
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::api::{Api, ListParams};
-use kube::core::NamespaceResourceScope;
-use kube::{Client, CustomResourceExt as _, Resource, ResourceExt};
+use kube::{Client, CustomResourceExt as _, ResourceExt};
 use productionkafka_api::{KafkaMirror, KafkaTopic, KafkaUser, ProductionKafka};
 use productionkafka_decisions::planner::security_controls::live_objects::LiveObjects;
 use productionkafka_decisions::planner::security_controls::verdict::Verdict;
@@ -30,7 +30,6 @@ use productionkafka_decisions::planner::security_controls::{
     Answer, Certificates, Outcome, judge, public_part, secrets,
 };
 use serde::Serialize;
-use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -63,7 +62,7 @@ enum Output {
 }
 
 #[derive(Debug, thiserror::Error)]
-enum VerifyError {
+pub enum VerifyError {
     #[error(transparent)]
     Client(#[from] ClientError),
     #[error(transparent)]
@@ -72,32 +71,21 @@ enum VerifyError {
     Read(String, #[source] kube::Error),
 }
 
-pub async fn run(args: Args) -> ExitCode {
-    let (name, outcomes) = match verify(&args).await {
-        Ok(verified) => verified,
-        Err(error) => return output::exit(Err::<(), _>(error)),
-    };
+pub async fn run(args: Args) -> Result<ExitCode, VerifyError> {
+    let client = args.kube.client().await?;
+    let name = args.name.resolve(&client).await?;
+    let outcomes = judge(&observe_live_objects(&client, client.default_namespace(), &name, &args).await?);
 
     match args.output {
         Output::Table => output::print(outcome_table(&outcomes, &args.except)),
-        Output::Json => output::print(format_args!("{:#}\n", document(&name, &outcomes))),
-        Output::Sarif => output::print(format_args!("{:#}\n", sarif_report(&name, &outcomes))),
+        Output::Json => output::json(&document(&name, &outcomes)),
+        Output::Sarif => output::json(&sarif_report(&name, &outcomes)),
     }
 
     let failed = outcomes
         .iter()
         .any(|outcome| outcome.verdict == Verdict::Fail && !args.except.contains(&outcome.id));
-    if failed { ExitCode::from(3) } else { ExitCode::SUCCESS }
-}
-
-/// Returns the cluster's name, and the outcome of each control.
-async fn verify(args: &Args) -> Result<(String, Vec<Outcome>), VerifyError> {
-    let client = args.kube.client().await?;
-    let namespace = client.default_namespace().to_owned();
-    let name = args.name.resolve(&client).await?;
-
-    let outcomes = judge(&observe_live_objects(&client, &namespace, &name, args).await?);
-    Ok((name, outcomes))
+    Ok(exit_code(failed))
 }
 
 async fn observe_live_objects(
@@ -213,14 +201,11 @@ async fn workers(client: &Client, namespace: &str) -> Result<Box<LiveObjects>, V
     }))
 }
 
-async fn list<K>(client: &Client, namespace: &str, labels: &str) -> Result<Vec<Value>, VerifyError>
-where
-    K: Resource<Scope = NamespaceResourceScope, DynamicType = ()>
-        + Clone
-        + DeserializeOwned
-        + Serialize
-        + std::fmt::Debug,
-{
+async fn list<K: Namespaced + Serialize>(
+    client: &Client,
+    namespace: &str,
+    labels: &str,
+) -> Result<Vec<Value>, VerifyError> {
     let api: Api<K> = Api::namespaced(client.clone(), namespace);
     let found = api.list(&ListParams::default().labels(labels)).await;
     let found = found.map_err(|error| VerifyError::Read(format!("{} of {namespace}", K::plural(&())), error))?;

@@ -3,21 +3,19 @@
 
 use super::selected::ClusterArgs;
 use crate::cli::error::{CommandError, CommandResult};
+use crate::cli::kubernetes::objects::{Namespaced, Objects};
 use crate::cli::output;
 use crate::cli::output::terminal::plain;
 use crate::k8s::guarded::Guarded;
-use crate::k8s::request::bounded;
 use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim, Secret};
 use kube::api::{ListParams, ObjectMeta};
-use kube::core::NamespaceResourceScope;
-use kube::{Api, Client, Resource, ResourceExt as _};
+use kube::{Client, Resource, ResourceExt as _};
 use productionkafka_api::{
     ConditionType, KafkaBackup, KafkaConnect, KafkaMirror, KafkaUser, PasswordFrom, ProductionKafka,
     UserAuthenticationType, conditions, has_password_of,
 };
 use productionkafka_decisions::model::names::{self, ClusterKey, ClusterNames};
 use productionkafka_decisions::render::labels;
-use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, OpenOptions};
@@ -213,15 +211,7 @@ async fn state_and_claims(client: &Client, names: &ClusterNames) -> Result<Vec<V
 
 async fn wanted_secrets(client: &Client, names: &ClusterNames) -> Result<WantedSecrets, CommandError> {
     let namespace = &names.namespace;
-    let api: Api<ProductionKafka> = Api::default_namespaced(client.clone());
-    let cluster = bounded(
-        "get",
-        "ProductionKafka",
-        namespace,
-        &names.cluster,
-        api.get(&names.cluster),
-    )
-    .await?;
+    let cluster: ProductionKafka = Objects::new(client).get(&names.cluster).await?;
 
     let mut wanted = WantedSecrets::default();
     wanted.add_named_by(&cluster);
@@ -296,29 +286,14 @@ async fn password_source<'a>(client: &Client, user: &'a KafkaUser) -> Result<Opt
     Ok(names_user.then_some(source))
 }
 
-async fn list<K>(client: &Client, namespace: &str) -> Result<Vec<K>, CommandError>
-where
-    K: Resource<DynamicType = (), Scope = NamespaceResourceScope> + Clone + DeserializeOwned + std::fmt::Debug,
-{
-    let api: Api<K> = Api::namespaced(client.clone(), namespace);
-    let listed = bounded(
-        "list",
-        "the resources",
-        namespace,
-        &K::plural(&()),
-        api.list(&ListParams::default()),
-    )
-    .await?;
-    Ok(listed.items)
+async fn list<K: Namespaced>(client: &Client, namespace: &str) -> Result<Vec<K>, CommandError> {
+    let objects = Objects::in_namespace(client, namespace);
+    let all = ListParams::default();
+    objects.list_as("the resources", &K::plural(&()), &all).await
 }
 
-async fn read<K>(client: &Client, namespace: &str, name: &str) -> Result<Option<K>, CommandError>
-where
-    K: Resource<DynamicType = (), Scope = NamespaceResourceScope> + Clone + DeserializeOwned + std::fmt::Debug,
-    K: k8s_openapi::Resource,
-{
-    let api: Api<K> = Api::namespaced(client.clone(), namespace);
-    let object = bounded("get", K::KIND, namespace, name, api.get_opt(name)).await?;
+async fn read<K: Namespaced>(client: &Client, namespace: &str, name: &str) -> Result<Option<K>, CommandError> {
+    let object: Option<K> = Objects::in_namespace(client, namespace).find(name).await?;
     Ok(object.map(portable))
 }
 

@@ -2,13 +2,13 @@
 
 use super::selected::{ClusterArgs, SelectedCluster};
 use crate::cli::error::{CommandError, CommandResult, exit_code};
+use crate::cli::kubernetes::objects::Objects;
 use crate::cli::output;
-use crate::k8s::request::bounded;
 use futures::future::{join_all, select_all};
 use futures::{AsyncBufRead, AsyncBufReadExt as _};
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::Pod;
-use kube::api::{Api, LogParams};
+use kube::api::LogParams;
 use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
 use serde::Serialize;
 use std::pin::Pin;
@@ -46,7 +46,7 @@ struct Line {
 /// The log of one node.
 struct Log<'a> {
     args: &'a Args,
-    api: Api<Pod>,
+    pods: Objects<Pod>,
     pod: KafkaPod,
     stream: Option<Pin<Box<dyn AsyncBufRead>>>,
     next: Option<Line>,
@@ -68,10 +68,9 @@ pub async fn run(args: Args) -> CommandResult {
         None => cluster.pods.iter().map(KafkaPod::of).collect(),
     };
 
-    let api = Api::default_namespaced(cluster.clients.watches);
     let log = |pod| Log {
         args: &args,
-        api: api.clone(),
+        pods: Objects::new(&cluster.clients.watches),
         pod,
         stream: None,
         next: None,
@@ -127,17 +126,10 @@ impl Log<'_> {
                 .map(i64::from);
         }
 
-        match bounded(
-            "read the log of",
-            "Pod",
-            &self.pod.namespace,
-            &self.pod.name,
-            self.api.log_stream(&self.pod.name, &params),
-        )
-        .await
-        {
+        let request = self.pods.api.log_stream(&self.pod.name, &params);
+        match self.pods.call("read the log of", &self.pod.name, request).await {
             Ok(stream) => self.stream = Some(Box::pin(stream)),
-            Err(error) => return self.report(error.chain()),
+            Err(error) => return self.report(error.to_string()),
         }
         self.read_next_line().await;
     }

@@ -3,7 +3,6 @@
 use super::selected::{ClusterArgs, SelectedCluster};
 use crate::cli::error::{CommandError, CommandResult, exit_code};
 use crate::cli::output::terminal::Progress;
-use crate::k8s::request::bounded;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use kube::ResourceExt as _;
 use kube::api::{DeleteParams, Preconditions};
@@ -80,16 +79,7 @@ async fn read_chosen_pvcs(
     let is_chosen = |name: &str| volume.is_none_or(|index| name.starts_with(&format!("data-{index}-")));
     let mut claims = Vec::new();
     for name in pod.claims.iter().filter(|name| is_chosen(name)) {
-        claims.push(
-            bounded(
-                "get",
-                "PersistentVolumeClaim",
-                &pod.namespace,
-                name,
-                cluster.api().get(name),
-            )
-            .await?,
-        );
+        claims.push(cluster.objects().get(name).await?);
     }
 
     if claims.is_empty() {
@@ -226,27 +216,11 @@ async fn delete_pvcs_and_pod(
         .iter()
         .filter(|claim| claim.metadata.deletion_timestamp.is_none())
     {
-        let api = cluster.api::<PersistentVolumeClaim>();
-        let name = claim.name_any();
-        bounded(
-            "delete",
-            "PersistentVolumeClaim",
-            &pod.namespace,
-            &name,
-            api.delete(&name, &only_with_uid(claim.uid())),
-        )
-        .await?;
+        let pvcs = cluster.objects::<PersistentVolumeClaim>();
+        let params = only_with_uid(claim.uid());
+        pvcs.delete_named(&claim.name_any(), &params).await?;
     }
 
-    bounded(
-        "delete",
-        "Pod",
-        &pod.namespace,
-        &pod.name,
-        cluster
-            .api::<Pod>()
-            .delete(&pod.name, &only_with_uid(Some(pod.uid.clone()))),
-    )
-    .await?;
-    Ok(())
+    let params = only_with_uid(Some(pod.uid.clone()));
+    cluster.objects::<Pod>().delete_named(&pod.name, &params).await
 }

@@ -2,10 +2,10 @@
 
 use super::selected::{ClusterArgs, SelectedCluster};
 use crate::cli::error::{CommandError, CommandResult, exit_code};
+use crate::cli::kubernetes::objects::Objects;
 use crate::cli::manifests::yaml;
 use crate::cli::output::terminal::Progress;
 use crate::cli::{output, quorum};
-use crate::k8s::request::bounded;
 use flate2::write::GzEncoder;
 use futures::AsyncReadExt as _;
 use k8s_openapi::api::core::v1::Pod;
@@ -112,16 +112,9 @@ impl Report {
         self.add("quorum.txt", quorum::report(&self.cluster.key, &status).as_bytes())?;
         self.add_cluster_resources().await?;
 
-        let api = Api::<Pod>::all(self.cluster.clients.calls.clone());
+        let pods = Objects::<Pod>::of(Api::all(self.cluster.clients.calls.clone()));
         let selector = ListParams::default().labels_from(&operator_selector().into_iter().collect());
-        let listed = bounded("list", "the pods of", "*", "productionkafka", api.list(&selector)).await;
-        let operators = match listed {
-            Ok(pods) => pods.items,
-            Err(error) => {
-                self.missing.push(error.chain());
-                Vec::new()
-            }
-        };
+        let operators = self.or_missing(pods.list_as("the pods of", "productionkafka", &selector).await);
         for pod in self.cluster.pods.clone().into_iter().chain(operators) {
             self.add_pod_logs(&pod).await?;
         }
@@ -175,21 +168,20 @@ impl Report {
     async fn list(&mut self, [group, version, kind]: [&'static str; 3], params: &ListParams) -> Vec<DynamicObject> {
         let resource = ApiResource::from_gvk(&GroupVersionKind::gvk(group, version, kind));
         let api = Api::default_namespaced_with(self.cluster.clients.calls.clone(), &resource);
-        let listed = bounded("list", kind, &self.cluster.key.namespace, "*", api.list(params)).await;
-        match listed {
-            Ok(list) => list.items,
-            Err(error) => {
-                self.missing.push(error.chain());
-                Vec::new()
-            }
-        }
+        self.or_missing(Objects { api, kind }.list_as(kind, "*", params).await)
+    }
+
+    /// Notes why a part is missing, and leaves it empty.
+    fn or_missing<T: Default>(&mut self, part: Result<T, CommandError>) -> T {
+        part.inspect_err(|error| self.missing.push(error.to_string()))
+            .unwrap_or_default()
     }
 
     async fn add_pod_logs(&mut self, pod: &Pod) -> io::Result<()> {
         let namespace = pod.namespace().unwrap_or_default();
         let name = pod.name_any();
         self.progress.show(&format!("reading the logs of {name}"));
-        let api = Api::<Pod>::namespaced(self.cluster.clients.calls.clone(), &namespace);
+        let pods = Objects::<Pod>::in_namespace(&self.cluster.clients.calls, &namespace);
 
         for container in pod
             .status
@@ -214,14 +206,12 @@ impl Report {
 
                 let mut log = Vec::new();
                 let read = async {
-                    Box::pin(api.log_stream(&name, &params).await?)
+                    Box::pin(pods.api.log_stream(&name, &params).await?)
                         .read_to_end(&mut log)
                         .await
                         .map_err(kube::Error::ReadEvents)
                 };
-                if let Err(error) = bounded("read the log of", "Pod", &namespace, &name, read).await {
-                    self.missing.push(error.chain());
-                }
+                self.or_missing(pods.call("read the log of", &name, read).await);
 
                 self.add(
                     &format!(

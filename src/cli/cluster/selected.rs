@@ -3,12 +3,11 @@
 use crate::cli::error::CommandError;
 use crate::cli::flags::{KubeFlags, OutputFlag};
 use crate::cli::kubernetes::cluster_name::ClusterName;
+use crate::cli::kubernetes::objects::{Namespaced, Objects};
 use crate::cli::kubernetes::port_forward::{PortForward, client_identity, nodes_of};
 use crate::k8s::client::Clients;
-use crate::k8s::request::bounded;
-use k8s_openapi::api::core::v1::{Pod, Secret};
-use kube::core::NamespaceResourceScope;
-use kube::{Api, Resource, ResourceExt as _};
+use k8s_openapi::api::core::v1::Pod;
+use kube::ResourceExt as _;
 use productionkafka_api::ProductionKafka;
 use productionkafka_decisions::model::listeners::ports;
 use productionkafka_decisions::model::names::{ClusterKey, ClusterNames};
@@ -41,36 +40,19 @@ impl SelectedCluster {
     }
 
     pub async fn read(clients: Clients, name: &str) -> Result<Self, CommandError> {
-        let client = &clients.calls;
-        let namespace = client.default_namespace();
-
-        let resource: ProductionKafka = bounded(
-            "get",
-            "ProductionKafka",
-            namespace,
-            name,
-            Api::default_namespaced(client.clone()).get(name),
-        )
-        .await?;
-        let pods = bounded(
-            "list",
-            "the pods of",
-            namespace,
-            name,
-            Api::default_namespaced(client.clone()).list(&nodes_of(name)),
-        )
-        .await?;
+        let resource: ProductionKafka = Objects::new(&clients.calls).get(name).await?;
+        let pods = Objects::new(&clients.calls);
 
         Ok(Self {
             key: ClusterKey::of(&resource),
             resource,
-            pods: pods.items,
+            pods: pods.list_as("the pods of", name, &nodes_of(name)).await?,
             clients,
         })
     }
 
-    pub fn api<K: Resource<DynamicType = (), Scope = NamespaceResourceScope>>(&self) -> Api<K> {
-        Api::default_namespaced(self.clients.calls.clone())
+    pub fn objects<K: Namespaced>(&self) -> Objects<K> {
+        Objects::new(&self.clients.calls)
     }
 
     /// The domain is only a part of certificates, which commands don't issue.
@@ -107,9 +89,7 @@ impl SelectedCluster {
             )));
         }
 
-        let name = self.names().operator_tls();
-        let secret: Secret = bounded("get", "Secret", &self.key.namespace, &name, self.api().get(&name)).await?;
-        let identity = client_identity(secret);
+        let identity = client_identity(&self.objects().get(&self.names().operator_tls()).await?);
         Ok(PortForward::new(&self.clients.watches, &self.key).client(&identity, endpoints)?)
     }
 

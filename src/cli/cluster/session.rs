@@ -4,13 +4,14 @@ use super::retry::Failure;
 use super::selected::{ClusterArgs, SelectedCluster};
 use crate::cli::error::CommandError;
 use crate::cli::flags;
-use crate::cli::kubernetes::port_forward::{client_options, directly_or, forward_port, nodes_of};
-use crate::k8s::request::bounded;
+use crate::cli::kubernetes::objects::Objects;
+use crate::cli::kubernetes::port_forward::{bytes, client_options, directly_or, forward_port, identity, nodes_of};
 use futures::future::BoxFuture;
 use k8s_openapi::api::core::v1::{Pod, Secret};
 use kube::{Api, ResourceExt as _};
 use productionkafka_api::{KafkaUser, TeamResource as _, UserAuthenticationType};
 use productionkafka_decisions::model::names;
+use productionkafka_decisions::model::settings::properties::Properties;
 use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
 use productionkafka_decisions::render::CA_LOCATION;
 use productionkafka_decisions::render::labels::BROKER;
@@ -18,8 +19,8 @@ use productionkafka_kafka_client::client::bootstrap;
 use productionkafka_kafka_client::connection::tls::{self, Trust};
 use productionkafka_kafka_client::log::log_client::Log;
 use productionkafka_kafka_client::{
-    AclOperation, AclResourceType, ClientIdentity, Dialer, Direct, ErrorCode, KafkaClient, KafkaError, Login,
-    ScramMechanism, Stream, TopicPartition, Transport,
+    AclOperation, AclResourceType, Dialer, Direct, ErrorCode, KafkaClient, KafkaError, Login, ScramMechanism, Stream,
+    TopicPartition, Transport,
 };
 use std::io;
 use std::sync::Arc;
@@ -133,11 +134,7 @@ impl Session {
             return CommandError::Failed(format!("topic {topic} doesn't exist"));
         }
 
-        let error = KafkaError::Broker {
-            api: "Metadata",
-            address: "the cluster".into(),
-            error,
-        };
+        let error = KafkaError::of_cluster("Metadata", error);
         self.explain(error, Needs::on_topic(AclOperation::Describe, topic))
     }
 }
@@ -146,8 +143,7 @@ async fn as_user(args: &ClusterArgs, name: &str) -> Result<KafkaClient, CommandE
     let clients = args.kube.clients().await?;
     let namespace = clients.calls.default_namespace();
 
-    let users = Api::<KafkaUser>::default_namespaced(clients.calls.clone());
-    let user = bounded("get", "KafkaUser", namespace, name, users.get(name)).await?;
+    let user: KafkaUser = Objects::new(&clients.calls).get(name).await?;
     let cluster = &user.spec.cluster;
     if let Some(given) = args.name.given()
         && given != cluster
@@ -164,11 +160,9 @@ async fn as_user(args: &ClusterArgs, name: &str) -> Result<KafkaClient, CommandE
     }
 
     let secret = names::credentials(name);
-    let secrets = Api::<Secret>::default_namespaced(clients.calls.clone());
-    let files = bounded("get", "Secret", namespace, &secret, secrets.get(&secret)).await?;
-    let files = files.data.unwrap_or_default();
-    let bytes = |key: &str| files.get(key).map(|value| value.0.clone()).unwrap_or_default();
-    let text = |key: &str| String::from_utf8_lossy(&bytes(key)).into_owned();
+    let files: Secret = Objects::new(&clients.calls).get(&secret).await?;
+    let text = |key: &str| String::from_utf8_lossy(&bytes(&files, key)).into_owned();
+    let ca = bytes(&files, "ca.crt");
 
     let dialer = Arc::new(ListenerDialer {
         api: Api::namespaced(clients.watches.clone(), user.cluster_namespace().unwrap_or(namespace)),
@@ -176,18 +170,13 @@ async fn as_user(args: &ClusterArgs, name: &str) -> Result<KafkaClient, CommandE
         pods: OnceCell::new(),
         bootstrap_dials: AtomicUsize::new(0),
     });
-    let trust = if text("kcat.conf").contains(CA_LOCATION) {
+    let trust = if Properties::parse(&text("kcat.conf")).get(CA_LOCATION).is_some() {
         Trust::Given
     } else {
         Trust::AlsoSystem
     };
-    let transport = if files.contains_key("user.key") {
-        let identity = ClientIdentity {
-            ca: bytes("ca.crt"),
-            chain: bytes("user.crt"),
-            key: productionkafka_kafka_client::secret::Secret::new(bytes("user.key")),
-        };
-        Transport::Tunnel(identity.client_config_with(trust)?, dialer)
+    let transport = if files.data.as_ref().is_some_and(|data| data.contains_key("user.key")) {
+        Transport::Tunnel(identity(&files, "user", ca).client_config_with(trust)?, dialer)
     } else {
         let login = Login::Scram {
             mechanism: if text("sasl.mechanism") == "SCRAM-SHA-256" {
@@ -196,9 +185,9 @@ async fn as_user(args: &ClusterArgs, name: &str) -> Result<KafkaClient, CommandE
                 ScramMechanism::Sha512
             },
             user: text("username"),
-            password: productionkafka_kafka_client::secret::Secret::new(bytes("password")),
+            password: productionkafka_kafka_client::secret::Secret::new(bytes(&files, "password")),
         };
-        Transport::TunnelWithLogin(tls::anonymous(&bytes("ca.crt"), trust)?, dialer, login)
+        Transport::TunnelWithLogin(tls::anonymous(&ca, trust)?, dialer, login)
     };
 
     let servers: Vec<String> = text("bootstrap.servers").split(',').map(str::to_owned).collect();

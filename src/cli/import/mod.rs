@@ -11,10 +11,8 @@ use super::output;
 use productionkafka_kafka_client::client::bootstrap::{self, ConnectionError};
 use productionkafka_kafka_client::configs::{ConfigResource, ConfigSource};
 use productionkafka_kafka_client::{AclFilter, KafkaAdmin, KafkaError, QuotaFilter, QuotaMatch};
-use productionkafka_runtime::telemetry::print_error;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
-use std::process::ExitCode;
 use thiserror::Error;
 
 /// Clap doesn't wrap the usage, which would be longer than a line of `--help`.
@@ -57,7 +55,7 @@ pub struct Args {
 }
 
 #[derive(Debug, Error)]
-enum ImportError {
+pub enum ImportError {
     #[error(transparent)]
     Connection(#[from] ConnectionError),
     #[error("ask Kafka: {}", .0.explain())]
@@ -67,17 +65,7 @@ enum ImportError {
 }
 
 /// Prints the resources to standard output, and notes about them to standard error.
-pub async fn run(args: Args, format: ManifestFlag) -> ExitCode {
-    match write(&args, format).await {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => {
-            print_error(&error);
-            ExitCode::FAILURE
-        }
-    }
-}
-
-async fn write(args: &Args, format: ManifestFlag) -> Result<(), ImportError> {
+pub async fn run(args: Args, format: ManifestFlag) -> Result<(), ImportError> {
     let client = bootstrap::open(&args.bootstrap, &args.tls, "productionkafka-import").await?;
     let snapshot = read_kafka_snapshot(&client).await?;
     let imported = resources::of(&snapshot, &args.cluster, &args.namespace);

@@ -3,6 +3,7 @@
 
 use crate::cli::error::{CommandError, CommandResult, exit_code};
 use crate::cli::flags::{self, KubeFlags, ManifestFlag};
+use crate::cli::kubernetes::objects::Objects;
 use crate::cli::manifests::resource_file;
 use crate::cli::output::terminal::plain;
 use crate::cli::{output, validate};
@@ -243,7 +244,6 @@ async fn wait_for_new_users(client: &Client) -> Result<(), CommandError> {
 }
 
 async fn list_strimzi_resources(client: &Client) -> Result<Vec<DynamicObject>, CommandError> {
-    let namespace = client.default_namespace();
     let group = bounded(
         "find",
         "the API group",
@@ -256,15 +256,14 @@ async fn list_strimzi_resources(client: &Client) -> Result<Vec<DynamicObject>, C
     let mut all = Vec::new();
     for (resource, _) in group.resources_by_stability() {
         let api = Api::<DynamicObject>::default_namespaced_with(client.clone(), &resource);
+        let objects = Objects {
+            api,
+            kind: "Strimzi's resources",
+        };
         all.extend(
-            bounded(
-                "list",
-                "Strimzi's resources",
-                namespace,
-                &resource.plural,
-                api.list(&ListParams::default()),
-            )
-            .await?,
+            objects
+                .list_as(objects.kind, &resource.plural, &ListParams::default())
+                .await?,
         );
     }
     all.extend(add_ons(client).await?);
@@ -311,15 +310,10 @@ async fn build_secret_copy(
             Origin::Text(text) => text.clone().into_bytes(),
             Origin::Secret { name, key } => {
                 let found: Option<Secret> = match client {
-                    Some(client) => bounded(
-                        "get",
-                        "Secret",
-                        namespace,
-                        name,
-                        Api::default_namespaced(client.clone()).get_opt(&flags::name(name)?),
-                    )
-                    .await
-                    .map_err(|error| error.chain())?,
+                    Some(client) => {
+                        let found = Objects::new(client).find(&flags::name(name)?).await;
+                        found.map_err(|error| error.to_string())?
+                    }
                     None => secrets_in_files
                         .iter()
                         .find(|object| object.name_any() == *name)

@@ -3,4 +3,5 @@
 pub(super) mod cluster_name;
 pub(super) mod discovery;
 pub(super) mod field_managers;
+pub(super) mod objects;
 pub(super) mod port_forward;

@@ -33,15 +33,24 @@ pub fn nodes_of(cluster: &str) -> ListParams {
     ListParams::default().labels(&format!("{CLUSTER}={cluster},{NODE_ID}"))
 }
 
-/// The certificate in a Secret of the operator, with which a command logs in.
-pub fn client_identity(secret: Secret) -> ClientIdentity {
-    let mut files = secret.data.unwrap_or_default();
-    let mut file = |name: &str| files.remove(name).unwrap_or_default().0;
+/// Empty if the Secret has no such key.
+pub fn bytes(secret: &Secret, key: &str) -> Vec<u8> {
+    let value = secret.data.as_ref().and_then(|data| data.get(key));
+    value.map(|value| value.0.clone()).unwrap_or_default()
+}
+
+/// The certificate `NAME.crt` of a Secret with its key, for a client that trusts `ca`.
+pub fn identity(secret: &Secret, name: &str, ca: Vec<u8>) -> ClientIdentity {
     ClientIdentity {
-        ca: file("ca.crt"),
-        chain: file("tls.crt"),
-        key: productionkafka_kafka_client::secret::Secret::new(file("tls.key")),
+        ca,
+        chain: bytes(secret, &format!("{name}.crt")),
+        key: productionkafka_kafka_client::Secret::new(bytes(secret, &format!("{name}.key"))),
     }
+}
+
+/// The certificate in a Secret of the operator, with which a command logs in.
+pub fn client_identity(secret: &Secret) -> ClientIdentity {
+    identity(secret, "tls", bytes(secret, "ca.crt"))
 }
 
 impl PortForward {

@@ -2,7 +2,6 @@
 
 use crate::cli::cluster::selected::SelectedCluster;
 use crate::cli::error::CommandError;
-use crate::cli::kubernetes::field_managers;
 use crate::cli::output::terminal::Progress;
 use crate::error::ReconcileError;
 use crate::k8s::request::{allowed, bounded};
@@ -12,7 +11,7 @@ use futures::future::join_all;
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt as _;
-use kube::api::{Api, ListParams, LogParams, Patch};
+use kube::api::{Api, ListParams, LogParams};
 use kube::runtime::{WatchStreamExt as _, watcher};
 use productionkafka_api::{AUDIT_UNTIL, KafkaUser, ProductionKafka};
 use productionkafka_decisions::model::settings::log_levels::AUTHORIZER;
@@ -79,7 +78,7 @@ impl<'a> Observer<'a> {
         observer.log_until(Timestamp::now() + LEASE).await?;
         let result = observer.observe_for(duration).await;
         if let Err(error) = observer.log_until(Timestamp::now()).await {
-            crate::cli::output::note(format_args!("the logging ends within three minutes: {}", error.chain()));
+            crate::cli::output::note(format_args!("the logging ends within three minutes: {error}"));
         }
         let duration = result?;
 
@@ -160,7 +159,7 @@ impl<'a> Observer<'a> {
     }
 
     /// Waits until the node's log is read up to its present end. Over a slow connection, the reader is behind.
-    async fn catch_up(&self, pod: &Pod) -> Result<(), ReconcileError> {
+    async fn catch_up(&self, pod: &Pod) -> Result<(), CommandError> {
         let name = pod.name_any();
         let params = LogParams {
             container: Some("kafka".into()),
@@ -168,15 +167,10 @@ impl<'a> Observer<'a> {
             timestamps: true,
             ..LogParams::default()
         };
-        let api = self.cluster.api::<Pod>();
-        let last_line = bounded(
-            "read the log of",
-            "Pod",
-            &self.cluster.key.namespace,
-            &name,
-            api.logs(&name, &params),
-        )
-        .await?;
+        let pods = self.cluster.objects::<Pod>();
+        let last_line = pods
+            .call("read the log of", &name, pods.api.logs(&name, &params))
+            .await?;
 
         // The log is empty right after the kubelet has rotated it.
         let end = split_time(&last_line).map_or_else(Timestamp::now, |(time, _)| time);
@@ -228,18 +222,11 @@ impl<'a> Observer<'a> {
         }
     }
 
-    async fn log_until(&self, until: Timestamp) -> Result<(), ReconcileError> {
-        let params = field_managers::patch_params();
-        let patch = Patch::Merge(
-            json!({"metadata": {"annotations": {AUDIT_UNTIL: productionkafka_api::conditions::rfc3339(until)}}}),
-        );
-
-        let key = &self.cluster.key;
-        let api = self.cluster.api::<ProductionKafka>();
-        let request = api.patch(&key.name, &params, &patch);
-        bounded("patch", "ProductionKafka", &key.namespace, &key.name, request)
-            .await
-            .map(drop)
+    async fn log_until(&self, until: Timestamp) -> Result<(), CommandError> {
+        let patch =
+            json!({"metadata": {"annotations": {AUDIT_UNTIL: productionkafka_api::conditions::rfc3339(until)}}});
+        let clusters = self.cluster.objects::<ProductionKafka>();
+        clusters.patch(&self.cluster.key.name, patch).await.map(drop)
     }
 
     /// A node that doesn't log is a gap. Only if none does, there is nothing to observe.
@@ -261,7 +248,7 @@ impl<'a> Observer<'a> {
             )));
         }
         self.gaps.borrow_mut().extend(silent);
-        Ok(self.log_until(Timestamp::now() + LEASE).await?)
+        self.log_until(Timestamp::now() + LEASE).await
     }
 
     /// A message for each node that doesn't log allowed requests.
@@ -351,11 +338,11 @@ impl<'a> Observer<'a> {
     }
 
     /// Without the pods, what was observed stays with its addresses.
-    async fn assign_to_workloads(&self) -> Result<(), ReconcileError> {
+    async fn assign_to_workloads(&self) -> Result<(), CommandError> {
         let pods = self.pods().await;
         let (pods, result) = match pods {
             Ok(pods) => (pods, Ok(())),
-            Err(error) => (Pods::new(), Err(error)),
+            Err(error) => (Pods::new(), Err(error.into())),
         };
         self.observed.borrow_mut().assign(pods);
         result
@@ -365,13 +352,13 @@ impl<'a> Observer<'a> {
         let everywhere = Api::all(self.cluster.clients.calls.clone());
         match allowed(running_pods(&everywhere, "*").await)? {
             Some(pods) => Ok(pods),
-            None => running_pods(&self.cluster.api(), &self.cluster.key.namespace).await,
+            None => running_pods(&self.cluster.objects().api, &self.cluster.key.namespace).await,
         }
     }
 
-    fn note_failure(&self, result: Result<(), ReconcileError>) {
+    fn note_failure(&self, result: Result<(), CommandError>) {
         if let Err(error) = result {
-            self.note_gap(error.chain());
+            self.note_gap(error.to_string());
         }
     }
 

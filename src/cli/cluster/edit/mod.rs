@@ -13,10 +13,8 @@ use crate::cli::output::terminal::Progress;
 use crate::cli::{output, plan};
 use crate::controller::dry_run::{self, Preview};
 use crate::controller::{Environment, Settings};
-use crate::k8s::request::bounded;
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::Pod;
-use kube::api::{Patch, PatchParams};
 use productionkafka_api::ProductionKafka;
 use productionkafka_decisions::render::DEFAULT_OPERATOR_IMAGE;
 use request::Request;
@@ -143,33 +141,13 @@ async fn send_patch(
     now: Timestamp,
     dry_run: bool,
 ) -> Result<ProductionKafka, CommandError> {
-    let params = PatchParams {
-        dry_run,
-        ..field_managers::patch_params()
-    };
-    let patch = Patch::Merge(request.patch(now));
-    let key = &cluster.key;
-
+    let patch = request.patch(now);
     let Some(node) = request.node() else {
-        return Ok(bounded(
-            "patch",
-            "ProductionKafka",
-            &key.namespace,
-            &key.name,
-            cluster.api().patch(&key.name, &params, &patch),
-        )
-        .await?);
+        return cluster.objects().send_patch(&cluster.key.name, &patch, dry_run).await;
     };
 
     let pod = cluster.pod(node)?.name;
-    bounded(
-        "patch",
-        "Pod",
-        &key.namespace,
-        &pod,
-        cluster.api::<Pod>().patch(&pod, &params, &patch),
-    )
-    .await?;
+    cluster.objects::<Pod>().send_patch(&pod, &patch, dry_run).await?;
     Ok(cluster.resource.clone())
 }
 

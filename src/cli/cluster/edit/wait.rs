@@ -4,7 +4,6 @@ use super::request::Request;
 use crate::cli::cluster::selected::SelectedCluster;
 use crate::cli::error::CommandError;
 use crate::cli::output::terminal::Progress;
-use crate::k8s::request::bounded;
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Secret;
 use productionkafka_api::conditions::is_true;
@@ -137,14 +136,8 @@ fn are_replaced(before: &SelectedCluster, now: &SelectedCluster, node: Option<i3
 /// When the Secret with the operator's certificate was last written.
 async fn last_renewal(cluster: &SelectedCluster) -> Result<Option<Timestamp>, CommandError> {
     let name = cluster.names().operator_tls();
-    let secret = bounded(
-        "get",
-        "Secret",
-        &cluster.key.namespace,
-        &name,
-        cluster.api::<Secret>().get_metadata(&name),
-    )
-    .await?;
+    let secrets = cluster.objects::<Secret>();
+    let secret = secrets.call("get", &name, secrets.api.get_metadata(&name)).await?;
     Ok(secret
         .metadata
         .managed_fields

@@ -63,12 +63,8 @@ pub async fn run(args: Args) -> CommandResult {
     }
     drop(progress);
 
-    if args.cluster.output.is_json() {
-        let items = rows.as_deref().unwrap_or_default();
-        output::json(&serde_json::json!({"items": items, "waitingBrokers": waits}));
-    } else {
-        output::styled(text(rows.as_deref(), &waits));
-    }
+    let document = serde_json::json!({"items": rows.as_deref().unwrap_or_default(), "waitingBrokers": waits});
+    args.cluster.output.styled(&document, &text(rows.as_deref(), &waits));
     for note in notes {
         output::note(plain(note));
     }

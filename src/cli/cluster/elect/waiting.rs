@@ -2,12 +2,10 @@
 
 use crate::cli::cluster::selected::SelectedCluster;
 use crate::cli::error::CommandError;
-use crate::cli::kubernetes::field_managers;
-use crate::k8s::request::bounded;
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt as _;
-use kube::api::{LogParams, Patch};
+use kube::api::LogParams;
 use productionkafka_api::conditions::rfc3339;
 use productionkafka_decisions::model::start_check::{ACCEPT_DATA_LOSS, BLOCK_PREFIX};
 use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
@@ -45,7 +43,7 @@ pub struct BrokerWait {
 }
 
 pub async fn brokers(cluster: &SelectedCluster) -> Result<Vec<WaitingBroker>, CommandError> {
-    let api = cluster.api::<Pod>();
+    let pods = cluster.objects::<Pod>();
     let last_lines = LogParams {
         container: Some("kafka".into()),
         tail_lines: Some(LOG_LINES.into()),
@@ -58,8 +56,8 @@ pub async fn brokers(cluster: &SelectedCluster) -> Result<Vec<WaitingBroker>, Co
 
     let mut waiting = Vec::new();
     for pod in broker_pods(cluster).filter(|pod| pod.start_blocked.is_some() || !pod.ready) {
-        let read = api.logs(&pod.name, &last_lines);
-        let read = bounded("read the log of", "Pod", &pod.namespace, &pod.name, read).await;
+        let read = pods.api.logs(&pod.name, &last_lines);
+        let read = pods.call("read the log of", &pod.name, read).await;
 
         // A pod logs its wait long before its status has it. The others may have no log yet, or be unreachable.
         let log = match read {
@@ -67,8 +65,8 @@ pub async fn brokers(cluster: &SelectedCluster) -> Result<Vec<WaitingBroker>, Co
             _ if pod.start_blocked.is_none() => continue,
             // The container restarts to get the wait into the status, just when the status recommends this command.
             Ok(log) if is_before_first_result(&log) => {
-                let read = api.logs(&pod.name, &previous_lines);
-                bounded("read the previous log of", "Pod", &pod.namespace, &pod.name, read).await?
+                let read = pods.api.logs(&pod.name, &previous_lines);
+                pods.call("read the previous log of", &pod.name, read).await?
             }
             read => read?,
         };
@@ -138,12 +136,8 @@ impl WaitingBroker {
         let released = can_start && is_confirmed;
 
         if released {
-            let params = field_managers::patch_params();
             let patch = json!({"metadata": {"annotations": {ACCEPT_DATA_LOSS: rfc3339(Timestamp::now())}}});
-            let patch = Patch::Merge(patch);
-            let api = cluster.api::<Pod>();
-            let patched = api.patch(&self.pod, &params, &patch);
-            bounded("patch", "Pod", &cluster.key.namespace, &self.pod, patched).await?;
+            cluster.objects::<Pod>().patch(&self.pod, patch).await?;
         }
 
         Ok(BrokerWait {

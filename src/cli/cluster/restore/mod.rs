@@ -6,13 +6,12 @@ mod text;
 use super::selected::ClusterArgs;
 use crate::cli::error::{CommandError, CommandResult, exit_code};
 use crate::cli::flags::{self, OutputFlag};
-use crate::cli::kubernetes::field_managers;
+use crate::cli::kubernetes::objects::Objects;
 use crate::cli::output;
 use crate::cli::output::terminal::Progress;
-use crate::k8s::request::bounded;
 use jiff::Timestamp;
-use kube::api::{DeleteParams, ListParams, Patch, PostParams};
-use kube::{Api, Client, ResourceExt as _};
+use kube::api::{DeleteParams, ListParams};
+use kube::{Client, ResourceExt as _};
 use productionkafka_api::conditions::is_true;
 use productionkafka_api::{
     ConditionType, KafkaBackup, KafkaRestore, KafkaRestoreSpec, KafkaRestoreStatus, ObjectStorage, Pattern,
@@ -61,8 +60,7 @@ pub struct Args {
 
 /// A `KafkaRestore` that this command has created.
 struct Restore {
-    api: Api<KafkaRestore>,
-    namespace: String,
+    restores: Objects<KafkaRestore>,
     name: String,
 }
 
@@ -74,7 +72,7 @@ pub async fn run(args: Args) -> CommandResult {
 
     if args.topic.is_empty() {
         let status = backup.status.clone().unwrap_or_default();
-        print(format, &status, &text::saved_topics(&backup.name_any(), &status));
+        format.styled(&status, &text::saved_topics(&backup.name_any(), &status));
         return Ok(ExitCode::SUCCESS);
     }
 
@@ -83,7 +81,7 @@ pub async fn run(args: Args) -> CommandResult {
         output::note(format_args!("the topic was deleted, so this restores it as of {until}"));
     }
 
-    let restore = Restore::create_dry_run(client, &backup, spec).await?;
+    let restore = Restore::create_dry_run(&client, &backup, spec).await?;
     let plan = restore.wait_for_phase(RestorePhase::Planned).await?;
     if !format.is_json() {
         output::styled(text::plan(&plan));
@@ -97,41 +95,24 @@ pub async fn run(args: Args) -> CommandResult {
         } else {
             "add --yes to restore"
         };
-        print(format, &plan, &format!("nothing was restored: {advice}\n"));
+        format.styled(&plan, &format!("nothing was restored: {advice}\n"));
         return Ok(exit_code(is_blocked));
     }
 
     restore.start().await?;
     let result = restore.wait_for_phase(RestorePhase::Succeeded).await?;
-    print(format, &result, &text::result(&restore.name, &result));
+    format.styled(&result, &text::result(&restore.name, &result));
     Ok(exit_code(!is_true(&result.conditions, ConditionType::Complete)))
-}
-
-/// `text` is escaped already.
-fn print(format: OutputFlag, value: &impl serde::Serialize, text: &str) {
-    if format.is_json() {
-        output::json(value);
-    } else {
-        output::styled(text);
-    }
 }
 
 async fn find_backup(client: &Client, cluster: &str, args: &Args) -> Result<KafkaBackup, CommandError> {
     let namespace = client.default_namespace();
-    let api: Api<KafkaBackup> = Api::default_namespaced(client.clone());
+    let all = Objects::<KafkaBackup>::new(client);
     if let Some(name) = &args.backup {
-        return Ok(bounded("get", "KafkaBackup", namespace, name, api.get(name)).await?);
+        return all.get(name).await;
     }
 
-    let listed = bounded(
-        "list",
-        "the backups of",
-        namespace,
-        cluster,
-        api.list(&ListParams::default()),
-    )
-    .await?;
-    let mut backups = listed.items;
+    let mut backups = all.list_as("the backups of", cluster, &ListParams::default()).await?;
     backups.retain(|backup| backup.spec.cluster == cluster);
 
     if backups.len() > 1 {
@@ -214,7 +195,7 @@ fn is_confirmed(format: OutputFlag) -> Result<bool, CommandError> {
 
 impl Restore {
     async fn create_dry_run(
-        client: Client,
+        client: &Client,
         backup: &KafkaBackup,
         spec: KafkaRestoreSpec,
     ) -> Result<Self, CommandError> {
@@ -223,51 +204,29 @@ impl Restore {
             backup.name_any(),
             Timestamp::now().strftime("%Y%m%d-%H%M%S")
         );
-        let namespace = client.default_namespace().to_owned();
-        let api = Api::default_namespaced(client);
+        let restores = Objects::new(client);
 
-        let resource = KafkaRestore::new(&name, spec);
-        bounded(
-            "create",
-            "KafkaRestore",
-            &namespace,
-            &name,
-            api.create(&PostParams::default(), &resource),
-        )
-        .await?;
+        restores.create(&KafkaRestore::new(&name, spec)).await?;
         output::note(format_args!(
             "created KafkaRestore {name} as a dry run; it stays if you interrupt this command"
         ));
-        Ok(Self { api, namespace, name })
+        Ok(Self { restores, name })
     }
 
     async fn start(&self) -> Result<(), CommandError> {
-        let patch = Patch::Merge(json!({"spec": {"dryRun": false}}));
-        let parameters = field_managers::patch_params();
-        let request = self.api.patch(&self.name, &parameters, &patch);
-        bounded("patch", "KafkaRestore", &self.namespace, &self.name, request).await?;
-        Ok(())
+        let patch = json!({"spec": {"dryRun": false}});
+        self.restores.patch(&self.name, patch).await.map(drop)
     }
 
     async fn delete(&self) -> Result<(), CommandError> {
-        let parameters = DeleteParams::default();
-        let request = self.api.delete(&self.name, &parameters);
-        bounded("delete", "KafkaRestore", &self.namespace, &self.name, request).await?;
-        Ok(())
+        self.restores.delete_named(&self.name, &DeleteParams::default()).await
     }
 
     /// Shows the progress until the restore has this phase, or is blocked.
     async fn wait_for_phase(&self, goal: RestorePhase) -> Result<KafkaRestoreStatus, CommandError> {
         let progress = Progress::start("waiting for the operator");
         loop {
-            let resource = bounded(
-                "get",
-                "KafkaRestore",
-                &self.namespace,
-                &self.name,
-                self.api.get(&self.name),
-            )
-            .await?;
+            let resource = self.restores.get(&self.name).await?;
             let generation = resource.metadata.generation;
 
             if let Some(status) = resource

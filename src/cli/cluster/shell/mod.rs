@@ -5,21 +5,19 @@ mod objects;
 
 use super::selected::{ClusterArgs, SelectedCluster};
 use crate::cli::error::{CommandError, CommandResult};
+use crate::cli::kubernetes::objects::Namespaced;
 use crate::cli::output;
 use crate::cli::output::terminal::Progress;
-use crate::k8s::request::bounded;
 use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::api::networking::v1::NetworkPolicy;
-use kube::api::{DeleteParams, ListParams, PostParams};
-use kube::core::NamespaceResourceScope;
-use kube::{Resource, ResourceExt as _};
+use kube::api::{DeleteParams, ListParams};
 use objects::ShellObjects;
 use productionkafka_api::{ConditionStatus, ConditionType, KafkaUser, json};
 use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
 use productionkafka_runtime::shutdown;
 use serde::Serialize;
-use serde::de::DeserializeOwned;
+use serde_json::Value;
 use std::io::IsTerminal as _;
 use std::process::{ExitCode, Stdio};
 use std::time::{Duration, Instant};
@@ -52,7 +50,7 @@ pub async fn run(args: Args) -> CommandResult {
     let objects = ShellObjects::new(&cluster).map_err(CommandError::Failed)?;
     let shutdown = shutdown::on_signals().map_err(|error| CommandError::Io("listen for signals".into(), error))?;
 
-    let job: Job = create(&cluster, "Job", objects.job(args.minutes)).await?;
+    let job: Job = create(&cluster, objects.job(args.minutes)).await?;
     let result = tokio::select! {
         result = async {
             run_kubectl_exec(&args, &prepare_shell_pod(&cluster, &objects, &job, args.admin).await?).await
@@ -62,42 +60,19 @@ pub async fn run(args: Args) -> CommandResult {
 
     let name = &objects.name;
     let params = DeleteParams::background();
-    if let Err(error) = bounded(
-        "delete",
-        "Job",
-        &cluster.key.namespace,
-        name,
-        cluster.api::<Job>().delete(name, &params),
-    )
-    .await
-    {
+    if let Err(error) = cluster.objects::<Job>().delete_named(name, &params).await {
         output::note(format_args!(
-            "{}; Kubernetes deletes it and its user after {} minutes",
-            error.chain(),
+            "{error}; Kubernetes deletes it and its user after {} minutes",
             args.minutes
         ));
     }
     result
 }
 
-async fn create<K>(cluster: &SelectedCluster, kind: &'static str, object: serde_json::Value) -> Result<K, CommandError>
-where
-    K: Resource<DynamicType = (), Scope = NamespaceResourceScope>
-        + Clone
-        + Serialize
-        + DeserializeOwned
-        + std::fmt::Debug,
-{
-    let object: K =
-        json::typed(&object).map_err(|error| CommandError::Io(format!("build the {kind}"), error.into()))?;
-    Ok(bounded(
-        "create",
-        kind,
-        &cluster.key.namespace,
-        &object.name_any(),
-        cluster.api().create(&PostParams::default(), &object),
-    )
-    .await?)
+async fn create<K: Namespaced + Serialize>(cluster: &SelectedCluster, object: Value) -> Result<K, CommandError> {
+    let objects = cluster.objects::<K>();
+    let failed = |error: serde_json::Error| CommandError::Io(format!("build the {}", objects.kind), error.into());
+    objects.create(&json::typed(&object).map_err(failed)?).await
 }
 
 async fn prepare_shell_pod(
@@ -108,38 +83,22 @@ async fn prepare_shell_pod(
 ) -> Result<KafkaPod, CommandError> {
     let progress = Progress::start("creating a user");
     let begun = Instant::now();
-    let namespace = &cluster.key.namespace;
     let name = &objects.name;
 
-    create::<KafkaUser>(cluster, "KafkaUser", objects.user(job, is_admin)).await?;
+    create::<KafkaUser>(cluster, objects.user(job, is_admin)).await?;
 
     // If no policy selects the brokers yet, a first one would lock all other clients out.
     let policy = format!("{}-brokers", cluster.key.name);
-    let broker_policy = bounded(
-        "get",
-        "NetworkPolicy",
-        namespace,
-        &policy,
-        cluster.api::<NetworkPolicy>().get_opt(&policy),
-    )
-    .await?;
-    if broker_policy.is_some() {
+    if cluster.objects::<NetworkPolicy>().find(&policy).await?.is_some() {
         for policy in objects.policies(job) {
-            create::<NetworkPolicy>(cluster, "NetworkPolicy", policy).await?;
+            create::<NetworkPolicy>(cluster, policy).await?;
         }
     }
 
     let own_pods = ListParams::default().labels(&format!("{}={name}", objects::LABEL));
     loop {
-        let user: KafkaUser = bounded("get", "KafkaUser", namespace, name, cluster.api().get(name)).await?;
-        let pods = bounded(
-            "list",
-            "the pods of Job",
-            namespace,
-            name,
-            cluster.api::<Pod>().list(&own_pods),
-        )
-        .await?;
+        let user: KafkaUser = cluster.objects().get(name).await?;
+        let pods: Vec<Pod> = cluster.objects().list_as("the pods of Job", name, &own_pods).await?;
 
         let ready = user
             .status

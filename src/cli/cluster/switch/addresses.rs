@@ -30,7 +30,7 @@ pub async fn redirect(clusters: &Clusters) -> Result<(), CommandError> {
 /// Gives a Service of `bootstrapAliases` to the operator, which maintains it from then on.
 pub async fn take_alias(clusters: &Clusters, name: &str) -> Result<(), CommandError> {
     let spec = &clusters.new.resource.spec;
-    let services = clusters.old.objects::<Service>("Service");
+    let services = clusters.old.objects::<Service>();
     if spec.bootstrap_aliases.iter().all(|alias| alias != name) {
         return Ok(());
     }
@@ -54,7 +54,7 @@ pub async fn take_alias(clusters: &Clusters, name: &str) -> Result<(), CommandEr
 
 /// This Service gets no owner: its address can't be created again, so it must outlive both clusters' resources.
 async fn take_external(clusters: &Clusters, name: &str, listener: &Listener) -> Result<(), CommandError> {
-    let services = clusters.old.objects::<Service>("Service");
+    let services = clusters.old.objects::<Service>();
     let service = services.get(name).await?;
 
     let mut ports = service.spec.clone().unwrap_or_default().ports.unwrap_or_default();
@@ -108,7 +108,7 @@ pub async fn take_ca_secret(clusters: &Clusters) -> Result<(), CommandError> {
 
     clusters
         .old
-        .objects::<Secret>("Secret")
+        .objects::<Secret>()
         .patch(&name, json!({"metadata": metadata}))
         .await
         .map(drop)

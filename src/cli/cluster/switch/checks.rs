@@ -17,7 +17,7 @@ use productionkafka_transfer::mirror::settings::selects;
 pub async fn run(clusters: &Clusters, record: &Record, findings: &mut Findings) -> Result<(), CommandError> {
     let old = &clusters.old;
     let metadata = old.brokers().await?.kafka.layout(None).await?;
-    let mirror = old.objects::<KafkaMirror>("KafkaMirror").get(&record.mirror).await?;
+    let mirror = old.objects::<KafkaMirror>().get(&record.mirror).await?;
 
     check_cluster_health(clusters, findings).await?;
     check_mirror_copies(&mirror, &metadata, findings);

@@ -2,9 +2,10 @@
 
 use super::clusters::Clusters;
 use super::findings::{Check, Findings};
-use super::old_cluster::{OldCluster, bytes, discover, text};
+use super::old_cluster::{OldCluster, discover, text};
 use crate::cli::error::CommandError;
-use crate::cli::kubernetes::port_forward::client_options;
+use crate::cli::kubernetes::objects::Objects;
+use crate::cli::kubernetes::port_forward::{bytes, client_options, identity};
 use crate::k8s::guarded::Guarded;
 use crate::strimzi::convert::STRIMZI;
 use crate::strimzi::options::MIRROR_USER_SUFFIX;
@@ -17,9 +18,7 @@ use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
 use productionkafka_decisions::render::labels::BROKER;
 use productionkafka_kafka_client::connection::tls::{self, Trust};
 use productionkafka_kafka_client::secret::Secret;
-use productionkafka_kafka_client::{
-    ClientIdentity, Endpoint, Endpoints, KafkaClient, Login, ScramMechanism, Transport,
-};
+use productionkafka_kafka_client::{Endpoint, Endpoints, KafkaClient, Login, ScramMechanism, Transport};
 use productionkafka_runtime::telemetry::with_causes;
 use std::collections::BTreeSet;
 
@@ -109,11 +108,8 @@ async fn ready_users(Clusters { old, new }: &Clusters) -> Result<BTreeSet<String
         .chain([&new.key.namespace])
     {
         // A user that can't be read isn't ready either.
-        let listed = old
-            .objects_in::<Guarded<KafkaUser>>(namespace, "KafkaUser")
-            .list("")
-            .await?;
-        for user in listed.into_iter().filter_map(|user| user.0.0.ok()) {
+        let users = Objects::<Guarded<KafkaUser>>::in_namespace(&old.clients.calls, namespace);
+        for user in users.list("").await?.into_iter().filter_map(|user| user.0.0.ok()) {
             let is_ready = user
                 .status
                 .as_ref()
@@ -128,7 +124,7 @@ async fn ready_users(Clusters { old, new }: &Clusters) -> Result<BTreeSet<String
 
 async fn find_login_servers(clusters: &Clusters) -> Result<Vec<Server>, CommandError> {
     let Clusters { old, new } = clusters;
-    let secrets = old.objects("Secret");
+    let secrets = old.objects();
     let Some(broker) = new
         .pods
         .iter()
@@ -201,17 +197,11 @@ async fn log_in(old: &OldCluster, user: &DynamicObject, server: &Server) -> Resu
         "" => &name,
         other => other,
     };
-    let secret = old
-        .objects_in(old.watched_namespace("userOperator"), "Secret")
-        .get(secret_name)
-        .await?;
+    let secrets = Objects::in_namespace(&old.clients.calls, old.watched_namespace("userOperator"));
+    let secret = secrets.get(secret_name).await?;
 
     let transport = if server.authentication == AuthenticationType::Mtls {
-        let identity = ClientIdentity {
-            ca: server.ca.clone(),
-            chain: bytes(&secret, "user.crt"),
-            key: Secret::new(bytes(&secret, "user.key")),
-        };
+        let identity = identity(&secret, "user", server.ca.clone());
         Transport::Tunnel(identity.client_config_with(Trust::AlsoSystem)?, old.dialer())
     } else {
         let login = Login::Scram {

@@ -6,7 +6,6 @@ mod checks;
 mod clusters;
 mod findings;
 mod logins;
-mod objects;
 mod old_cluster;
 mod peers;
 mod producer_ids;
@@ -14,6 +13,7 @@ mod record;
 mod removal;
 mod steps;
 mod unfinished_writes;
+mod wait;
 mod write_block;
 
 use crate::cli::error::{CommandError, CommandResult, exit_code};

@@ -1,17 +1,17 @@
 //! Strimzi's cluster: its resource, its pods, and a connection with the certificate of Strimzi's own operator.
 
-use super::objects::{Objects, wait};
+use super::wait::wait;
 use crate::cli::error::CommandError;
-use crate::cli::kubernetes::port_forward::{client_options, forward_port};
+use crate::cli::kubernetes::objects::{Namespaced, Objects};
+use crate::cli::kubernetes::port_forward::{bytes, client_options, forward_port, identity};
 use crate::k8s::client::Clients;
 use crate::strimzi::convert::STRIMZI;
 use futures::future::BoxFuture;
 use k8s_openapi::api::apps::v1::Deployment;
-use k8s_openapi::api::core::v1::{Pod, Secret};
+use k8s_openapi::api::core::v1::Pod;
 use kube::api::{DeleteParams, DynamicObject};
-use kube::core::NamespaceResourceScope;
-use kube::{Api, Client, Resource, ResourceExt};
-use productionkafka_kafka_client::{ClientIdentity, Dialer, Endpoint, Endpoints, KafkaClient, Stream, Transport};
+use kube::{Api, Client, ResourceExt};
+use productionkafka_kafka_client::{Dialer, Endpoint, Endpoints, KafkaClient, Stream, Transport};
 use serde_json::{Value, json};
 use std::io;
 use std::sync::Arc;
@@ -60,16 +60,6 @@ pub async fn discover(
         api: Api::namespaced_with(client.clone(), namespace, &resource),
         kind,
     }))
-}
-
-/// Empty if the Secret has no such key.
-pub fn bytes(secret: &Secret, key: &str) -> Vec<u8> {
-    secret
-        .data
-        .as_ref()
-        .and_then(|data| data.get(key))
-        .map(|value| value.0.clone())
-        .unwrap_or_default()
 }
 
 /// Empty if there is no text at the pointer.
@@ -121,22 +111,8 @@ impl OldCluster {
         }
     }
 
-    pub fn objects<K: Resource<DynamicType = (), Scope = NamespaceResourceScope>>(
-        &self,
-        kind: &'static str,
-    ) -> Objects<K> {
-        self.objects_in(self.namespace(), kind)
-    }
-
-    pub fn objects_in<K: Resource<DynamicType = (), Scope = NamespaceResourceScope>>(
-        &self,
-        namespace: &str,
-        kind: &'static str,
-    ) -> Objects<K> {
-        Objects {
-            api: Api::namespaced(self.clients.calls.clone(), namespace),
-            kind,
-        }
+    pub fn objects<K: Namespaced>(&self) -> Objects<K> {
+        Objects::new(&self.clients.calls)
     }
 
     /// Selects its topics, users and node pools.
@@ -166,13 +142,8 @@ impl OldCluster {
 
     /// The cluster CA as applications have it.
     pub async fn ca(&self) -> Result<Vec<u8>, CommandError> {
-        Ok(bytes(
-            &self
-                .objects("Secret")
-                .get(&format!("{}-cluster-ca-cert", self.name))
-                .await?,
-            "ca.crt",
-        ))
+        let secret = self.objects().get(&format!("{}-cluster-ca-cert", self.name)).await?;
+        Ok(bytes(&secret, "ca.crt"))
     }
 
     pub async fn brokers(&self) -> Result<&Brokers, CommandError> {
@@ -181,18 +152,14 @@ impl OldCluster {
 
     async fn connect_to_brokers(&self) -> Result<Brokers, CommandError> {
         let secret = self
-            .objects("Secret")
+            .objects()
             .get(&format!("{}-cluster-operator-certs", self.name))
             .await?;
-        let identity = ClientIdentity {
-            ca: self.ca().await?,
-            chain: bytes(&secret, "cluster-operator.crt"),
-            key: productionkafka_kafka_client::secret::Secret::new(bytes(&secret, "cluster-operator.key")),
-        };
+        let identity = identity(&secret, "cluster-operator", self.ca().await?);
 
         let selector = format!("{},strimzi.io/broker-role!=false", self.component("kafka"));
         let mut endpoints = Endpoints::default();
-        for pod in self.objects::<Pod>("Pod").list(&selector).await? {
+        for pod in self.objects::<Pod>().list(&selector).await? {
             let pod = pod.name_any();
             endpoints.brokers.push(Endpoint {
                 node_id: pod.rsplit('-').next().and_then(|id| id.parse().ok()),
@@ -245,7 +212,7 @@ impl OldCluster {
     }
 
     pub async fn scale_entity_operator(&self, replicas: i32) -> Result<(), CommandError> {
-        let deployments = self.objects::<Deployment>("Deployment");
+        let deployments = self.objects::<Deployment>();
         let name = format!("{}-entity-operator", self.name);
         if deployments.find(&name).await?.is_some() {
             deployments
@@ -270,7 +237,7 @@ impl OldCluster {
             }
         }
 
-        let pods = self.objects::<Pod>("Pod");
+        let pods = self.objects::<Pod>();
         for pod in pods.list(&self.component("kafka")).await? {
             pods.delete(&pod, DeleteParams::default().grace_period(GRACE_PERIOD_SECONDS))
                 .await?;
@@ -285,7 +252,7 @@ impl OldCluster {
                 .is_some_and(|status| status.phase.as_deref() == Some("Failed"))
         };
         wait(async || {
-            let pods = self.objects::<Pod>("Pod").list(&self.component(component)).await?;
+            let pods = self.objects::<Pod>().list(&self.component(component)).await?;
             Ok(pods
                 .iter()
                 .find(|pod| !has_failed(pod))

@@ -3,9 +3,9 @@
 
 use super::clusters::Clusters;
 use super::findings::{Check, Findings};
-use super::objects::Objects;
 use super::old_cluster::{CLUSTER_LABEL, OldCluster};
 use crate::cli::error::CommandError;
+use crate::cli::kubernetes::objects::Objects;
 use k8s_openapi::api::core::v1::{Namespace, Pod};
 use k8s_openapi::api::networking::v1::{NetworkPolicy, NetworkPolicyPeer};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
@@ -29,12 +29,7 @@ enum Source {
 pub async fn check(clusters: &Clusters, findings: &mut Findings) -> Result<(), CommandError> {
     let members = read_member_addresses(&clusters.old, findings).await?;
     let name = format!("{}-brokers", clusters.new.key.name);
-    let Some(policy) = clusters
-        .old
-        .objects::<NetworkPolicy>("NetworkPolicy")
-        .find(&name)
-        .await?
-    else {
+    let Some(policy) = clusters.old.objects::<NetworkPolicy>().find(&name).await? else {
         let is_expected = clusters.new.resource.spec.security.network_policy.enabled;
         let problem = is_expected.then(|| format!("NetworkPolicy {name} doesn't exist yet: wait for the new cluster"));
         findings.report(
@@ -119,16 +114,9 @@ async fn read_member_addresses(old: &OldCluster, findings: &mut Findings) -> Res
 }
 
 async fn find_client_sources(old: &OldCluster, members: BTreeSet<IpAddr>) -> Result<Vec<Source>, CommandError> {
-    let pods = Objects::<Pod> {
-        api: Api::all(old.clients.calls.clone()),
-        kind: "Pod",
-    };
-    let namespaces = Objects::<Namespace> {
-        api: Api::all(old.clients.calls.clone()),
-        kind: "Namespace",
-    }
-    .list("")
-    .await?;
+    let client = &old.clients.calls;
+    let pods = Objects::<Pod>::of(Api::all(client.clone()));
+    let namespaces = Objects::<Namespace>::of(Api::all(client.clone())).list("").await?;
 
     let mut without_pod = members.clone();
     let mut sources = Vec::new();

@@ -2,7 +2,7 @@
 //! id. If a new producer had the same, a broker could take a record for a duplicate, and acknowledge it without storing it.
 
 use super::clusters::Clusters;
-use super::objects::wait;
+use super::wait::wait;
 use crate::cli::error::CommandError;
 use crate::cli::output;
 use futures::future::try_join_all;

@@ -100,7 +100,7 @@ fn config_map_name(old: &OldCluster) -> String {
 impl Record {
     pub async fn read_or_new(old: &OldCluster) -> Result<Self, CommandError> {
         let name = config_map_name(old);
-        if let Some(stored) = old.objects::<ConfigMap>("ConfigMap").find(&name).await? {
+        if let Some(stored) = old.objects::<ConfigMap>().find(&name).await? {
             let text = stored
                 .data
                 .as_ref()
@@ -140,29 +140,26 @@ impl Record {
     pub async fn save(&mut self, old: &OldCluster) -> Result<(), CommandError> {
         self.stored.data = Some([(KEY.to_owned(), serde_json::json!(self).to_string())].into());
 
-        let maps = old.objects::<ConfigMap>("ConfigMap");
+        let maps = old.objects::<ConfigMap>();
         let name = config_map_name(old);
         let params = PostParams::default();
         self.stored = if self.is_saved() {
             maps.call("update", &name, maps.api.replace(&name, &params, &self.stored))
                 .await?
         } else {
-            maps.call("create", &name, maps.api.create(&params, &self.stored))
-                .await?
+            maps.create(&self.stored).await?
         };
         Ok(())
     }
 
     pub async fn delete(&self, old: &OldCluster) -> Result<(), CommandError> {
-        old.objects("ConfigMap")
-            .delete(&self.stored, DeleteParams::default())
-            .await
+        old.objects().delete(&self.stored, DeleteParams::default()).await
     }
 }
 
 async fn find_mirror(old: &OldCluster) -> Result<KafkaMirror, CommandError> {
     let service = old.bootstrap_service();
-    let mut mirrors = old.objects::<KafkaMirror>("KafkaMirror").list("").await?;
+    let mut mirrors = old.objects::<KafkaMirror>().list("").await?;
     mirrors.retain(|mirror| {
         mirror
             .spec

@@ -24,7 +24,7 @@ pub async fn commands(old: &OldCluster) -> Result<Vec<String>, CommandError> {
 
     // The PVCs are named one by one, because those of the new cluster have almost the same names.
     let claims = old
-        .objects::<PersistentVolumeClaim>("PersistentVolumeClaim")
+        .objects::<PersistentVolumeClaim>()
         .list(&format!("{selector},strimzi.io/kind=Kafka"))
         .await?;
     if !claims.is_empty() {

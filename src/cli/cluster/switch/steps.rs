@@ -1,11 +1,12 @@
 //! Carries out the steps of a switch, or undoes them.
 
 use super::clusters::Clusters;
-use super::objects::{Objects, wait};
 use super::old_cluster::OldCluster;
 use super::record::{Record, Stage, Step};
+use super::wait::wait;
 use super::{addresses, producer_ids, write_block};
 use crate::cli::error::CommandError;
+use crate::cli::kubernetes::objects::Objects;
 use kube::ResourceExt;
 use kube::api::DeleteParams;
 use productionkafka_api::{
@@ -14,7 +15,7 @@ use productionkafka_api::{
 use serde_json::json;
 
 fn mirrors(old: &OldCluster) -> Objects<KafkaMirror> {
-    old.objects("KafkaMirror")
+    old.objects()
 }
 
 pub async fn run(step: Step, clusters: &Clusters, record: &mut Record) -> Result<(), CommandError> {
@@ -57,7 +58,7 @@ async fn prepare_mirror(old: &OldCluster, record: &Record) -> Result<(), Command
     let patch = json!({"spec": {"role": "Primary", "promotion": promotion}});
 
     // An older CRD drops the field, and the mirror would then take over from a cluster that is merely quiet.
-    let mirror = mirrors(old).dry_run_patch(&record.mirror, &patch).await?;
+    let mirror = mirrors(old).send_patch(&record.mirror, &patch, true).await?;
     if mirror.spec.promotion.source_must_reject_writes != Some(true) {
         return Err(CommandError::Failed(
             "the CRD of KafkaMirror is older than this command: upgrade the CRDs and the operator".to_owned(),

@@ -1,7 +1,7 @@
 //! Finds records that the mirror can't read yet, because their transaction is open or they aren't replicated.
 
-use super::objects::wait;
 use super::old_cluster::Brokers;
+use super::wait::wait;
 use crate::cli::error::CommandError;
 use productionkafka_kafka_client::TopicPartition;
 use productionkafka_kafka_client::log::log_client::{Edge, by_leader};

@@ -1,10 +1,10 @@
 //! Makes the old cluster reject writes, with a size limit that no record fits. Unlike an ACL, that needs no authorizer and also
 //! stops super users. Unlike a NetworkPolicy, it stops open connections. Replication and reads ignore the limit.
 
-use super::objects::wait;
 use super::old_cluster::{Brokers, OldCluster};
 use super::record::{FormerLimits, Record};
 use super::unfinished_writes::unfinished_write;
+use super::wait::wait;
 use crate::cli::error::CommandError;
 use productionkafka_kafka_client::topics::internal_topics;
 use productionkafka_kafka_client::topics::topic_config::{MARKER_BYTES, change};

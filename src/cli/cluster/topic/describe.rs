@@ -116,11 +116,7 @@ async fn describe_settings(session: &Session, topic: &str, args: &Args) -> Resul
         .remove(&resource)
         .ok_or_else(|| KafkaError::missing("DescribeConfigs", &topic))?;
     let entries = entries.map_err(|error| {
-        let error = KafkaError::Broker {
-            api: "DescribeConfigs",
-            address: "the cluster".into(),
-            error,
-        };
+        let error = KafkaError::of_cluster("DescribeConfigs", error);
         session.explain(error, Needs::on_topic(AclOperation::DescribeConfigs, topic))
     })?;
 

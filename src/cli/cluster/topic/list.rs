@@ -65,11 +65,8 @@ pub async fn run(args: Args) -> CommandResult {
     };
     drop(progress);
 
-    if args.session.cluster.output.is_json() {
-        output::json(&serde_json::json!({"items": items}));
-    } else {
-        output::styled(text);
-    }
+    let format = args.session.cluster.output;
+    format.styled(&serde_json::json!({"items": items}), &text);
     for problem in problems {
         output::note(problem);
     }
