@@ -10,7 +10,7 @@ use kube::core::PartialObjectMeta;
 use kube::runtime::watcher::Event;
 use productionkafka_decisions::model::names::ClusterKey;
 use productionkafka_decisions::render::ObjectKind;
-use productionkafka_decisions::render::labels::{ARGO_CD, CLUSTER, RECLAIM};
+use productionkafka_decisions::render::labels::{ARGO_CD, CLUSTER, RECLAIM, UNUSED};
 use productionkafka_runtime::mutex::lock;
 use serde_json::json;
 use std::collections::{BTreeSet, HashMap};
@@ -168,7 +168,7 @@ pub fn child_meta(kind: ObjectKind, meta: &ObjectMeta) -> CachedMeta {
             .annotations
             .iter()
             .flatten()
-            .filter(|(key, _)| key.as_str() == RECLAIM || ARGO_CD.iter().any(|(name, _)| key == name))
+            .filter(|(key, _)| [RECLAIM, UNUSED].contains(&key.as_str()) || ARGO_CD.iter().any(|(name, _)| key == name))
             .filter(|(_, value)| value.len() <= LONGEST_ANNOTATION)
             .map(|(key, value)| (key.clone(), value.clone()))
             .collect(),

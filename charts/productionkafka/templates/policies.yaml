@@ -123,7 +123,7 @@ spec:
 ---
 {{- end }}
 # Rejects the deletion of a protected cluster's PVCs, CA Secrets, identity ConfigMap and record of deleted users'
-# certificates. The cluster can't be restored without them. Of any other cluster, it protects the PVCs in use.
+# certificates. The cluster can't be restored without them.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -165,19 +165,6 @@ spec:
       oldObject.metadata.name + " belongs to ProductionKafka " + variables.cluster +
       ", which is protected from deletion: set spec.maintenance.deletionProtection to false first"
     reason: Forbidden
-  # The command `replace` checks the other replicas, and then names the uid of the one PVC that it means. kubectl never does.
-  - expression: >-
-      has(namespaceObject.metadata.deletionTimestamp) || params == null || params.metadata.name != variables.cluster ||
-      request.resource.resource != "persistentvolumeclaims" || has(oldObject.metadata.deletionTimestamp) ||
-      dyn(oldObject).spec.?volumeName.orValue("") == "" ||
-      oldObject.metadata.name in params.?status.?unusedClaims.orValue([]) ||
-      variables.cluster in oldObject.metadata.?annotations[?"productionkafka.dev/allow-deletion"].orValue("").replace(" ", "").split(",") ||
-      request.?options.?preconditions.?uid.hasValue()
-    messageExpression: >-
-      "PVC " + oldObject.metadata.name + " has data of ProductionKafka " + variables.cluster +
-      ": use `kubectl productionkafka replace`, or to delete it without any check, first run: kubectl -n " + request.namespace +
-      " annotate pvc " + oldObject.metadata.name + " productionkafka.dev/allow-deletion=" + variables.cluster
-    reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -188,6 +175,58 @@ spec:
   policyName: {{ printf "%s-protected-data" $clusterName }}
   # All ProductionKafkas in the object's namespace.
   paramRef: {selector: {}, parameterNotFoundAction: Allow}
+  validationActions: [Deny]
+---
+# Rejects the deletion of a PVC with a cluster's data. It doesn't look for the ProductionKafka, because
+# `kubectl delete pk,pvc --all` deletes that just before the PVCs.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ printf "%s-volumes-with-data" $clusterName }}
+  labels: {{- include "productionkafka.labels" . | nindent 4 }}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    objectSelector:
+      matchLabels: {app.kubernetes.io/managed-by: productionkafka}
+    resourceRules:
+    - {apiGroups: [""], apiVersions: [v1], resources: [persistentvolumeclaims], operations: [DELETE]}
+  matchConditions:
+  - name: not-with-its-namespace
+    expression: request.userInfo.username != "system:serviceaccount:kube-system:namespace-controller"
+  - name: not-by-the-operator
+    expression: request.userInfo.username != {{ $account | quote }}
+  - name: of-a-cluster
+    expression: has(oldObject.metadata.labels) && "productionkafka.dev/cluster" in oldObject.metadata.labels
+  variables:
+  - name: cluster
+    expression: oldObject.metadata.labels["productionkafka.dev/cluster"]
+  - name: hasData
+    expression: >-
+      oldObject.spec.?volumeName.orValue("") != "" && !has(oldObject.metadata.deletionTimestamp) &&
+      oldObject.metadata.?annotations[?"productionkafka.dev/unused"].orValue("") != "true"
+  - name: allowed
+    expression: >-
+      (oldObject.metadata.?annotations[?"productionkafka.dev/allow-deletion"].orValue("") + "," +
+      namespaceObject.metadata.?annotations[?"productionkafka.dev/allow-deletion"].orValue("")).replace(" ", "").split(",")
+  validations:
+  # The command `replace` checks the other replicas, and then names the uid of the one PVC that it means. kubectl never does.
+  - expression: >-
+      !variables.hasData || variables.cluster in variables.allowed || has(namespaceObject.metadata.deletionTimestamp) ||
+      request.?options.?preconditions.?uid.hasValue()
+    messageExpression: >-
+      "PVC " + oldObject.metadata.name + " has data of ProductionKafka " + variables.cluster +
+      ": use `kubectl productionkafka replace`, or to delete it without any check, first run: kubectl -n " + request.namespace +
+      " annotate pvc " + oldObject.metadata.name + " productionkafka.dev/allow-deletion=" + variables.cluster
+    reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: {{ printf "%s-volumes-with-data" $clusterName }}
+  labels: {{- include "productionkafka.labels" . | nindent 4 }}
+spec:
+  policyName: {{ printf "%s-volumes-with-data" $clusterName }}
   validationActions: [Deny]
 ---
 # The operator acts on what its ConfigMaps record: it revokes the access of deleted users, removes its own ACLs, and skips

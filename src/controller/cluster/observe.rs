@@ -214,6 +214,7 @@ fn snapshot(context: &Context, base: &BaseInput<'_>, lost_claims: &BTreeSet<Stri
         volumes: VolumeSnapshot {
             may_delete: context.settings.may_delete_volumes,
             claims: claims(context, &key),
+            marked_unused: marked_unused(context, &key),
             deleted: context.objects.leaving_claims(&key),
             lost: lost_claims.clone(),
             nodes_without_claims: base.nodes_without_claims.clone(),
@@ -256,6 +257,14 @@ fn claims(context: &Context, key: &ClusterKey) -> BTreeMap<String, bool> {
     claims
         .map(|(object, meta)| (object.name, meta.annotations.iter().any(is_delete)))
         .collect()
+}
+
+fn marked_unused(context: &Context, key: &ClusterKey) -> BTreeSet<String> {
+    let is_mark = |(name, value): &(String, String)| name == labels::UNUSED && value == "true";
+    let children = context.objects.children_of(key).into_iter();
+    let claims = children.filter(|(object, _)| object.kind == ObjectKind::PersistentVolumeClaim);
+    let marked = claims.filter(|(_, meta)| meta.annotations.iter().any(is_mark));
+    marked.map(|(object, _)| object.name).collect()
 }
 
 fn unreachable_listeners(context: &Context, cluster: &Cluster) -> Vec<String> {

@@ -48,7 +48,7 @@ pub struct ProductionKafkaStatus {
     /// Kafka nodes, at most 100. In a larger cluster, brokers that run and are up to date are left out first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub nodes: Vec<NodeStatus>,
-    /// PVCs that no node uses any more, at most 100. Only these can be deleted while the cluster exists.
+    /// PVCs that no node uses any more, at most 100. Only these can be deleted without the annotation `allow-deletion`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unused_claims: Vec<String>,
     /// How clients reach each listener.

@@ -45,6 +45,8 @@ pub const STORAGE_CLASS: &str = "productionkafka.dev/storage-class";
 pub const DISK: &str = "productionkafka.dev/disk";
 /// Annotation of a PVC, with the value `Delete`: the PVC is deleted once its node doesn't use it any more.
 pub const RECLAIM: &str = "productionkafka.dev/reclaim";
+/// Annotation of a PVC, with the value `true`: no node uses it any more, so the admission policy lets people delete it.
+pub const UNUSED: &str = "productionkafka.dev/unused";
 /// Annotation of a pod: changes with the files of client listeners, which brokers read only when they start.
 pub const LISTENER_FILES: &str = "productionkafka.dev/listener-files";
 /// Annotation of a pod: changes with the master key for delegation tokens.

@@ -47,6 +47,7 @@ pub fn empty_snapshot() -> Snapshot {
             claims: BTreeMap::new(),
             deleted: BTreeSet::new(),
             lost: BTreeSet::new(),
+            marked_unused: BTreeSet::new(),
             nodes_without_claims: BTreeSet::new(),
             resizes: BTreeMap::new(),
             sizes: BTreeMap::new(),

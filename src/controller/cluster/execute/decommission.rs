@@ -4,7 +4,7 @@
 use super::executor::Executor;
 use crate::controller::cluster::snapshot::objects::{ask_planner, watched};
 use crate::error::{ReconcileError, in_kafka};
-use crate::k8s::apply;
+use crate::k8s::{apply, request};
 use productionkafka_decisions::model::names::cluster_key;
 use productionkafka_decisions::model::version::METADATA;
 use productionkafka_decisions::planner::cluster::reassignment::decommission::{
@@ -12,6 +12,7 @@ use productionkafka_decisions::planner::cluster::reassignment::decommission::{
 };
 use productionkafka_decisions::planner::cluster::state::state_change::StateChange;
 use productionkafka_decisions::planner::reassignment::config_changes;
+use productionkafka_decisions::render::{ObjectKind, labels};
 use productionkafka_kafka_client::configs::{ConfigChange, ConfigOp, ConfigResource, ConfigSource};
 use productionkafka_kafka_client::{ErrorCode, KafkaAdmin, KafkaError};
 use std::collections::BTreeSet;
@@ -42,6 +43,21 @@ pub async fn delete_volume(executor: &Executor<'_>, claim: String, node: i32) ->
     })
     .await?;
     execute(executor, node, action).await.map(drop)
+}
+
+pub async fn mark_volume(executor: &Executor<'_>, claim: &str, is_unused: bool) -> Result<(), ReconcileError> {
+    let key = executor.key(ObjectKind::PersistentVolumeClaim, claim);
+    let Some(uid) = request::get(executor.context, &key)
+        .await?
+        .and_then(|live| live.metadata.uid)
+    else {
+        return Ok(());
+    };
+
+    // Each request replaces all annotations that were set in this way.
+    let mut annotations = labels::kept_by_argo_cd();
+    annotations.insert(labels::UNUSED.to_owned(), is_unused.to_string());
+    apply::annotate(executor.context, &key, &uid, &annotations).await
 }
 
 /// Returns whether the removal is complete.

@@ -23,6 +23,7 @@ pub async fn action(executor: &mut Executor<'_>, action: Action) -> Result<(), R
         Action::RaiseFeatureLevel { raise, may_register } => feature_levels::raise(executor, raise, may_register).await,
         Action::UnblockFeatureLevel(raise) => feature_levels::unblock(executor, raise).await,
         Action::DeleteVolume { node, claim } => decommission::delete_volume(executor, claim, node).await,
+        Action::MarkVolume { claim, is_unused } => decommission::mark_volume(executor, &claim, is_unused).await,
         Action::MakeQuorumDynamic => feature_levels::make_quorum_dynamic(executor).await,
         Action::UnregisterControllers(ids) => decommission::unregister_controllers(executor, ids).await,
         Action::MoveReplicas(moves) => reassignment::move_replicas(executor, *moves).await,

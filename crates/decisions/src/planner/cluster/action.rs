@@ -40,6 +40,11 @@ pub enum Action {
         node: i32,
         claim: String,
     },
+    /// Note on a PVC whether a node still uses it.
+    MarkVolume {
+        claim: String,
+        is_unused: bool,
+    },
     /// Raise `kraft.version`, so that the voters can be changed.
     MakeQuorumDynamic,
     /// Unregister removed controllers, so that they don't block feature levels.

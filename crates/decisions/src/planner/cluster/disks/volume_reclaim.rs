@@ -24,6 +24,8 @@ use std::collections::BTreeSet;
 const MAX_LISTED: usize = 100;
 
 pub fn plan(input: &ClusterInput, plan: &mut Plan) {
+    plan.actions.extend(outdated_marks(input));
+
     let mut replaced = Vec::new();
     for node in &input.nodes() {
         let claims = of_replaced(input, node)
@@ -37,6 +39,20 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     if !replaced.is_empty() && input.is_settled() && plan.read_kafka(input).is_some_and(is_safe) {
         plan.actions.extend(replaced);
     }
+}
+
+/// The admission policy reads the mark from the PVC, because the status is gone once somebody deletes the cluster.
+fn outdated_marks(input: &ClusterInput) -> Vec<Action> {
+    let volumes = &input.snapshot.volumes;
+    let unused: BTreeSet<String> = unused(input).into_iter().collect();
+    let outdated = unused.symmetric_difference(&volumes.marked_unused);
+    outdated
+        .filter(|claim| !volumes.deleted.contains(*claim))
+        .map(|claim| Action::MarkVolume {
+            claim: claim.clone(),
+            is_unused: unused.contains(claim),
+        })
+        .collect()
 }
 
 /// The PVCs that no node has, runs with or has last run with. The admission policy lets people delete only these, so a

@@ -276,6 +276,7 @@ impl Forecast {
             | Action::ProtectRemoteLogMetadata { .. }
             | Action::RaiseFeatureLevel { .. }
             | Action::UnblockFeatureLevel(_)
+            | Action::MarkVolume { .. }
             | Action::DeleteVolume { .. } => return false,
         }
 

@@ -205,6 +205,8 @@ pub struct VolumeSnapshot {
     pub may_delete: bool,
     /// The PVCs in the watch cache, and whether each has the reclaim policy `Delete`.
     pub claims: BTreeMap<String, bool>,
+    /// They have the annotation that lets people delete them.
+    pub marked_unused: BTreeSet<String>,
     /// They are being deleted, and still exist.
     pub deleted: BTreeSet<String>,
     /// They were deleted while the cluster is hibernated.

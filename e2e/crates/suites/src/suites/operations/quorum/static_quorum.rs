@@ -36,6 +36,8 @@ fn formed(context: &Context) -> Result<()> {
         let pods = cluster.kubectl(&["get", "pods", "-l", &selector, "-o", "name"])?;
         Ok(pods.trim().is_empty().then_some(()))
     })?;
+    let consent = format!("productionkafka.dev/allow-deletion={CLUSTER}");
+    cluster.kubectl(&["annotate", "pvc", "-l", &selector, &consent])?;
     cluster.kubectl(&["delete", "pvc", "-l", &selector])?;
 
     let map = format!("{CLUSTER}-identity");

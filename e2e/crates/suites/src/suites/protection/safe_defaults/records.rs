@@ -245,6 +245,10 @@ fn deleted_file(context: &Context, client: &Client<'_>) -> Result<()> {
         "has the volumes of Kafka cluster orders",
     )?;
 
+    context.apply(&cluster.to_string())?;
+    let deletion = context.kubectl(&["-n", NAMESPACE, "delete", "pk,pvc", "--all", "--wait=false"]);
+    expect_rejection(deletion, "has data of ProductionKafka orders")?;
+
     // Without this, the last node would wait five minutes for the quorum that has gone.
     let pods = format!("productionkafka.dev/cluster={CLUSTER}");
     context.wait_until("the pods are gone", TIMEOUT, || {
