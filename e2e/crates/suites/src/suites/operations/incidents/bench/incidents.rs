@@ -107,7 +107,7 @@ fn burst(stage: &Stage<'_>) -> Result<()> {
     remove_ballast(stage, 0)
 }
 
-/// On both sides, the volumes may grow from the moment at which the burst has ended.
+/// On both sides, the volumes may grow once writes have stopped: all volumes have failed, or `protectDisks` rejects writes.
 fn fill_second_volumes(stage: &Stage<'_>) -> Result<()> {
     let cluster = &stage.cluster;
     let size = cluster.in_volume(LEADER, 1, "df -BM --output=size . | tail -1 | tr -d ' M'")?;
@@ -120,8 +120,12 @@ fn fill_second_volumes(stage: &Stage<'_>) -> Result<()> {
     let options = "acks=1 request.timeout.ms=3000 delivery.timeout.ms=10000 --throughput -1";
     cluster
         .context
-        .wait_until("all second volumes have failed", TIMEOUT, || {
-            cluster.produce(BURSTS, 2000, options)?;
+        .wait_until("writes have stopped", TIMEOUT, || {
+            // A long burst would go on under the quota of `protectDisks`, and keep the person waiting.
+            cluster.produce(BURSTS, 300, options)?;
+            if cluster.status("cause")? == "WritesDenied" {
+                return Ok(Some(()));
+            }
             for name in BROKERS.map(pod) {
                 let log = cluster.kubectl(&["logs", &name, "-c", "kafka"])?;
                 ensure!(log.contains("Stopping serving logs in dir"), "that of {name} works");
