@@ -5,9 +5,9 @@
 //! for a principal while another Job may still change that principal, whichever process started it: the older document
 //! could be applied last.
 
+use super::acl_job;
 use super::cache::UsersCache;
 use super::reconciliation::{Reconciliation, cluster_facts};
-use super::{acl_job_permissions, acl_job_state};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::controller::mirror::read_only_topics;
@@ -247,7 +247,7 @@ async fn run_acl_jobs(
         return Ok(Some(JOB_POLL_INTERVAL));
     }
 
-    acl_job_permissions::ensure(handle.admin.as_ref(), handle.state.principals).await?;
+    acl_job::permissions::ensure(handle.admin.as_ref(), handle.state.principals).await?;
     let image = &context.settings.operator_image;
     for child in render::acl_job(&handle.cluster, &handle.state, image, &hash, &texts) {
         if let Err(error) = apply::child(context, &handle.key.namespace, &child).await {
@@ -281,11 +281,11 @@ async fn delete_finished_jobs(
     next: &str,
     running: &[&str],
 ) -> Result<bool, ReconcileError> {
-    let mut jobs = acl_job_state::list(context, key, ObjectKind::Job).await?;
+    let mut jobs = acl_job::state::list(context, key, ObjectKind::Job).await?;
     jobs.retain(|job| !running.contains(&job.name_any().as_str()));
     if jobs
         .iter()
-        .any(|job| acl_job_state::ended(&job.data, context.now()).is_none())
+        .any(|job| acl_job::state::ended(&job.data, context.now()).is_none())
     {
         return Ok(false);
     }
@@ -304,7 +304,7 @@ async fn delete_finished_jobs(
 async fn remove_documents(context: &Context, key: &ClusterKey, keep: &[&str]) -> Result<usize, ReconcileError> {
     let is_kept = |name: &str| name.rsplit_once('-').is_some_and(|(job, _)| keep.contains(&job));
     let mut count = 0;
-    for config_map in acl_job_state::list(context, key, ObjectKind::ConfigMap).await? {
+    for config_map in acl_job::state::list(context, key, ObjectKind::ConfigMap).await? {
         if is_kept(&config_map.name_any()) {
             continue;
         }

@@ -1,8 +1,7 @@
 //! `KafkaUser`s: credentials, ACLs and quotas. The steps are in `reconcile`, in their order, and the decisions in
 //! `planner::users`.
 
-mod acl_job_permissions;
-mod acl_job_state;
+mod acl_job;
 mod acls;
 mod anonymous;
 pub(crate) mod cache;

@@ -7,8 +7,8 @@ use super::cache::UsersCache;
 use super::reconciliation::{CHUNK, Reconciliation, cluster_facts};
 use super::refresh::Observation;
 use super::{
-    acl_job_state, acls, anonymous, change, deletion, pending_deletions, refresh, reverts, revocation,
-    revoked_certificates, secret_updates, share_groups, status, teams,
+    acl_job, acls, anonymous, change, deletion, pending_deletions, refresh, reverts, revocation, revoked_certificates,
+    secret_updates, share_groups, status, teams,
 };
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
@@ -160,7 +160,7 @@ async fn observe(
     acls::close_topics(reconciliation, key);
     acls::observe_neighbours(reconciliation, handle).await?;
     // Before Kafka is observed, because the ACLs that a running Job changes prove nothing.
-    acl_job_state::follow(context, handle, reconciliation.cache).await?;
+    acl_job::state::follow(context, handle, reconciliation.cache).await?;
     // This writes to Kafka. It comes before the observation, so that no new user inherits from a deleted one.
     let unrevoked = Box::pin(pending_deletions::finish(reconciliation, handle)).await?;
     let observation = refresh::observe_kafka(reconciliation, handle).await?;

@@ -2,10 +2,10 @@
 //! a Job has done is read from the Job, and everything else from Kafka, so a new operator process doesn't repeat
 //! anything.
 
-use super::cache::UsersCache;
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::cluster::snapshot::objects::list_of;
 use crate::controller::context::Context;
+use crate::controller::users::cache::UsersCache;
 use crate::error::ReconcileError;
 use crate::k8s::apply::applied_cache::ObjectKey;
 use crate::k8s::pods::pod_dry_run::{self, Creator};
