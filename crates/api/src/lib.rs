@@ -91,6 +91,7 @@ pub use node_status::{LoadPercent, NodePhase, NodeReason, NodeStatus, VolumeStat
 pub use plugin::{Archive, EgressRule, Plugin};
 pub use quantity::{DurationText, Quantity};
 pub use restore::{KafkaRestore, KafkaRestoreSpec, KafkaRestoreStatus, RestorePhase, RestoredTopic};
+pub use status::applications::{ApplicationsStatus, FailedLogin, LoginFailure, QuotaField, ThrottledUser};
 pub use status::broker_count::BrokerCount;
 pub use status::data_loss::{DataLossEntry, DataLossReason, DataLossStatus, LostOffsets};
 pub use status::exceptions::{ExceptionStatus, ExceptionType};

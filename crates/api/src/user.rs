@@ -1,7 +1,7 @@
 //! `KafkaUser`: credentials and ACLs of one application.
 
 use super::immutable::OnceApplied;
-use super::{Condition, DurationText, ExtraMetadata};
+use super::{Condition, DurationText, ExtraMetadata, FailedLogin, ThrottledUser};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::{CustomResource, KubeSchema};
 use schemars::JsonSchema;
@@ -26,6 +26,9 @@ use serde::{Deserialize, Serialize};
     printcolumn(name = "Secret", type_ = "string", json_path = ".status.secret"),
     printcolumn(name = "Ready", type_ = "string", json_path = ".status.conditions[?(@.type=='Ready')].status"),
     printcolumn(name = "Status", type_ = "string", json_path = ".status.conditions[?(@.type=='Ready')].reason"),
+    printcolumn(name = "Deadline", type_ = "string", json_path = ".status.rotation.until"),
+    printcolumn(name = "Throttled", type_ = "string", json_path = ".status.throttled[0].quota", priority = 1),
+    printcolumn(name = "Failing client", type_ = "string", json_path = ".status.failedLogins[0].client", priority = 1),
     printcolumn(name = "Age", type_ = "date", json_path = ".metadata.creationTimestamp"),
     validation = ("size(self.metadata.name) <= 60", "metadata.name can have at most 60 characters: it's the user's name in Kafka and part of its certificate"),
     validation = OnceApplied::User.keeps("cluster", "create a KafkaUser for the other cluster"),
@@ -356,6 +359,12 @@ pub struct KafkaUserStatus {
     /// Progress of a rotation of credentials. Absent while there is none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rotation: Option<RotationStatus>,
+    /// Workloads that have the user's Secret, and keep failing to log in.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub failed_logins: Vec<FailedLogin>,
+    /// The quotas for which Kafka keeps delaying the user.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub throttled: Vec<ThrottledUser>,
     /// The operator manages this user in Kafka. Until then, deleting the resource changes nothing in Kafka.
     #[serde(default, skip_serializing_if = "is_false")]
     pub applied: bool,

@@ -14,6 +14,7 @@ import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalDouble;
@@ -28,6 +29,10 @@ import javax.management.MBeanServer;
  * 1,000 topics seconds, and fills its heap.
  */
 final class MBeanCollector implements MultiCollector {
+    /** Kafka has this MBean for each user that was active in the last hour, so only the longest delays are exported. */
+    private static final String THROTTLE_TIME = "kafka_server_quota_throttle_time_ms";
+    private static final int MAX_THROTTLED = 100;
+
     private final Configuration configuration;
     private final Gauge duration;
     private final Gauge failed;
@@ -106,7 +111,16 @@ final class MBeanCollector implements MultiCollector {
         for (Series series : all) {
             read(series).ifPresent(value -> points.add(new GaugeDataPointSnapshot(value, series.labels(), null)));
         }
-        return new GaugeSnapshot(metadata, points);
+        return new GaugeSnapshot(metadata, THROTTLE_TIME.equals(first.metric()) ? longestDelays(points) : points);
+    }
+
+    /** The average delay of a user that isn't throttled is NaN. */
+    private static List<GaugeDataPointSnapshot> longestDelays(List<GaugeDataPointSnapshot> points) {
+        return points.stream()
+                .filter(point -> point.getValue() > 0)
+                .sorted(Comparator.comparingDouble(GaugeDataPointSnapshot::getValue).reversed())
+                .limit(MAX_THROTTLED)
+                .toList();
     }
 
     private OptionalDouble read(Series series) {

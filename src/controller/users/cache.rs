@@ -1,6 +1,7 @@
 //! What is remembered of the users of a cluster between reconciliations. All of it can be lost: it's read again from
 //! Secrets and Kafka.
 
+use super::applications::monitor::Monitor;
 use crate::controller::resource::ClusterMissing;
 use jiff::Timestamp;
 use kube::ResourceExt;
@@ -35,6 +36,7 @@ pub struct UsersCache {
     pub configured_groups: BTreeSet<String>,
     /// No documents of finished Jobs are left.
     pub is_clean: bool,
+    pub applications: Monitor,
     /// What the cluster's status says about its users.
     pub report: UsersReport,
 }

@@ -4,6 +4,7 @@
 mod acl_job;
 mod acls;
 mod anonymous;
+pub(crate) mod applications;
 pub(crate) mod cache;
 mod change;
 mod credentials;

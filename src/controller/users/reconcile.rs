@@ -7,8 +7,8 @@ use super::cache::UsersCache;
 use super::reconciliation::{CHUNK, Reconciliation, cluster_facts};
 use super::refresh::Observation;
 use super::{
-    acl_job, acls, anonymous, change, deletion, pending_deletions, refresh, reverts, revocation, revoked_certificates,
-    secret_updates, share_groups, status, teams,
+    acl_job, acls, anonymous, applications, change, deletion, pending_deletions, refresh, reverts, revocation,
+    revoked_certificates, secret_updates, share_groups, status, teams,
 };
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
@@ -76,8 +76,10 @@ pub async fn reconcile(
         requeue: Requeue::after(IDLE_INTERVAL),
     };
 
+    applications::report::resume(&mut reconciliation, key);
     let result = run(&mut reconciliation, key).await;
     not_allowed::report(context, unreported, &mut reconciliation.requeue).await;
+    Box::pin(applications::report::observe(&mut reconciliation)).await;
     Some(result.map(|()| reconciliation.requeue))
 }
 

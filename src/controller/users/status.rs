@@ -2,14 +2,16 @@
 
 use super::reconciliation::{CHUNK, Reconciliation};
 use crate::controller::context::Context;
+use crate::controller::events::publish_warning;
 use crate::controller::queue::requeue::RECHECK_INTERVAL;
 use crate::controller::status::finish_status_after;
 use crate::error::ReconcileError;
 use crate::k8s::{bulk, resource_status};
-use kube::ResourceExt;
+use kube::{Resource as _, ResourceExt};
 use productionkafka_api::{KafkaUser, TeamResource};
 use productionkafka_decisions::planner::ready_state::{self, ReadyState};
 use productionkafka_decisions::planner::reasons::UserReason;
+use productionkafka_decisions::planner::users::applications::events;
 use productionkafka_decisions::planner::users::credentials::credentials_input::rotation_overlap;
 use productionkafka_decisions::planner::users::foreign_access::was_applied;
 use productionkafka_decisions::planner::users::known::KnownUser;
@@ -44,6 +46,7 @@ pub async fn write_statuses(
 
     let mut problem = None;
     for (user, mut cached, ready_state, written) in results {
+        cached.status.has_news = false;
         cached.status.is_settled = ready_state.is_ready() && written.is_ok() && !cached.secret.is_rotating();
         if !ready_state.is_ready() && !ready_state.is_refused() {
             reconciliation.requeue.wait(RECHECK_INTERVAL);
@@ -80,7 +83,8 @@ fn changed_statuses(
         let given = ready_states.remove(&name);
         // The status of a settled user is up to date. A user that wasn't processed yet is reported by the next
         // reconciliation.
-        if given.is_none() && ((cached.status.is_settled && !is_full) || cached.secret.inputs_hash.is_none()) {
+        let is_current = cached.status.is_settled && !cached.status.has_news && !is_full;
+        if given.is_none() && (is_current || cached.secret.inputs_hash.is_none()) {
             continue;
         }
 
@@ -155,7 +159,12 @@ async fn write_if_changed(
         return Ok(false);
     }
 
+    let events = events::between(&old, &wanted);
     finish_status_after(context, user, None, resource_version, wanted).await?;
     cached.status.written_hash = Some(hash);
+
+    for event in events {
+        publish_warning(context, &user.object_ref(&()), event.reason, &event.note).await;
+    }
     Ok(true)
 }

@@ -7,6 +7,7 @@ mod application;
 mod client_settings;
 mod credential_rotation;
 mod deleted_users;
+mod failing_applications;
 mod incidents;
 mod key_stores;
 mod many_users;

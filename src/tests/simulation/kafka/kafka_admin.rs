@@ -68,6 +68,13 @@ impl Connections for SimulatedNetwork {
             return async move { metrics }.boxed();
         }
 
+        if path.contains("failed_authentication") {
+            let name = "kafka_server_socket_server_metrics_failed_authentication";
+            let metrics = self.0.state().client_metrics.clone();
+            let metrics = metrics.unwrap_or_else(|| format!("{name}_rate 0.0\n{name}_total 0.0"));
+            return async move { Some(metrics) }.boxed();
+        }
+
         if path.contains("raft_metrics") {
             let metrics = self.0.raft_metrics(&address);
             return async move { metrics }.boxed();

@@ -139,6 +139,8 @@ pub struct KafkaState {
     pub slow: BTreeSet<i32>,
     /// How many logs a node that isn't ready still has to recover.
     pub recovering: u64,
+    /// What each broker exports of failed logins and quotas. `None`: no client has a problem.
+    pub client_metrics: Option<String>,
     /// IP addresses whose JMX exporter doesn't answer.
     pub silent_exporters: BTreeSet<String>,
     /// The operator can't reach Kafka.

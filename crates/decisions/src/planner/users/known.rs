@@ -12,7 +12,7 @@ use crate::planner::users::acl::batches::{AclState, PrincipalAcls};
 use crate::planner::users::acl::neighbours::Neighbours;
 use crate::planner::users::credentials::credential_rotation::Phase;
 use jiff::Timestamp;
-use productionkafka_api::Pattern;
+use productionkafka_api::{ApplicationsStatus, Pattern};
 use productionkafka_kafka_client::AclBinding;
 use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
@@ -173,6 +173,10 @@ pub struct KnownStatus {
     pub warning: Option<Finding>,
     /// Hash of the last status written. The watch may not have delivered that status yet.
     pub written_hash: Option<u64>,
+    /// The failed logins and exceeded quotas of the user, if it has any.
+    pub applications: Option<Box<ApplicationsStatus>>,
+    /// They have changed since the status was last compared.
+    pub has_news: bool,
 }
 
 /// The ACLs that Kafka has, and what may change them.

@@ -3,6 +3,7 @@
 //! `controller::users::reconcile` asks for them, in their order, and carries them out.
 
 pub mod admission;
+pub mod applications;
 pub mod change;
 pub mod credentials;
 pub mod deletion;

@@ -103,6 +103,8 @@ pub fn user_status(
         // Everything else is as it was when Kafka stopped.
         return KafkaUserStatus {
             conditions,
+            failed_logins: Vec::new(),
+            throttled: Vec::new(),
             ..old.clone()
         };
     }
@@ -140,6 +142,7 @@ pub fn user_status(
 
     let has_secret = user.spec.authentication.kind != UserAuthenticationType::External;
     let is_partial = known.access.partial.is_some() && known.secret.inputs_hash.is_some() && ready_state.is_refused();
+    let applications = known.status.applications.as_deref().cloned().unwrap_or_default();
     KafkaUserStatus {
         observed_generation: user.metadata.generation,
         principal: others.is_some().then(|| format!("User:{name}")),
@@ -160,6 +163,8 @@ pub fn user_status(
         } else {
             old.rotation.clone()
         },
+        failed_logins: applications.failed_logins,
+        throttled: applications.throttled,
         applied: others.is_some(),
         locked_out: false,
         other_acls: others

@@ -111,6 +111,17 @@ rules:
   name: kafka_server_socket_server_metrics_connections_opened
   type: GAUGE
   labels: {listener: "$1", network_processor: "$2"}
+- pattern: "kafka.server<type=socket-server-metrics, listener=(.+), networkProcessor=(.+)><>failed-authentication-total"
+  cache: true
+  name: kafka_server_socket_server_metrics_failed_authentication_total
+  type: COUNTER
+  labels: {listener: "$1", network_processor: "$2"}
+# Quotas by user. Those by client id are left out, because clients can choose any number of ids.
+- pattern: "kafka.server<type=(Produce|Fetch|Request|ControllerMutation), user=([^,]+)><>throttle-time"
+  cache: true
+  name: kafka_server_quota_throttle_time_ms
+  type: GAUGE
+  labels: {quota: "$1", user: "$2"}
 "#;
 
 /// The whole file. `plugin_domain` is the beginning of the JMX domains of a plugin for tiered storage.

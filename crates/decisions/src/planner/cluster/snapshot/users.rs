@@ -13,6 +13,8 @@ pub struct UsersReport {
     /// Users with a password in Kafka whose name is reserved for the operator or for nodes. `None`: not checked since
     /// this process started.
     pub impostors: Option<Vec<String>>,
+    /// `None`: no broker was read since this process started.
+    pub applications: Option<productionkafka_api::ApplicationsStatus>,
     /// Only while a listener changes.
     pub secrets: Option<SecretsReport>,
 }

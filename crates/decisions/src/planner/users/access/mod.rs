@@ -4,6 +4,7 @@ pub mod address_history;
 pub mod decision;
 mod needs;
 pub mod observations;
+pub mod rejected_login;
 pub mod suggestion;
 #[cfg(test)]
 mod tests;

@@ -2,9 +2,11 @@
 
 use super::address_history::{AddressHistory, Holder};
 use super::decision::{Access, Decision};
+use super::rejected_login::RejectedLogin;
 use super::workload::{Client, Workload};
 use crate::model::principals;
 use jiff::Timestamp;
+use productionkafka_api::LoginFailure;
 use productionkafka_kafka_client::{AclBinding, AclOperation, AclPermission};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -13,19 +15,24 @@ use std::net::IpAddr;
 pub const MAX_BYTES: usize = 128 << 20;
 /// Memory of one access without its texts.
 const ENTRY_BYTES: usize = 200;
+/// Clients whose failed logins are counted. A listener on the internet has many visitors.
+const MAX_REJECTED: usize = 10_000;
 
 pub type Pods = BTreeMap<IpAddr, Workload>;
 
 #[derive(Default)]
 pub struct Observations {
     pub clients: BTreeMap<Client, BTreeSet<Access>>,
-    /// Something was left out because of [`MAX_BYTES`].
+    /// How often each client has failed to log in.
+    pub failed_logins: BTreeMap<(Client, LoginFailure), u64>,
+    /// Something was left out because of a limit.
     pub is_full: bool,
     /// The topics that existed during the whole observation.
     pub topics: BTreeSet<String>,
     /// The pods as they were listed last, and the decisions since then.
     pods: Pods,
     recent: BTreeSet<Decision>,
+    recently_rejected: BTreeMap<(IpAddr, LoginFailure), u64>,
     bytes: usize,
     history: AddressHistory,
 }
@@ -57,6 +64,16 @@ impl Observations {
         }
     }
 
+    pub fn add_rejected(&mut self, login: RejectedLogin) {
+        if self.failed_logins.len() + self.recently_rejected.len() >= MAX_REJECTED {
+            self.is_full = true;
+        } else if let Some(client) = self.history.client_at(login.address, login.at) {
+            *self.failed_logins.entry((client, login.reason)).or_default() += 1;
+        } else {
+            *self.recently_rejected.entry((login.address, login.reason)).or_default() += 1;
+        }
+    }
+
     /// Notes a pod that the watch has reported, so that one which ends before the next listing counts, too.
     pub fn add_holder(&mut self, address: IpAddr, holder: Holder) {
         if self.history.add(address, holder) {
@@ -81,18 +98,25 @@ impl Observations {
     /// is assigned to neither, because one would get the ACLs of the other.
     pub fn assign(&mut self, pods: Pods) {
         for Decision { address, access } in std::mem::take(&mut self.recent) {
-            let client = match (self.pods.get(&address), pods.get(&address)) {
-                (Some(before), Some(now)) if before != now => Client::Address(address),
-                (Some(workload), _) | (None, Some(workload)) => Client::Workload(workload.clone()),
-                (None, None) => self
-                    .history
-                    .only_holder(address)
-                    .cloned()
-                    .map_or(Client::Address(address), Client::Workload),
-            };
-            self.store(client, access);
+            self.store(self.client_of(address, &pods), access);
+        }
+        for ((address, reason), count) in std::mem::take(&mut self.recently_rejected) {
+            let client = self.client_of(address, &pods);
+            *self.failed_logins.entry((client, reason)).or_default() += count;
         }
         self.pods = pods;
+    }
+
+    fn client_of(&self, address: IpAddr, pods: &Pods) -> Client {
+        match (self.pods.get(&address), pods.get(&address)) {
+            (Some(before), Some(now)) if before != now => Client::Address(address),
+            (Some(workload), _) | (None, Some(workload)) => Client::Workload(workload.clone()),
+            (None, None) => self
+                .history
+                .only_holder(address)
+                .cloned()
+                .map_or(Client::Address(address), Client::Workload),
+        }
     }
 
     /// Drops allowed accesses that no ACL explains, and returns their number. The names in the log come from

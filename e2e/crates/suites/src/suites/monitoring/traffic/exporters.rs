@@ -125,7 +125,8 @@ fn stable_lines(text: &str) -> BTreeSet<&str> {
 
     let mut lines = BTreeSet::new();
     for line in text.lines() {
-        if line.starts_with("# HELP") || line.starts_with("# UNIT") {
+        // The agent leaves out the users that aren't throttled.
+        if line.starts_with("# HELP") || line.starts_with("# UNIT") || line.contains("quota_throttle_time") {
             continue;
         }
 

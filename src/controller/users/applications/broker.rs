@@ -1,0 +1,131 @@
+//! Reads from one broker who is throttled, and who fails to log in. The log is read only after the metrics have shown a
+//! failure.
+
+use crate::controller::cluster::snapshot::exporter;
+use crate::controller::context::Context;
+use futures::AsyncBufReadExt as _;
+use jiff::SignedDuration;
+use k8s_openapi::api::core::v1::Pod;
+use kube::api::{Api, LogParams};
+use percent_encoding::percent_decode_str;
+use productionkafka_api::QuotaField;
+use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
+use productionkafka_decisions::planner::users::access::rejected_login::RejectedLogin;
+use productionkafka_runtime::scrape::sum;
+use productionkafka_runtime::telemetry::message;
+use std::time::Duration;
+
+/// Short, because changes of users wait meanwhile.
+const TIMEOUT: Duration = Duration::from_secs(2);
+/// With a number of lines, the kubelet doesn't search the whole log.
+const MAX_LINES: i64 = 1_000;
+const MAX_LOG_BYTES: i64 = 1 << 20;
+
+const FAILURES: &str = "kafka_server_socket_server_metrics_failed_authentication_total";
+const FAILURE_RATE: &str = "kafka_server_socket_server_metrics_failed_authentication_rate";
+const THROTTLE_TIME: &str = "kafka_server_quota_throttle_time_ms";
+
+/// Kafka's `QuotaType`s that apply to clients.
+const QUOTAS: [(&str, QuotaField); 4] = [
+    ("Produce", QuotaField::ProducerByteRate),
+    ("Fetch", QuotaField::ConsumerByteRate),
+    ("Request", QuotaField::RequestPercentage),
+    ("ControllerMutation", QuotaField::ControllerMutationRate),
+];
+
+#[derive(Debug, PartialEq)]
+pub(super) struct Metrics {
+    /// Failed logins since the broker has started. `None` if its pod exports neither this nor `throttled` yet.
+    pub failures: Option<f64>,
+    /// A login has failed within the last minute or so.
+    pub has_recent_failure: bool,
+    pub throttled: Vec<(String, QuotaField)>,
+}
+
+/// `None` if the exporter doesn't answer, or Kafka has no listener yet.
+pub(super) async fn metrics(context: &Context, pod: &KafkaPod) -> Option<Metrics> {
+    parse(&exporter::read(context, pod, &[FAILURES, FAILURE_RATE, THROTTLE_TIME], TIMEOUT).await?)
+}
+
+fn parse(text: &str) -> Option<Metrics> {
+    Some(Metrics {
+        failures: sum(text, FAILURES, |_| true),
+        has_recent_failure: sum(text, FAILURE_RATE, |_| true)? > 0.0,
+        throttled: text.lines().filter_map(throttled_user).collect(),
+    })
+}
+
+fn throttled_user(line: &str) -> Option<(String, QuotaField)> {
+    let labels = line.strip_prefix(THROTTLE_TIME)?.strip_prefix(r#"{quota=""#)?;
+    let (quota, rest) = labels.split_once(r#"",user=""#)?;
+    let (user, milliseconds) = rest.split_once(r#""} "#)?;
+    let (_, field) = QUOTAS.iter().find(|(name, _)| *name == quota)?;
+
+    // Kafka encodes the name as in a URL (`Sanitizer`).
+    let user = percent_decode_str(user).decode_utf8_lossy().into_owned();
+    (milliseconds.parse::<f64>().ok()? > 0.0).then_some((user, *field))
+}
+
+/// The failed logins at the end of the broker's log, as far as it can be read in time.
+pub(super) async fn rejected_logins(context: &Context, pod: &KafkaPod, period: SignedDuration) -> Vec<RejectedLogin> {
+    let api: Api<Pod> = Api::namespaced(context.client.clone(), &pod.namespace);
+    let params = LogParams {
+        container: Some("kafka".into()),
+        since_seconds: Some(period.as_secs()),
+        tail_lines: Some(MAX_LINES),
+        limit_bytes: Some(MAX_LOG_BYTES),
+        ..LogParams::default()
+    };
+
+    let mut logins = Vec::new();
+    let read = async {
+        let mut stream = Box::pin(api.log_stream(&pod.name, &params).await?);
+        let mut line = Vec::new();
+        while stream
+            .read_until(b'\n', &mut line)
+            .await
+            .map_err(kube::Error::ReadEvents)?
+            > 0
+        {
+            logins.extend(RejectedLogin::parse(&String::from_utf8_lossy(&line)));
+            line.clear();
+        }
+        Ok::<(), kube::Error>(())
+    };
+
+    if let Ok(Err(error)) = tokio::time::timeout(TIMEOUT, read).await {
+        tracing::info!(
+            pod = pod.name,
+            error = message(&error),
+            "can't read who fails to log in"
+        );
+    }
+    logins
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_delayed_users_are_throttled_and_an_older_pod_has_no_counter() {
+        let rate = format!(r#"{FAILURE_RATE}{{listener="SCRAM",network_processor="3"}} 0.0"#);
+        let text = format!(
+            r#"{rate}
+{FAILURES}{{listener="SCRAM",network_processor="3"}} 2.0
+{FAILURES}{{listener="SCRAM",network_processor="4"}} 1.0
+{THROTTLE_TIME}{{quota="Fetch",user="billing%7E2"}} 1250.5
+{THROTTLE_TIME}{{quota="Produce",user="idle"}} NaN
+{THROTTLE_TIME}{{quota="Request",user="idle"}} 0.0"#
+        );
+        let expected = Metrics {
+            failures: Some(3.0),
+            has_recent_failure: false,
+            throttled: vec![("billing~2".to_owned(), QuotaField::ConsumerByteRate)],
+        };
+
+        assert_eq!(parse(&text), Some(expected));
+        assert_eq!(parse(&rate).unwrap().failures, None);
+        assert_eq!(parse(""), None);
+    }
+}

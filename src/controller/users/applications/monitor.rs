@@ -1,0 +1,179 @@
+//! Reads a few brokers in each reconciliation of the users, and remembers what they have shown.
+
+use super::broker::{self, Metrics};
+use super::sources::Sources;
+use crate::controller::cluster::handle::ClusterHandle;
+use crate::controller::context::Context;
+use jiff::{SignedDuration, Timestamp};
+use productionkafka_api::{ApplicationsStatus, KafkaUser, QuotaField};
+use productionkafka_decisions::model::time::age::is_recent;
+use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
+use productionkafka_decisions::planner::users::access::rejected_login::RejectedLogin;
+use productionkafka_decisions::planner::users::applications::findings::{Findings, LONGEST_LOG};
+use productionkafka_runtime::scrape::ReadingQueue;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+/// Time between two readings of a broker while nothing is wrong.
+const INTERVAL: SignedDuration = SignedDuration::from_secs(55);
+/// Shortest time between two groups of readings.
+const PAUSE: SignedDuration = SignedDuration::from_secs(15);
+const MAX_READS: usize = 10;
+/// Kafka's rate shows a failure for up to three samples of 30 s, so the log is read that much further back.
+const RATE_WINDOW: SignedDuration = SignedDuration::from_secs(90);
+
+#[derive(Default)]
+pub struct Monitor {
+    pub(super) findings: Findings,
+    /// `findings` has what the statuses had when this process started.
+    pub(super) is_resumed: bool,
+    /// Brokers whose pods are older than the metrics of quotas.
+    pub(super) without_quota_metrics: BTreeSet<i32>,
+    brokers: BTreeMap<i32, Broker>,
+    sources: Sources,
+    read_at: Timestamp,
+}
+
+struct Broker {
+    tried_at: Timestamp,
+    /// Failed logins that it had counted then.
+    failures: Option<f64>,
+}
+
+struct Reading {
+    id: i32,
+    /// `None` if the pod doesn't export that.
+    throttled: Option<Vec<(String, QuotaField)>>,
+    /// `None` if no login has failed.
+    logins: Option<Vec<RejectedLogin>>,
+}
+
+impl Monitor {
+    /// Reads the brokers that have waited longest. Returns false if none is due yet.
+    pub(super) async fn read(&mut self, context: &Context, handle: &ClusterHandle, users: &[Arc<KafkaUser>]) -> bool {
+        let now = context.now();
+        if is_recent(self.read_at, PAUSE, now) {
+            return false;
+        }
+
+        let pods = ready_brokers(context, handle);
+        self.follow(&pods, now);
+
+        let interval = if self.findings.is_active(now) { PAUSE } else { INTERVAL };
+        let mut due: Vec<_> = self.brokers.iter_mut().zip(pods.values()).collect();
+        due.retain(|((_, known), _)| !is_recent(known.tried_at, interval, now));
+        due.sort_by_key(|((_, known), _)| known.tried_at);
+        if due.is_empty() && !pods.is_empty() {
+            return false;
+        }
+        self.read_at = now;
+
+        let queue = ReadingQueue::default();
+        let mut reads = Vec::new();
+        for ((_, known), pod) in due.into_iter().take(MAX_READS) {
+            reads.push(known.read(context, pod, &queue));
+        }
+        let readings = futures::future::join_all(reads).await;
+
+        let logins = self.note(readings.into_iter().flatten().collect(), now);
+        let namespace = &handle.key.namespace;
+        self.sources.look_up(context, &logins, namespace, users).await;
+        for login in logins {
+            if let Some(source) = self.sources.get(login.address) {
+                self.findings.note_login(source, login.reason, login.at.min(now));
+            }
+        }
+        true
+    }
+
+    /// Keeps exactly these brokers. A new one waits for its first reading, which would slow down its start.
+    fn follow(&mut self, pods: &BTreeMap<i32, KafkaPod>, now: Timestamp) {
+        self.brokers.retain(|id, _| pods.contains_key(id));
+        self.without_quota_metrics.retain(|id| pods.contains_key(id));
+        for id in pods.keys() {
+            self.brokers.entry(*id).or_insert(Broker {
+                tried_at: now,
+                failures: None,
+            });
+        }
+    }
+
+    /// Returns the failed logins, whose addresses have to be looked up first.
+    fn note(&mut self, readings: Vec<Reading>, now: Timestamp) -> Vec<RejectedLogin> {
+        let mut logins = Vec::new();
+        for reading in readings {
+            if reading.throttled.is_some() {
+                self.without_quota_metrics.remove(&reading.id);
+            } else {
+                self.without_quota_metrics.insert(reading.id);
+            }
+
+            for (user, quota) in reading.throttled.iter().flatten() {
+                self.findings.note_throttle(user, *quota, now);
+            }
+            if reading.logins.as_ref().is_some_and(Vec::is_empty) {
+                self.findings.note_unexplained(reading.id, now);
+            }
+            logins.extend(reading.logins.into_iter().flatten());
+        }
+        logins
+    }
+
+    /// Forgets the brokers of a cluster that doesn't run, so that its problems end.
+    pub(super) fn forget_brokers(&mut self) {
+        self.brokers.clear();
+    }
+
+    /// Everything that lasts.
+    pub(super) fn judge(&mut self, now: Timestamp) -> ApplicationsStatus {
+        let checked_until = self.brokers.values().map(|known| known.tried_at).min();
+        ApplicationsStatus {
+            unknown_throttling: self.without_quota_metrics.iter().copied().collect(),
+            ..self.findings.judge(checked_until.unwrap_or(now))
+        }
+    }
+}
+
+impl Broker {
+    async fn read(&mut self, context: &Context, pod: &KafkaPod, queue: &ReadingQueue) -> Option<Reading> {
+        let now = context.now();
+        let period = now.duration_since(self.tried_at) + RATE_WINDOW;
+        self.tried_at = now;
+
+        let Metrics {
+            failures,
+            has_recent_failure,
+            throttled,
+        } = queue.run(broker::metrics(context, pod)).await?;
+        // The counter also shows a failure that the rate has forgotten since.
+        let has_risen = self.failures.is_some() && failures > self.failures;
+        self.failures = failures;
+
+        let logins = if has_risen || has_recent_failure {
+            Some(broker::rejected_logins(context, pod, period.clamp(RATE_WINDOW, LONGEST_LOG)).await)
+        } else {
+            None
+        };
+        Some(Reading {
+            id: pod.node_id?,
+            throttled: failures.is_some().then_some(throttled),
+            logins,
+        })
+    }
+}
+
+/// The pods whose exporters can be asked, by node id.
+fn ready_brokers(context: &Context, handle: &ClusterHandle) -> BTreeMap<i32, KafkaPod> {
+    if !handle.cluster.jmx_exporter {
+        return BTreeMap::new();
+    }
+
+    let nodes = handle.cluster.nodes(&handle.state);
+    let brokers = nodes.iter().filter(|node| node.roles.broker);
+    let ids: BTreeSet<i32> = brokers.map(|node| node.id).collect();
+
+    let pods = context.stores.pods_of(&handle.key).into_iter();
+    pods.filter(|pod| pod.ready && !pod.terminating)
+        .filter_map(|pod| Some((pod.node_id.filter(|id| ids.contains(id))?, pod)))
+        .collect()
+}
