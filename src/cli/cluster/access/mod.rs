@@ -1,4 +1,4 @@
-//! `access`: observes for a while which workload uses which principal, topics and groups.
+//! `access`: observes for a while which workload uses which principal, topics and groups, and which can't log in.
 
 mod observer;
 mod report;
@@ -63,6 +63,9 @@ pub async fn run(args: Args) -> CommandResult {
         output::note(report::without_suggestion(observed, &unused).trim_end());
     } else {
         output::styled(report::accesses(observed));
+        if !observed.failed_logins.is_empty() {
+            output::styled(format_args!("\n{}", report::failed_logins(observed)));
+        }
     }
 
     output::note(report::limits(&observation));

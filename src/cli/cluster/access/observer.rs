@@ -19,6 +19,7 @@ use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
 use productionkafka_decisions::planner::users::access::address_history::Holder;
 use productionkafka_decisions::planner::users::access::decision::Decision;
 use productionkafka_decisions::planner::users::access::observations::{Observations, Pods};
+use productionkafka_decisions::planner::users::access::rejected_login::RejectedLogin;
 use productionkafka_decisions::planner::users::access::workload::{self, Workload};
 use productionkafka_decisions::render::labels::BROKER;
 use productionkafka_kafka_client::{AclBinding, AclFilter, KafkaAdmin as _, KafkaClient, KafkaError, Target};
@@ -111,7 +112,7 @@ impl<'a> Observer<'a> {
         }
         observed.find_lookups(&acls);
         if observed.is_full {
-            gaps.insert("clients used too many different names, so later ones are left out".to_owned());
+            gaps.insert("clients used too many different names or addresses, so later ones are left out".to_owned());
         }
 
         Observation {
@@ -333,6 +334,8 @@ impl<'a> Observer<'a> {
             self.read_until.borrow_mut().insert(pod.to_owned(), time);
             if let Some(decision) = Decision::parse(event) {
                 self.observed.borrow_mut().add_at(decision, time);
+            } else if let Some(login) = RejectedLogin::parse(event) {
+                self.observed.borrow_mut().add_rejected(login);
             }
         }
     }

@@ -42,6 +42,14 @@ pub fn accesses(observed: &Observations) -> String {
     table(Some(["CLIENT", "PRINCIPAL", "RESOURCE", "RESULT", "OPERATIONS"]), rows)
 }
 
+/// A row for each client that Kafka has rejected before it had a principal.
+pub fn failed_logins(observed: &Observations) -> String {
+    let rows = observed.failed_logins.iter().map(|((client, reason), count)| {
+        [client.to_string(), count.to_string(), reason.explanation().to_owned()].map(plain)
+    });
+    table(Some(["CLIENT", "FAILED LOGINS", "REASON"]), rows)
+}
+
 /// A file for `kubectl apply`.
 pub fn manifests(suggestions: &[Suggestion]) -> Result<String, YamlError> {
     let manifest = |suggestion: &Suggestion| {
@@ -96,11 +104,16 @@ pub fn document(observation: &Observation, unused: &[&AclBinding], suggestions: 
     let clients: Vec<Value> = clients
         .map(|(client, accesses)| json!({"client": client, "accesses": accesses}))
         .collect();
+    let failed_logins = observation.observed.failed_logins.iter();
+    let failed_logins: Vec<Value> = failed_logins
+        .map(|((client, reason), count)| json!({"client": client, "reason": reason, "count": count}))
+        .collect();
 
     json!({
         "seconds": observation.duration.as_secs(),
         "gaps": observation.gaps,
         "clients": clients,
+        "failedLogins": failed_logins,
         "unusedAcls": unused,
         "suggestions": suggestions,
     })
