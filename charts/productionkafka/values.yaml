@@ -49,6 +49,7 @@ resources:
 
 priorityClassName: ""
 nodeSelector: {}
+# The pod leaves a Kubernetes node that is unreachable or not ready after 30 seconds, unless these tolerate that.
 tolerations: []
 affinity: {}
 # Empty: with several replicas, the pods prefer different Kubernetes nodes.

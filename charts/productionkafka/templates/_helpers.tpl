@@ -119,3 +119,24 @@ because one of them would fail the whole upgrade. Empty for `helm template`, and
 {{- end -}}
 {{- join "," $deleted -}}
 {{- end -}}
+
+{{/*
+The value `tolerations`, and 30 seconds for each taint of a lost Kubernetes node that it doesn't cover. Kubernetes' own
+five minutes would leave the clusters without a status and without alerts just when they lose a broker.
+*/}}
+{{- define "productionkafka.tolerations" -}}
+{{- $given := .Values.tolerations | default list }}
+{{- $all := $given }}
+{{- range $taint := list "node.kubernetes.io/not-ready" "node.kubernetes.io/unreachable" }}
+{{- $isCovered := false }}
+{{- range $given }}
+{{- if and (has (default "" .key) (list "" $taint)) (has (default "" .effect) (list "" "NoExecute")) }}
+{{- $isCovered = true }}
+{{- end }}
+{{- end }}
+{{- if not $isCovered }}
+{{- $all = append $all (dict "key" $taint "operator" "Exists" "effect" "NoExecute" "tolerationSeconds" 30) }}
+{{- end }}
+{{- end }}
+{{- toYaml $all }}
+{{- end -}}

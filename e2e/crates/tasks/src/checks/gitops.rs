@@ -133,6 +133,36 @@ impl Checkout {
         exec::output_with_input(&mut helm, &release.values.map(Value::to_string).unwrap_or_default())
     }
 
+    /// Checks that the operator's pod gets a short toleration for each taint of a lost node that the values don't cover.
+    pub fn tolerations(&self) -> Result<()> {
+        let chart = self.root.path().join("charts/productionkafka");
+        for (given, expected) in [
+            (json!([]), 2),
+            (json!([{"operator": "Exists", "effect": "NoSchedule"}]), 2),
+            (
+                json!([{"key": "node.kubernetes.io/unreachable", "operator": "Exists"}]),
+                1,
+            ),
+            (json!([{"operator": "Exists"}]), 0),
+        ] {
+            let values = json!({"tolerations": given});
+            let release = Release {
+                name: "productionkafka",
+                namespace: "platform",
+                values: Some(&values),
+            };
+            let found = self
+                .template(&chart, &release)?
+                .matches("tolerationSeconds: 30")
+                .count();
+            ensure!(
+                found == expected,
+                "{values} gives {found} short tolerations instead of {expected}"
+            );
+        }
+        Ok(())
+    }
+
     /// Checks a chart that has all three as dependencies, with conditions, global values, and with or without an alias.
     pub fn as_dependencies(&self, kubeconform: &Kubeconform) -> Result<()> {
         for alias in ["productionkafka", "kafkaOperator"] {
