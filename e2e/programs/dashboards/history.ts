@@ -14,7 +14,10 @@ export const CLUSTERS: Cluster[] = [
   { namespace: "bank", name: "orders" },
 ];
 
-/** The operator's metrics of one cluster, without the prefix. An unknown value has no series. */
+/**
+ * The operator's metrics of one cluster, without the prefix. A further label is written as `metric:label=value`. An
+ * unknown value has no series.
+ */
 export type Gauges = Record<string, number | undefined>;
 
 /** Minutes before the dashboard is opened, in which one pod of the operator is scraped. */
@@ -40,6 +43,9 @@ const HEALTHY = (time: number): Gauges => ({
   cluster_quorum_leader: 0,
   cluster_quorum_voters: 3,
   cluster_quorum_tolerates: 1,
+  probe_last_check_timestamp_seconds: time - 3,
+  "probe_seconds_total:result=good": time,
+  "probe_seconds_total:result=bad": 0,
   mirror_primary: 0,
   mirror_source_reachable: 1,
   mirror_missing_records: 0,
@@ -85,10 +91,12 @@ export function ofTheOperator({ minutes, pod = "first", change }: Period, now: n
 
     for (const cluster of CLUSTERS) {
       const gauges = change && cluster === AFFECTED ? change(HEALTHY(time), now - minutes[0] * 60) : HEALTHY(time);
-      for (const [name, value] of Object.entries(gauges)) {
+      for (const [key, value] of Object.entries(gauges)) {
+        const [name = "", ...pairs] = key.split(":");
         const metric = `productionkafka_${name}`;
+        const further: Labels = Object.fromEntries(pairs.map((pair) => pair.split("=")));
         if (value !== undefined) {
-          samples.push({ metric, labels: { ...owner(metric, cluster), pod }, time, value });
+          samples.push({ metric, labels: { ...owner(metric, cluster), ...further, pod }, time, value });
         }
       }
     }
@@ -128,6 +136,9 @@ export function ofTheGraphs(boards: Dashboard[], now: number): Sample[] {
 }
 
 function targets(metric: string, { name }: Cluster): Labels[] {
+  if (/^productionkafka_.*_bucket$/.test(metric)) {
+    return ["1", "+Inf"].map((le) => ({ pod: "first", le }));
+  }
   if (metric.startsWith("productionkafka_")) {
     return [{ pod: "first" }, { pod: "second" }];
   }

@@ -20,6 +20,9 @@ const all = (panels: string[], look: string): Looks => Object.fromEntries(panels
 
 const AGE = "operator: Time since Kafka was observed";
 const LOSS = "mirrors: A failover now loses";
+const CHECKS = "availability: Failing checks";
+/** They sum up the time range, so they need no current data, and are never green. */
+const OF_THE_PAST = ["availability: Good seconds", "availability: Measured time"];
 const OF_KAFKA = [
   "overview: Under-replicated",
   "overview: Offline",
@@ -47,12 +50,16 @@ export const OF_THE_OPERATOR = ["operator: Leader", "operator: Clusters", "opera
 
 /** Blue is for facts that are neither good nor bad. */
 export const HEALTHY: Looks = {
-  ...all([...OF_RESOURCES, "operator: Leader"], "green"),
+  ...all([...OF_RESOURCES, CHECKS, "operator: Leader"], "green"),
+  ...all(OF_THE_PAST, "blue"),
   ...all(["quorum: Active controller", "quorum: Voters", "quorum: Controllers ready"], "blue"),
   ...all(["mirrors: Accepts writes", "operator: Clusters", "operator: Version"], "blue"),
 };
 
-const WITHOUT_OPERATOR: Looks = { ...all([...OF_RESOURCES, ...OF_THE_OPERATOR], "unknown"), "operator: Leader": "red" };
+const WITHOUT_OPERATOR: Looks = {
+  ...all([...OF_RESOURCES, CHECKS, ...OF_THE_OPERATOR], "unknown"),
+  "operator: Leader": "red",
+};
 
 const without = (gauges: Gauges, pattern: RegExp): Gauges =>
   Object.fromEntries(Object.entries(gauges).filter(([name]) => !pattern.test(name)));
@@ -128,7 +135,7 @@ export const SITUATIONS: Situation[] = [
   {
     name: "the operator has been gone for longer than the time range",
     periods: [{ minutes: [250, 240] }],
-    affected: WITHOUT_OPERATOR,
+    affected: { ...WITHOUT_OPERATOR, ...all(OF_THE_PAST, "unknown") },
     isEmpty: true,
   },
   { name: "the operator's pod was replaced", periods: [{ minutes: [30, 11] }, { minutes: [10, 0], pod: "second" }] },
@@ -145,13 +152,38 @@ export const SITUATIONS: Situation[] = [
   {
     name: "the new pod knows nothing of one cluster",
     periods: [{ minutes: [30, 11] }, { minutes: [10, 0], pod: "second", change: () => ({}) }],
-    affected: all(OF_RESOURCES, "unknown"),
+    affected: all([...OF_RESOURCES, CHECKS], "unknown"),
   },
   {
     name: "a cluster is hibernated",
     periods: lately(() => ({ cluster_hibernated: 1, cluster_stalled: 0 })),
     // The metrics of Connect don't name their cluster.
-    affected: { ...all(OF_RESOURCES, "hibernated"), ...all(OF_CONNECT, "unknown") },
+    affected: { ...all([...OF_RESOURCES, CHECKS], "hibernated"), ...all(OF_CONNECT, "unknown") },
+  },
+  {
+    name: "a listener fails the probe",
+    periods: lately((healthy) => ({ ...healthy, "cluster_probe_failing:fault=NoAnswer": 1 })),
+    affected: { [CHECKS]: "red" },
+  },
+  {
+    name: "the probe is cut off",
+    periods: lately((healthy) => ({ ...healthy, "cluster_probe_failing:fault=CutOff": 1 })),
+    affected: { [CHECKS]: "unknown" },
+  },
+  {
+    name: "the probe hangs",
+    periods: lately((healthy, began) => ({ ...healthy, probe_last_check_timestamp_seconds: began })),
+    affected: { [CHECKS]: "unknown" },
+  },
+  {
+    name: "the probe runs, but measures nothing",
+    periods: lately((healthy, began) => ({ ...healthy, "probe_seconds_total:result=good": began })),
+    affected: { [CHECKS]: "unknown" },
+  },
+  {
+    name: "the probe is off",
+    periods: [{ minutes: [30, 0], change: (healthy) => without(healthy, /^probe_/) }],
+    affected: all([CHECKS, ...OF_THE_PAST], "unknown"),
   },
   {
     name: "a mirror has never reported",

@@ -8,8 +8,11 @@ use e2e_harness::tools::prometheus::Prometheus;
 use e2e_harness::{Context, Report};
 use serde_json::json;
 
-/// The mirror of this suite copies nothing, so it doesn't have this metric. The suite `mirror` reads it.
-const ONLY_OF_COPIES: &str = "productionkafka_mirror_complete_until_timestamp_seconds{";
+/// The mirror of this suite copies nothing, and no group needs to be behind, so these metrics may be absent.
+const MAY_BE_ABSENT: [&str; 2] = [
+    "productionkafka_mirror_complete_until_timestamp_seconds{",
+    "productionkafka_consumer_group_retention_left_seconds{",
+];
 
 /// Titles of the dashboards whose resources only other suites have.
 const OF_OTHER_SUITES: [&str; 3] = ["Kafka: backups", "Kafka: Connect", "Kafka: tiered storage"];
@@ -48,7 +51,8 @@ fn filled(context: &Context, prometheus: &Prometheus<'_>) -> Result<()> {
     ensure!(queries.len() > 50, "only {} queries were found", queries.len());
     let mut left: Vec<&(String, String)> = queries.iter().collect();
     left.retain(|(panel, expression)| {
-        !expression.contains(ONLY_OF_COPIES) && !OF_OTHER_SUITES.iter().any(|title| panel.starts_with(title))
+        !MAY_BE_ABSENT.iter().any(|metric| expression.contains(metric))
+            && !OF_OTHER_SUITES.iter().any(|title| panel.starts_with(title))
     });
     await_data(context, prometheus, left)?;
     context.kubectl(&["-n", NAMESPACE, "delete", "pkm", "itself"]).map(drop)
