@@ -1,5 +1,5 @@
-# Alert rules for Kafka clusters and the operator: a plain Prometheus rule file, which the chart can also install as a
-# PrometheusRule.
+# Alerts and recording rules for Kafka clusters and the operator: a plain Prometheus rule file, which the chart can also
+# install as a PrometheusRule.
 #
 # Thresholds are metrics, too, because each cluster has its own (spec.monitoring.thresholds). Metrics of the operator
 # have the labels namespace and name of the ProductionKafka. The chart's PodMonitor adds the same labels to the metrics
@@ -53,6 +53,77 @@ groups:
       summary: "{{ $value }} partitions of {{ $labels.namespace }}/{{ $labels.name }} have been under-replicated for 15 minutes of a rolling restart"
       description: "A restarted broker doesn't catch up. The rolling restart waits until that broker is in sync."
       runbook_url: RUNBOOKS/under-replicated-partitions.md
+# The operator only exports a failure that has lasted, and none of a broker that restarts. The rules drop the label
+# `fault`, so that a failure which changes its kind stays one alert.
+- name: kafka-probe
+  interval: 10s
+  rules:
+  - alert: KafkaWritesFailing
+    expr: max by (namespace, name, broker) (productionkafka_cluster_probe_failing{listener="", fault!~"Dns|CutOff"})
+    for: 30s
+    labels: {severity: critical}
+    annotations:
+      summary: "writes to broker {{ $labels.broker }} of {{ $labels.namespace }}/{{ $labels.name }} fail"
+      description: "The broker leads partitions, but completes no write with acks=all. status.probe says how it fails."
+      runbook_url: RUNBOOKS/probe.md
+  - alert: KafkaListenerFailing
+    expr: max by (namespace, name, listener, broker) (productionkafka_cluster_probe_failing{listener!="", fault!~"Dns|CutOff"})
+    for: 30s
+    labels: {severity: critical}
+    annotations:
+      summary: "listener {{ $labels.listener }} of broker {{ $labels.broker }} of {{ $labels.namespace }}/{{ $labels.name }} fails"
+      description: "Clients of this listener can't use the partitions that the broker leads. status.probe says how it fails."
+      runbook_url: RUNBOOKS/probe.md
+  - alert: KafkaDnsFailing
+    expr: max by (namespace, name) (productionkafka_cluster_probe_failing{fault="Dns"})
+    for: 30s
+    labels: {severity: warning}
+    annotations:
+      summary: "DNS doesn't resolve the names of {{ $labels.namespace }}/{{ $labels.name }}"
+      description: "Open connections keep working, but clients can't open new ones. Repair DNS, and leave the brokers running."
+      runbook_url: RUNBOOKS/probe.md
+  - alert: KafkaBrokerSlow
+    expr: max by (namespace, name, broker) (productionkafka_cluster_slow_broker)
+    for: 30s
+    labels: {severity: warning}
+    annotations:
+      summary: "broker {{ $labels.broker }} of {{ $labels.namespace }}/{{ $labels.name }} is slow"
+      description: "Writes with acks=all wait for this broker, also those that other brokers lead."
+      runbook_url: RUNBOOKS/probe.md
+  - alert: KafkaProbeCutOff
+    expr: max by (namespace, name) (productionkafka_cluster_probe_failing{fault="CutOff"})
+    for: 30s
+    labels: {severity: warning}
+    annotations:
+      summary: "the probe reaches no listener of {{ $labels.namespace }}/{{ $labels.name }}, although writes work"
+      description: "Check whether clients can connect. If they can, something blocks the operator's own connections."
+      runbook_url: RUNBOOKS/probe.md
+  # A probe that runs but can't write counts neither good nor bad seconds.
+  - alert: KafkaProbeSilent
+    expr: >-
+      max by (namespace, name) (productionkafka_probe_last_check_timestamp_seconds) < time() - 120
+      or max by (namespace, name) (productionkafka_probe_last_check_timestamp_seconds)
+      unless sum by (namespace, name) (rate(productionkafka_probe_seconds_total[3m])) > 0
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: "the probe of {{ $labels.namespace }}/{{ $labels.name }} measures nothing"
+      description: "It is unknown whether clients work, and the probe's other alerts can't fire. status.probe says why."
+      runbook_url: RUNBOOKS/probe.md
+# Sums over the operator's pods, which come and go. A store that keeps only these series can still report on any range
+# of time.
+- name: kafka-probe-history
+  rules:
+  - record: cluster:productionkafka_probe_seconds:rate5m
+    expr: sum by (namespace, name, result) (rate(productionkafka_probe_seconds_total[5m]))
+  - record: broker:productionkafka_probe_write_seconds:rate5m
+    expr: sum by (namespace, name, broker, result) (rate(productionkafka_probe_write_seconds_total[5m]))
+  - record: listener:productionkafka_probe_listener_seconds:rate5m
+    expr: sum by (namespace, name, broker, listener, result) (rate(productionkafka_probe_listener_seconds_total[5m]))
+  - record: broker:productionkafka_probe_write_duration_seconds_bucket:rate5m
+    expr: sum by (namespace, name, broker, le) (rate(productionkafka_probe_write_duration_seconds_bucket[5m]))
+  - record: listener:productionkafka_probe_listener_duration_seconds_bucket:rate5m
+    expr: sum by (namespace, name, broker, listener, le) (rate(productionkafka_probe_listener_duration_seconds_bucket[5m]))
 - name: kafka-quorum
   rules:
   - alert: KafkaQuorumLost
@@ -190,6 +261,46 @@ groups:
       summary: "consumer group {{ $labels.group }} of {{ $labels.namespace }}/{{ $labels.name }} has committed no offsets for 30 minutes"
       description: "The application may be stuck at its first record. If it never commits on purpose, silence this alert for the group."
       runbook_url: RUNBOOKS/consumer-lag.md
+  # These five are a team's problems, so they page nobody.
+  - alert: KafkaConsumerRecordsExpiring
+    expr: max by (namespace, name, group) (productionkafka_consumer_group_retention_used_percent) >= 80
+    for: 2m
+    labels: {severity: warning}
+    annotations:
+      summary: "unread records of consumer group {{ $labels.group }} of {{ $labels.namespace }}/{{ $labels.name }} have used up {{ $value }} % of their retention"
+      description: "Kafka will delete them unread. kubectl productionkafka group describe shows the time that is left."
+      runbook_url: RUNBOOKS/consumer-lag.md
+  - alert: KafkaConsumerRecordsDeleted
+    expr: max by (namespace, name, group) (max_over_time(productionkafka_consumer_group_deleted_unread_records[15m])) > 0
+    labels: {severity: warning}
+    annotations:
+      summary: "Kafka has deleted {{ $value }} records that consumer group {{ $labels.group }} of {{ $labels.namespace }}/{{ $labels.name }} never read"
+      description: "The group's application misses these records. This alert ends 15 minutes after the group has moved on."
+      runbook_url: RUNBOOKS/consumer-lag.md
+  - alert: KafkaConsumerWaitsForTransaction
+    expr: max by (namespace, name, group) (productionkafka_consumer_group_transaction_wait_seconds) > 300
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: "consumer group {{ $labels.group }} of {{ $labels.namespace }}/{{ $labels.name }} waits for an open transaction"
+      description: "The consumers aren't slow: a producer hasn't ended its transaction."
+      runbook_url: RUNBOOKS/consumer-lag.md
+  - alert: KafkaLoginsFailing
+    expr: max by (namespace, name, client, reason) (productionkafka_failed_logins)
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $labels.client }} can't log in to {{ $labels.namespace }}/{{ $labels.name }}"
+      description: "status.applications.failedLogins says why."
+      runbook_url: RUNBOOKS/topics-and-users.md
+  - alert: KafkaUserThrottled
+    expr: max by (namespace, name, user, quota) (productionkafka_user_throttled)
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: "user {{ $labels.user }} of {{ $labels.namespace }}/{{ $labels.name }} is throttled by its {{ $labels.quota }}"
+      description: "Kafka delays the user's requests. Raise the quota, or lower the application's traffic."
+      runbook_url: RUNBOOKS/topics-and-users.md
   - alert: KafkaRequestsSlow
     expr: >-
       max by (namespace, name) (kafka_network_requestmetrics_totaltimems{request="Produce", quantile="0.99"})
@@ -359,7 +470,7 @@ groups:
   - alert: KafkaProblemLasts
     expr: >-
       productionkafka_resource_problem
-      unless productionkafka_resource_problem{kind="ProductionKafka", reason=~"AliasLost|QuorumLost|NoLeader|NoBroker|PartitionsOffline|UnderMinIsr|UnderReplicated|DataLost|VolumeFull|DiskFilling|WritesThrottled|WritesDenied|TieredStorageFailing|ConsumerLag|ConsumersUnknown|NetworkBusy|SlowRequests|SecurityExceptionExpired|UsersLockedOut|TopicsOrUsersNotReady|InvalidSpec|DeletionHeld|VolumeDeleted|ExpiresSoon|Expired|CertificateExpired|NamesMissing"}
+      unless productionkafka_resource_problem{kind="ProductionKafka", reason=~"AliasLost|BrokerHangs|BrokerSlow|DnsFailing|LeaderIsolated|ListenerFailing|ProbeCutOff|QuorumLost|NoLeader|NoBroker|PartitionsOffline|UnderMinIsr|UnderReplicated|DataLost|VolumeFull|DiskFilling|WritesThrottled|WritesDenied|TieredStorageFailing|ConsumerLag|ConsumersUnknown|NetworkBusy|SlowRequests|SecurityExceptionExpired|UsersLockedOut|TopicsOrUsersNotReady|InvalidSpec|DeletionHeld|VolumeDeleted|ExpiresSoon|Expired|CertificateExpired|NamesMissing"}
     for: 30m
     labels: {severity: warning}
     annotations:

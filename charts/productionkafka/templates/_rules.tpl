@@ -21,7 +21,8 @@ purpose: wildcards, list and watch of Secrets, exec into pods, and permissions f
   verbs: [get]
 # Pods: the operator reads their phase and address, and the results of ACL Jobs. Before a restart it creates the
 # replacement in a dry run, to check whether Kubernetes would admit it; the StatefulSet controller creates the real one.
-# Pods that don't serve clients are deleted, and so is the pod of a mirror on a lost Kubernetes node.
+# Pods that don't serve clients are deleted, and so is the pod of a mirror on a lost Kubernetes node. A list by
+# address names the workload whose logins fail.
 - apiGroups: [""]
   resources: [pods]
   verbs: [create, delete, get, list, watch]
@@ -30,7 +31,7 @@ purpose: wildcards, list and watch of Secrets, exec into pods, and permissions f
   resources: [pods/eviction]
   verbs: [create]
 # Logs: only the log of a Connect worker shows that a task waits for a topic or a database, and only that of a
-# broker shows why a volume is offline. No other log is read.
+# broker shows why a volume is offline, and which address fails to log in. No other log is read.
 - apiGroups: [""]
   resources: [pods/log]
   verbs: [get]

@@ -49,8 +49,8 @@ spec:
     {{- with .Values.networkPolicy.dnsPeers }}
     to: {{- toYaml . | nindent 4 }}
     {{- end }}
-  # Kafka nodes and Connect workers. Their own policies limit the ports. Client listeners would need a range of ports
-  # here, which some network plugins ignore.
+  # Kafka nodes and Connect workers. Their own policies limit the ports. The probe's client listeners would need a range
+  # of ports here, which some network plugins ignore.
   - to:
     - podSelector:
         matchLabels:

@@ -794,3 +794,211 @@ tests:
         summary: a listener of n/bad has a certificate that isn't valid for all its hosts
         description: Clients that check host names can't connect. The condition CertificatesValid names the Secret and the hosts.
         runbook_url: RUNBOOKS/certificate-expiry.md
+
+- name: the probe names what fails, and blames no broker for DNS
+  interval: 30s
+  input_series:
+  # The kind of the failure changes.
+  - {series: 'productionkafka_cluster_probe_failing{namespace="n", name="bad", listener="", broker="2", fault="NoAnswer"}', values: '_x2 1 stale'}
+  - {series: 'productionkafka_cluster_probe_failing{namespace="n", name="bad", listener="", broker="2", fault="NotReplicated"}', values: '_x3 1x7 stale'}
+  - {series: 'productionkafka_cluster_probe_failing{namespace="n", name="bad", listener="scram", broker="1", fault="NoAnswer"}', values: '_x2 1x8 stale'}
+  - {series: 'productionkafka_cluster_slow_broker{namespace="n", name="bad", broker="0"}', values: '_x2 1x8 stale'}
+  - {series: 'productionkafka_cluster_probe_failing{namespace="n", name="dns", listener="scram", fault="Dns"}', values: '_x2 1x8 stale'}
+  - {series: 'productionkafka_cluster_probe_failing{namespace="n", name="cut", fault="CutOff"}', values: '_x2 1x8 stale'}
+  # One scrape is too short.
+  - {series: 'productionkafka_cluster_probe_failing{namespace="n", name="good", listener="scram", broker="1", fault="Connection"}', values: '_x3 1 stale'}
+  - {series: 'productionkafka_cluster_slow_broker{namespace="n", name="good", broker="1"}', values: '_x3 1 stale'}
+  alert_rule_test:
+  - eval_time: 90s
+    alertname: KafkaWritesFailing
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: n, name: bad, broker: "2"}
+      exp_annotations:
+        summary: writes to broker 2 of n/bad fail
+        description: The broker leads partitions, but completes no write with acks=all. status.probe says how it fails.
+        runbook_url: RUNBOOKS/probe.md
+  - eval_time: 90s
+    alertname: KafkaListenerFailing
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: n, name: bad, listener: scram, broker: "1"}
+      exp_annotations:
+        summary: listener scram of broker 1 of n/bad fails
+        description: Clients of this listener can't use the partitions that the broker leads. status.probe says how it fails.
+        runbook_url: RUNBOOKS/probe.md
+  - eval_time: 90s
+    alertname: KafkaBrokerSlow
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, name: bad, broker: "0"}
+      exp_annotations:
+        summary: broker 0 of n/bad is slow
+        description: Writes with acks=all wait for this broker, also those that other brokers lead.
+        runbook_url: RUNBOOKS/probe.md
+  - eval_time: 90s
+    alertname: KafkaDnsFailing
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, name: dns}
+      exp_annotations:
+        summary: DNS doesn't resolve the names of n/dns
+        description: Open connections keep working, but clients can't open new ones. Repair DNS, and leave the brokers running.
+        runbook_url: RUNBOOKS/probe.md
+  - eval_time: 90s
+    alertname: KafkaProbeCutOff
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, name: cut}
+      exp_annotations:
+        summary: the probe reaches no listener of n/cut, although writes work
+        description: Check whether clients can connect. If they can, something blocks the operator's own connections.
+        runbook_url: RUNBOOKS/probe.md
+  - {eval_time: 6m, alertname: KafkaWritesFailing}
+  - {eval_time: 6m, alertname: KafkaListenerFailing}
+  - {eval_time: 6m, alertname: KafkaDnsFailing}
+  - {eval_time: 6m, alertname: KafkaBrokerSlow}
+  - {eval_time: 6m, alertname: KafkaProbeCutOff}
+
+- name: a probe hangs, or runs without measuring
+  interval: 30s
+  input_series:
+  - {series: 'productionkafka_probe_last_check_timestamp_seconds{namespace="n", name="bad"}', values: '0x30'}
+  - {series: 'productionkafka_probe_seconds_total{namespace="n", name="bad", result="good"}', values: '0+30x30'}
+  - {series: 'productionkafka_probe_last_check_timestamp_seconds{namespace="n", name="idle"}', values: '0+30x30'}
+  - {series: 'productionkafka_probe_seconds_total{namespace="n", name="idle", result="good"}', values: '0x30'}
+  - {series: 'productionkafka_probe_last_check_timestamp_seconds{namespace="n", name="good"}', values: '0+30x30'}
+  - {series: 'productionkafka_probe_seconds_total{namespace="n", name="good", result="good"}', values: '0+30x30'}
+  # An outage is a measurement.
+  - {series: 'productionkafka_probe_last_check_timestamp_seconds{namespace="n", name="down"}', values: '0+30x30'}
+  - {series: 'productionkafka_probe_seconds_total{namespace="n", name="down", result="bad"}', values: '0+30x30'}
+  alert_rule_test:
+  - {eval_time: 4m, alertname: KafkaProbeSilent}
+  - eval_time: 10m
+    alertname: KafkaProbeSilent
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, name: bad}
+      exp_annotations:
+        summary: the probe of n/bad measures nothing
+        description: It is unknown whether clients work, and the probe's other alerts can't fire. status.probe says why.
+        runbook_url: RUNBOOKS/probe.md
+    - exp_labels: {severity: warning, namespace: n, name: idle}
+      exp_annotations:
+        summary: the probe of n/idle measures nothing
+        description: It is unknown whether clients work, and the probe's other alerts can't fire. status.probe says why.
+        runbook_url: RUNBOOKS/probe.md
+
+- name: the recorded availability and latency span a change of the operator's pod
+  interval: 30s
+  input_series:
+  - {series: 'productionkafka_probe_seconds_total{namespace="n", name="bad", pod="first", result="good"}', values: '0+27x20 stale'}
+  - {series: 'productionkafka_probe_seconds_total{namespace="n", name="bad", pod="second", result="good"}', values: '_x21 0+27x20'}
+  - {series: 'productionkafka_probe_seconds_total{namespace="n", name="bad", pod="first", result="bad"}', values: '0+3x20 stale'}
+  - {series: 'productionkafka_probe_seconds_total{namespace="n", name="bad", pod="second", result="bad"}', values: '_x21 0+3x20'}
+  - {series: 'productionkafka_probe_write_seconds_total{namespace="n", name="bad", pod="first", broker="1", result="good"}', values: '0+27x20 stale'}
+  - {series: 'productionkafka_probe_write_seconds_total{namespace="n", name="bad", pod="second", broker="1", result="good"}', values: '_x21 0+27x20'}
+  - {series: 'productionkafka_probe_write_seconds_total{namespace="n", name="bad", pod="first", broker="1", result="bad"}', values: '0+3x20 stale'}
+  - {series: 'productionkafka_probe_write_seconds_total{namespace="n", name="bad", pod="second", broker="1", result="bad"}', values: '_x21 0+3x20'}
+  - {series: 'productionkafka_probe_listener_seconds_total{namespace="n", name="bad", pod="first", broker="1", listener="scram", result="good"}', values: '0+27x20 stale'}
+  - {series: 'productionkafka_probe_listener_seconds_total{namespace="n", name="bad", pod="second", broker="1", listener="scram", result="good"}', values: '_x21 0+27x20'}
+  - {series: 'productionkafka_probe_listener_seconds_total{namespace="n", name="bad", pod="first", broker="1", listener="scram", result="bad"}', values: '0+3x20 stale'}
+  - {series: 'productionkafka_probe_listener_seconds_total{namespace="n", name="bad", pod="second", broker="1", listener="scram", result="bad"}', values: '_x21 0+3x20'}
+  - {series: 'productionkafka_probe_write_duration_seconds_bucket{namespace="n", name="bad", pod="first", broker="1", le="0.1"}', values: '0+9x20 stale'}
+  - {series: 'productionkafka_probe_write_duration_seconds_bucket{namespace="n", name="bad", pod="second", broker="1", le="0.1"}', values: '_x21 0+9x20'}
+  - {series: 'productionkafka_probe_write_duration_seconds_bucket{namespace="n", name="bad", pod="first", broker="1", le="+Inf"}', values: '0+10x20 stale'}
+  - {series: 'productionkafka_probe_write_duration_seconds_bucket{namespace="n", name="bad", pod="second", broker="1", le="+Inf"}', values: '_x21 0+10x20'}
+  - {series: 'productionkafka_probe_listener_duration_seconds_bucket{namespace="n", name="bad", pod="first", broker="1", listener="scram", le="0.1"}', values: '0+9x20 stale'}
+  - {series: 'productionkafka_probe_listener_duration_seconds_bucket{namespace="n", name="bad", pod="second", broker="1", listener="scram", le="0.1"}', values: '_x21 0+9x20'}
+  - {series: 'productionkafka_probe_listener_duration_seconds_bucket{namespace="n", name="bad", pod="first", broker="1", listener="scram", le="+Inf"}', values: '0+10x20 stale'}
+  - {series: 'productionkafka_probe_listener_duration_seconds_bucket{namespace="n", name="bad", pod="second", broker="1", listener="scram", le="+Inf"}', values: '_x21 0+10x20'}
+  promql_expr_test:
+  - expr: >-
+      round(100 * sum by (name) (sum_over_time(cluster:productionkafka_probe_seconds:rate5m{result="good"}[20m]))
+      / sum by (name) (sum_over_time(cluster:productionkafka_probe_seconds:rate5m[20m])))
+    eval_time: 20m
+    exp_samples:
+    - {labels: '{name="bad"}', value: 90}
+  - expr: >-
+      round(100 * sum by (name, broker) (sum_over_time(broker:productionkafka_probe_write_seconds:rate5m{result="good"}[20m]))
+      / sum by (name, broker) (sum_over_time(broker:productionkafka_probe_write_seconds:rate5m[20m])))
+    eval_time: 20m
+    exp_samples:
+    - {labels: '{name="bad", broker="1"}', value: 90}
+  - expr: >-
+      round(100 * sum by (name, broker, listener) (sum_over_time(listener:productionkafka_probe_listener_seconds:rate5m{result="good"}[20m]))
+      / sum by (name, broker, listener) (sum_over_time(listener:productionkafka_probe_listener_seconds:rate5m[20m])))
+    eval_time: 20m
+    exp_samples:
+    - {labels: '{name="bad", broker="1", listener="scram"}', value: 90}
+  - expr: >-
+      round(100 * sum by (name, broker) (sum_over_time(broker:productionkafka_probe_write_duration_seconds_bucket:rate5m{le="0.1"}[20m]))
+      / sum by (name, broker) (sum_over_time(broker:productionkafka_probe_write_duration_seconds_bucket:rate5m{le="+Inf"}[20m])))
+    eval_time: 20m
+    exp_samples:
+    - {labels: '{name="bad", broker="1"}', value: 90}
+  - expr: >-
+      round(100 * sum by (name, broker, listener) (sum_over_time(listener:productionkafka_probe_listener_duration_seconds_bucket:rate5m{le="0.1"}[20m]))
+      / sum by (name, broker, listener) (sum_over_time(listener:productionkafka_probe_listener_duration_seconds_bucket:rate5m{le="+Inf"}[20m])))
+    eval_time: 20m
+    exp_samples:
+    - {labels: '{name="bad", broker="1", listener="scram"}', value: 90}
+
+- name: unread records expire, are deleted, or wait for a transaction
+  interval: 30s
+  input_series:
+  - {series: 'productionkafka_consumer_group_retention_used_percent{namespace="n", name="bad", group="billing"}', values: '92x60'}
+  - {series: 'productionkafka_consumer_group_retention_used_percent{namespace="n", name="good", group="billing"}', values: '79x60'}
+  # The group commits again a moment after the loss.
+  - {series: 'productionkafka_consumer_group_deleted_unread_records{namespace="n", name="bad", group="billing"}', values: '_x2 480 stale'}
+  - {series: 'productionkafka_consumer_group_deleted_unread_records{namespace="n", name="good", group="billing"}', values: '0x60'}
+  - {series: 'productionkafka_consumer_group_transaction_wait_seconds{namespace="n", name="bad", group="billing"}', values: '310+30x60'}
+  - {series: 'productionkafka_consumer_group_transaction_wait_seconds{namespace="n", name="good", group="billing"}', values: '60x60'}
+  alert_rule_test:
+  - {eval_time: 1m, alertname: KafkaConsumerRecordsExpiring}
+  - eval_time: 3m
+    alertname: KafkaConsumerRecordsExpiring
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, name: bad, group: billing}
+      exp_annotations:
+        summary: unread records of consumer group billing of n/bad have used up 92 % of their retention
+        description: Kafka will delete them unread. kubectl productionkafka group describe shows the time that is left.
+        runbook_url: RUNBOOKS/consumer-lag.md
+  - eval_time: 10m
+    alertname: KafkaConsumerRecordsDeleted
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, name: bad, group: billing}
+      exp_annotations:
+        summary: Kafka has deleted 480 records that consumer group billing of n/bad never read
+        description: The group's application misses these records. This alert ends 15 minutes after the group has moved on.
+        runbook_url: RUNBOOKS/consumer-lag.md
+  - {eval_time: 17m, alertname: KafkaConsumerRecordsDeleted}
+  - {eval_time: 4m, alertname: KafkaConsumerWaitsForTransaction}
+  - eval_time: 6m
+    alertname: KafkaConsumerWaitsForTransaction
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, name: bad, group: billing}
+      exp_annotations:
+        summary: consumer group billing of n/bad waits for an open transaction
+        description: "The consumers aren't slow: a producer hasn't ended its transaction."
+        runbook_url: RUNBOOKS/consumer-lag.md
+
+- name: an application can't log in, or is throttled
+  interval: 30s
+  input_series:
+  - {series: 'productionkafka_failed_logins{namespace="n", name="bad", client="Deployment shop/billing", reason="Credentials"}', values: '1x60'}
+  - {series: 'productionkafka_failed_logins{namespace="n", name="good", client="Deployment shop/billing", reason="Credentials"}', values: '1x6 stale'}
+  - {series: 'productionkafka_user_throttled{namespace="n", name="bad", user="billing", quota="producerByteRate"}', values: '1x60'}
+  - {series: 'productionkafka_user_throttled{namespace="n", name="good", user="billing", quota="producerByteRate"}', values: '1x20 stale'}
+  alert_rule_test:
+  - eval_time: 6m
+    alertname: KafkaLoginsFailing
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, name: bad, client: Deployment shop/billing, reason: Credentials}
+      exp_annotations:
+        summary: Deployment shop/billing can't log in to n/bad
+        description: status.applications.failedLogins says why.
+        runbook_url: RUNBOOKS/topics-and-users.md
+  - {eval_time: 14m, alertname: KafkaUserThrottled}
+  - eval_time: 16m
+    alertname: KafkaUserThrottled
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, name: bad, user: billing, quota: producerByteRate}
+      exp_annotations:
+        summary: user billing of n/bad is throttled by its producerByteRate
+        description: Kafka delays the user's requests. Raise the quota, or lower the application's traffic.
+        runbook_url: RUNBOOKS/topics-and-users.md

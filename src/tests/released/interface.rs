@@ -143,6 +143,7 @@ fn alerts() -> BTreeSet<String> {
     let groups = rules["groups"].as_array().unwrap().iter();
     groups
         .flat_map(|group| group["rules"].as_array().unwrap())
+        .filter(|rule| rule["alert"].is_string())
         .map(|rule| format!("{} {}", rule["alert"], rule["labels"]["severity"]).replace('"', ""))
         .collect()
 }
