@@ -4,7 +4,7 @@ use super::cluster_problems::{diagnose, first_step};
 use super::entry::{Entry, Fact, Health, Kind, Node, Topic, command};
 use super::runbook::Runbook;
 use super::text::{age, brokers, count, number};
-use super::{dependents, partitions};
+use super::{clients, dependents, partitions};
 use jiff::Timestamp;
 use productionkafka_api::{
     ConditionType, NodePhase, NodeStatus, ProductionKafka, ProductionKafkaStatus, RebalancePhase, RolloutPhase,
@@ -32,6 +32,10 @@ pub fn entry(resource: &ProductionKafka, now: Timestamp) -> Entry {
     let facts = [
         restarts_fact(status, now).map(|fact| explained(fact, Runbook::Upgrade)),
         rebalance(status, now),
+        status
+            .probe
+            .as_ref()
+            .map(|probe| explained(clients::fact(probe), Runbook::Probe)),
         known(
             status.replication.as_ref().map(partitions::fact),
             Topic::Partitions,
@@ -45,6 +49,9 @@ pub fn entry(resource: &ProductionKafka, now: Timestamp) -> Entry {
         unknown_load(status).map(|fact| explained(fact, Runbook::SlowRequests)),
     ];
 
+    let applications = status.applications.iter().filter(|_| !is_outdated);
+    let of_applications = applications.flat_map(|found| super::applications::problems(found, now));
+
     let version = match &status.kafka_version {
         Some(runs) if *runs != resource.spec.version => format!("{runs} → {}", resource.spec.version),
         _ => resource.spec.version.clone(),
@@ -52,7 +59,7 @@ pub fn entry(resource: &ProductionKafka, now: Timestamp) -> Entry {
     let ready = status.brokers.map_or_else(|| "?".to_owned(), |count| count.to_string());
     Entry {
         summary: format!("Kafka {version}, {ready} brokers"),
-        facts: facts.into_iter().flatten().collect(),
+        facts: facts.into_iter().flatten().chain(of_applications).collect(),
         nodes: status
             .nodes
             .iter()

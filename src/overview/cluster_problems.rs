@@ -12,6 +12,7 @@ use productionkafka_decisions::planner::cluster::cause::Cause;
 use productionkafka_decisions::planner::cluster::certificates::expiry::EXPIRES_SOON;
 use productionkafka_decisions::planner::cluster::certificates::external_ca::CA_EXPIRING;
 use productionkafka_decisions::planner::cluster::listeners::certificate_names::NAMES_MISSING;
+use productionkafka_decisions::planner::cluster::probe::notices;
 use productionkafka_decisions::planner::cluster::shared_nodes;
 use productionkafka_decisions::planner::cluster::status::{EXPIRED, has_shared_disk, hibernation_notice, summary};
 use productionkafka_decisions::stored;
@@ -40,6 +41,7 @@ pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus, now:
         all.extend(expired_certificate(status));
         // The cause comes first. The problems after it often follow from it.
         all.extend(next);
+        all.extend(client_problems(resource, status));
         if !is_explained {
             all.extend(unmet(ConditionType::QuorumHealthy, Runbook::QuorumLoss));
         }
@@ -97,6 +99,15 @@ pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus, now:
 
 fn condition(status: &ProductionKafkaStatus, kind: ConditionType) -> Option<&Condition> {
     status.conditions.iter().find(|condition| condition.is(kind))
+}
+
+/// A restart or an invalid spec can hide these in `nextAction`.
+fn client_problems(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> Vec<Diagnosis> {
+    let restart = |node| format!("`{} --node {node}`", command("restart", &resource.metadata));
+    let all = notices::notices(status, restart);
+    all.iter()
+        .map(|notice| of_cause(notice.cause, &notice.message))
+        .collect()
 }
 
 fn expired_certificate(status: &ProductionKafkaStatus) -> Option<Diagnosis> {

@@ -1,5 +1,6 @@
 //! The topics and users of clusters. There are thousands, so they are rows of tables and no entries.
 
+use super::applications::{self, OfUser};
 use super::entry::{Diagnosis, Entry, Fact, Health, Kind, Topic};
 use super::runbook::Runbook;
 use super::text::{count, shortened};
@@ -8,6 +9,7 @@ use kube::core::{DynamicObject, ObjectMeta};
 use productionkafka_api::{KafkaTopic, KafkaUser, NotReadyStatus, TeamResource, json};
 use productionkafka_decisions::planner::dependents::{NotReady, Readiness, Stage};
 use serde::Serialize;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 const MAX_MESSAGE_CHARS: usize = 500;
@@ -33,6 +35,8 @@ pub struct Dependent {
     pub message: String,
     #[serde(skip)]
     readiness: Readiness,
+    #[serde(skip)]
+    applications: Option<Box<OfUser>>,
 }
 
 /// A dependent at one moment.
@@ -76,7 +80,10 @@ impl Dependent {
 
     pub(crate) fn of_user(user: &KafkaUser) -> Self {
         let summary = format!("{:?}", user.spec.authentication.kind);
-        Self::new(DependentKind::KafkaUser, user, Readiness::of_user(user), summary)
+        Self {
+            applications: OfUser::of(user).map(Box::new),
+            ..Self::new(DependentKind::KafkaUser, user, Readiness::of_user(user), summary)
+        }
     }
 
     fn new(kind: DependentKind, resource: &impl TeamResource, mut readiness: Readiness, summary: String) -> Self {
@@ -90,6 +97,7 @@ impl Dependent {
             reason: readiness.reason.clone(),
             message: shortened(&std::mem::take(&mut readiness.message), MAX_MESSAGE_CHARS),
             readiness,
+            applications: None,
         }
     }
 
@@ -144,6 +152,25 @@ pub fn fact(not_ready: &NotReadyStatus) -> Fact {
         format!("{} not ready", counts(not_ready)),
         not_ready.examples.clone(),
     )
+}
+
+/// The lines that come from the statuses of the entry's users.
+pub fn facts_of_users(entry: &Entry, rows: &[Row], now: Timestamp) -> Vec<Fact> {
+    let users: BTreeMap<String, &OfUser> = rows
+        .iter()
+        .filter_map(|Row { resource, .. }| {
+            let own = resource.applications.as_deref()?;
+            resource.belongs_to(entry).then(|| (resource.full_name(), own))
+        })
+        .collect();
+
+    let mut facts = Vec::new();
+    // The status of a cluster has these problems itself.
+    if entry.kind == Kind::TopicsAndUsers {
+        facts.extend(applications::problems_of_users(&users, now));
+    }
+    facts.extend(applications::rotations(&users));
+    facts
 }
 
 fn counts(not_ready: &NotReadyStatus) -> String {

@@ -85,11 +85,15 @@ pub struct Fact {
 pub enum Topic {
     Restarts,
     Rebalance,
+    Clients,
     Partitions,
     Quorum,
     Disks,
     Certificates,
     Consumers,
+    Logins,
+    Quotas,
+    Rotations,
     Load,
     Problems,
 }

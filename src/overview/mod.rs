@@ -1,7 +1,9 @@
 //! The health of all resources, for `status` in the terminal and for the status page. It comes from their statuses
 //! and pods alone, so it needs no access to Kafka or to Secrets.
 
+mod applications;
 mod blocked_start;
+mod clients;
 pub(crate) mod cluster;
 mod cluster_problems;
 pub mod dependents;

@@ -6,8 +6,9 @@ use productionkafka_api::{PartitionProblem, ReplicationStatus};
 use std::collections::BTreeSet;
 
 pub fn fact(all: &ReplicationStatus) -> Fact {
+    let stalled = all.stalled.unwrap_or(0);
     // An offline partition is usually below the minimum, too.
-    let unwritable = all.offline.max(all.under_min_isr);
+    let unwritable = all.offline.max(all.under_min_isr).max(stalled);
     let value = match (unwritable, all.partitions) {
         (0, 0) => "none yet".to_owned(),
         (0, total) if all.under_replicated == 0 => format!("all {} in sync", number(total)),
@@ -17,6 +18,7 @@ pub fn fact(all: &ReplicationStatus) -> Fact {
 
     let counts = [
         (all.offline, "offline"),
+        (stalled, "with a leader that hangs"),
         (all.under_replicated, "under-replicated"),
         (all.at_min_isr, "without a spare replica"),
     ];

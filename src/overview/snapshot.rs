@@ -155,6 +155,8 @@ impl Overview {
                 entry.cluster.clone_from(&connect.cluster);
             }
             entry.events = events_of(entry, &events);
+            let of_users = super::dependents::facts_of_users(entry, &rows, now);
+            entry.facts.extend(of_users);
             if is_outdated {
                 mark_outdated(entry);
             }

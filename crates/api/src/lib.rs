@@ -95,6 +95,7 @@ pub use status::applications::{ApplicationsStatus, FailedLogin, LoginFailure, Qu
 pub use status::broker_count::BrokerCount;
 pub use status::data_loss::{DataLossEntry, DataLossReason, DataLossStatus, LostOffsets};
 pub use status::exceptions::{ExceptionStatus, ExceptionType};
+pub use status::probe::{ProbeFailure, ProbeFault, ProbeStatus};
 pub use status::tiered_storage::TieredStorageStatus;
 pub use status::{
     AnsweredRestart, BrokerLoadStatus, CapacityStatus, CertificateProblems, Condition, ConditionStatus, LaggingGroup,

@@ -1,6 +1,7 @@
 //! The gauges of a cluster: its status in numbers, other observed values, and the thresholds that alerts compare with.
 
 use super::cluster_facts::{ClusterFacts, due_rollout};
+use super::probe_verdicts;
 use super::table::{self, Row, unix_time, unsigned};
 use productionkafka_api::{ConditionStatus, ConditionType, NodeStatus, ProductionKafkaStatus, Writes, conditions};
 use productionkafka_decisions::planner::capacity::Supply;
@@ -106,6 +107,11 @@ const GAUGES: &[Row<ClusterFacts>] = &[
         "cluster_under_min_isr_partitions",
         "Partitions below min.insync.replicas",
         |cluster| unsigned(cluster.replication()?.under_min_isr),
+    ),
+    (
+        "cluster_stalled_partitions",
+        "Partitions whose leader hangs, according to the probe",
+        |cluster| unsigned(cluster.replication()?.stalled.unwrap_or(0)),
     ),
     ("cluster_brokers_ready", "Brokers whose pod is ready", |cluster| {
         cluster.brokers()?.ready
@@ -309,6 +315,8 @@ pub(super) fn families(clusters: &[ClusterFacts]) -> Vec<GaugeFamily> {
             series,
         });
     }
+
+    all.extend(probe_verdicts::families(clusters));
     all
 }
 

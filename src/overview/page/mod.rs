@@ -312,7 +312,7 @@ fn partition_health_bar(all: &ReplicationStatus) -> Markup {
     let bars = [
         (Health::Healthy, all.partitions),
         (Health::Warning, all.under_replicated),
-        (Health::Critical, all.offline),
+        (Health::Critical, all.offline.max(all.stalled.unwrap_or(0))),
     ];
 
     html! {

@@ -81,6 +81,12 @@ situations:
     under-replicated: {cause: UnderReplicated, nextAction: "wait: 2 partitions are missing replicas", replication: {underReplicated: 2}}
     writes-rejected: {cause: NodesFailing, nextAction: "fix: node 101 is failing", replication: {underReplicated: 9, underMinIsr: 4}}
     offline: {cause: NodesFailing, nextAction: "fix: node 101 is failing", replication: {underReplicated: 9, underMinIsr: 4, offline: 1}}
+    listener-fails:
+      probe: {checksWrites: true, failures: [{listener: scram, fault: NoAnswer, brokers: [102], detail: no answer in time}]}
+    broker-hangs:
+      probe: {failures: [{fault: NoAnswer, brokers: [102], detail: no answer in time}]}
+      replication: {stalled: 413}
+    leader-isolated: {replication: {underReplicated: 2, underMinIsr: 2, isolatedLeader: 102}}
     start-blocked: {cause: StartBlocked, nextAction: "fix: node 102 doesn't start, because it would lead orders-7 and erase records"}
     quorum-lost:
       cause: QuorumLost

@@ -12,6 +12,8 @@ use crate::cli::manifests::yaml;
 use crate::k8s::limits::MemoryLimit;
 use crate::overview::entry::{Entry, Kind};
 use crate::overview::snapshot::{Observed, Overview};
+use productionkafka_decisions::model::names::ClusterKey;
+use productionkafka_decisions::planner::cluster::probe::results::ProbeResults;
 use serde_json::{Value, json};
 use std::sync::Arc;
 
@@ -359,6 +361,16 @@ impl Simulation {
             clock::advance(TICK);
             kube_controllers::step(&self.api, &self.kafka);
         }
+    }
+
+    /// Stands in for the probe, which doesn't run here.
+    pub fn set_probe_results(&self, results: &ProbeResults) {
+        let key = ClusterKey {
+            namespace: NAMESPACE.to_owned(),
+            name: CLUSTER.1.to_owned(),
+        };
+        let probes = &self.operator.as_ref().unwrap().reconcilers.probes;
+        probes.results.set(&key, Arc::new(results.clone()));
     }
 
     /// All metrics, as Prometheus reads them.

@@ -1,11 +1,13 @@
 //! `status` of a `ProductionKafka`: bounded whatever the size of the cluster, and written only when it differs.
 
+pub(crate) mod applications;
 pub(crate) mod broker_count;
 pub(crate) mod data_loss;
 pub(crate) mod exceptions;
+pub(crate) mod probe;
 pub(crate) mod tiered_storage;
 
-use super::{BrokerCount, DataLossStatus, ExceptionStatus, LoadPercent, NodeStatus, TieredStorageStatus};
+use super::{BrokerCount, DataLossStatus, ExceptionStatus, LoadPercent, NodeStatus, ProbeStatus, TieredStorageStatus};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -55,6 +57,8 @@ pub struct ProductionKafkaStatus {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub listeners: Vec<ListenerStatus>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    pub probe: Option<ProbeStatus>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub certificate_problems: Option<CertificateProblems>,
     /// Names in `bootstrapAliases` that a Service of somebody else still has.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -83,6 +87,8 @@ pub struct ProductionKafkaStatus {
     pub lag_unknown: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub not_ready: Option<NotReadyStatus>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub applications: Option<applications::ApplicationsStatus>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub broker_load: Option<BrokerLoadStatus>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -249,6 +255,12 @@ pub struct ReplicationStatus {
     pub at_min_isr: i32,
     /// Partitions without a leader.
     pub offline: i32,
+    /// Partitions whose leader hangs, according to the probe. They take no writes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stalled: Option<i32>,
+    /// A broker that is the only in-sync replica of its partitions, while their other replicas follow other leaders.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub isolated_leader: Option<i32>,
     /// Partitions whose leader isn't the preferred one.
     pub preferred_leader_imbalance: i32,
     /// Partitions with the fewest spare replicas, at most 10.
@@ -337,7 +349,7 @@ pub struct LaggingGroup {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct BrokerLoadStatus {
-    /// Ids of the brokers above `requestP99Milliseconds`.
+    /// Ids of the brokers above `requestP99Milliseconds`. If the probe finds the broker that they wait for, only that one.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub slow_requests: Vec<i32>,
     /// Ids of the brokers above `networkPercent`.

@@ -3,4 +3,5 @@
 mod broker_load;
 mod first_line;
 mod pod_evictions;
+mod probe;
 mod status_writes;

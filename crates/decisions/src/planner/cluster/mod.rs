@@ -13,6 +13,7 @@ pub mod hibernation;
 pub mod input;
 pub mod listeners;
 pub mod plan;
+pub mod probe;
 pub mod prune;
 pub mod quorum;
 pub mod reassignment;

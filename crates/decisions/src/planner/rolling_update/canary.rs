@@ -2,7 +2,7 @@
 
 use super::blocked::BlockedReason;
 use super::guards;
-use super::input::{Phase, PlannerInput};
+use super::input::{Phase, PlannerInput, ProbeProblem};
 use super::restart_reasons::OutdatedPod;
 use super::state::State;
 
@@ -11,7 +11,8 @@ pub(crate) struct Crash {
     pub why: String,
 }
 
-/// A node that has crashed with the revision that this rolling update gave it, while others still wait for theirs.
+/// A node that has crashed, or fails the probe, with the revision that this rolling update gave it, while others
+/// still wait for theirs.
 pub(crate) fn crashed(input: &PlannerInput<'_>, state: &State, due: &[OutdatedPod<'_>]) -> Option<Crash> {
     if !due.iter().any(OutdatedPod::changes_revision) {
         return None;
@@ -27,16 +28,18 @@ pub(crate) fn crashed(input: &PlannerInput<'_>, state: &State, due: &[OutdatedPo
                 .as_ref()
                 .filter(|pod| pod.runs.revision == node.wants.revision)?;
 
-            let why = match &pod.phase {
-                Phase::Failing { why } => guards::bounded(why),
-                Phase::Ready { restarts: 1.., .. } => format!(
-                    "its process has crashed (if the edit isn't the cause, continue with `restart --node {}`)",
-                    node.id
-                ),
+            let why = match (&pod.phase, &node.probe) {
+                (Phase::Failing { why }, _) => guards::bounded(why),
+                (Phase::Ready { restarts: 1.., .. }, _) => with_way_out("its process has crashed", node.id),
+                (_, Some(ProbeProblem::Lasts(why))) => with_way_out(why, node.id),
                 _ => return None,
             };
             Some(Crash { node: node.id, why })
         })
+}
+
+fn with_way_out(why: &str, node: i32) -> String {
+    format!("{why} (if the edit isn't the cause, continue with `restart --node {node}`)")
 }
 
 /// Call this once the canary has its partitions back. Returns the reason to wait, until it has led them for long
@@ -44,15 +47,20 @@ pub(crate) fn crashed(input: &PlannerInput<'_>, state: &State, due: &[OutdatedPo
 pub(crate) fn soak(input: &PlannerInput<'_>, state: &mut State, due: &[OutdatedPod<'_>]) -> Option<BlockedReason> {
     let node = state.soaking?;
     let since = *state.soaking_since.get_or_insert(input.now);
-    if input.now.duration_since(since).abs() >= input.policy.canary_soak {
+    let is_over = input.now.duration_since(since).abs() >= input.policy.canary_soak;
+    let is_unreachable = input.node(node).is_some_and(|node| node.probe.is_some());
+    if is_over && !is_unreachable {
         state.soaking = None;
         state.soaking_since = None;
         return None;
     }
 
+    let reason = if is_over {
+        BlockedReason::CanaryUnreachable { node }
+    } else {
+        let seconds = input.policy.canary_soak.as_secs();
+        BlockedReason::Soaking { node, seconds }
+    };
     let is_pressing = due.iter().any(|due| due.node.urgent || due.node.pod_request.is_some());
-    (!is_pressing).then_some(BlockedReason::Soaking {
-        node,
-        seconds: input.policy.canary_soak.as_secs(),
-    })
+    (!is_pressing).then_some(reason)
 }

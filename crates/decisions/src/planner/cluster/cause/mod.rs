@@ -74,6 +74,15 @@ pub enum Cause {
     /// A broker has no address for a listener yet.
     /// Check the events of its Service.
     AddressPending,
+    /// A broker leads partitions, but doesn't answer writes.
+    /// [Restart it](runbooks/probe.md).
+    BrokerHangs,
+    /// The followers of a broker can't reach it, so writes to it fail.
+    /// [Repair the network](runbooks/probe.md) between the brokers.
+    LeaderIsolated,
+    /// The names of brokers don't resolve, so new clients can't connect.
+    /// [Repair DNS](runbooks/probe.md), and restart no broker.
+    DnsFailing,
     /// A node can't run.
     /// Fix the cause that the message quotes.
     NodesFailing,
@@ -98,6 +107,9 @@ pub enum Cause {
     /// The Service of a listener has no ready endpoint.
     /// Check the labels and the readiness of the brokers' pods.
     ListenerUnreachable,
+    /// A listener of a running broker fails the probe.
+    /// [Fix what the message names](runbooks/probe.md).
+    ListenerFailing,
     /// An annotation is invalid, and is ignored.
     /// Correct or remove it.
     RequestUnreadable,
@@ -140,6 +152,12 @@ pub enum Cause {
     /// Brokers can't upload to the bucket, or read from it.
     /// [Check the bucket and its keys](runbooks/tiered-storage.md).
     TieredStorageFailing,
+    /// Writes wait for one broker.
+    /// [Check its CPU, disk and network](runbooks/slow-requests.md).
+    BrokerSlow,
+    /// The probe reaches no listener of any broker, although writes work.
+    /// [Check the operator's way](runbooks/probe.md) to the listeners.
+    ProbeCutOff,
     /// Replicas aren't in sync.
     /// If it lasts, check the brokers of `replication.worst`.
     UnderReplicated,
@@ -223,6 +241,9 @@ impl Cause {
             Self::EvictionBlocked         => (Wait,    Progresses, READY,   BLOCKS, NO,    Warning,     Some(R::Upgrade)),
             Self::BrokersUnknown          => (Wait,    Progresses, READY,   BLOCKS, NO,    Warning,     None),
             Self::AddressPending          => (Wait,    Progresses, READY,   BLOCKS, NO,    Progressing, None),
+            Self::BrokerHangs             => (Fix,     NoChange,   UNREADY, BLOCKS, NO,    Critical,    Some(R::Probe)),
+            Self::LeaderIsolated          => (Fix,     NoChange,   UNREADY, BLOCKS, NO,    Critical,    Some(R::Probe)),
+            Self::DnsFailing              => (Fix,     NoChange,   UNREADY, NO,     NO,    Warning,     Some(R::Probe)),
             Self::NodesFailing            => (Fix,     NoChange,   UNREADY, BLOCKS, NO,    Warning,     Some(R::BrokerFailure)),
             Self::StartBlocked            => (Fix,     NoChange,   UNREADY, BLOCKS, NO,    Critical,    Some(R::LostReplicas)),
             Self::Rolling                 => (Wait,    Progresses, READY,   BLOCKS, NO,    Progressing, None),
@@ -231,6 +252,7 @@ impl Cause {
             Self::KafkaNotObserved        => (Wait,    NoChange,   UNREADY, BLOCKS, USUAL, Unknown,     Some(R::OperatorDown)),
             Self::PartitionsOffline       => (Wait,    NoChange,   UNREADY, BLOCKS, USUAL, Critical,    Some(R::UnderReplicatedPartitions)),
             Self::ListenerUnreachable     => (Wait,    NoChange,   UNREADY, BLOCKS, USUAL, Critical,    Some(R::BrokerFailure)),
+            Self::ListenerFailing         => (Fix,     NoChange,   UNREADY, NO,     NO,    Critical,    Some(R::Probe)),
             Self::RequestUnreadable       => (Correct, Stalls,     READY,   NO,     NO,    Warning,     None),
             Self::ConfigRefused           => (Correct, Stalls,     READY,   NO,     NO,    Warning,     None),
             Self::RolloutWaiting          => (Wait,    Progresses, READY,   BLOCKS, NO,    Warning,     Some(R::Upgrade)),
@@ -245,6 +267,8 @@ impl Cause {
             Self::ImageOfAnotherVersion   => (Correct, Rests,      READY,   NO,     NO,    Warning,     Some(R::Upgrade)),
             Self::WritesThrottled         => (Fix,     NoChange,   READY,   NO,     NO,    Critical,    Some(R::DiskFull)),
             Self::TieredStorageFailing    => (Fix,     NoChange,   READY,   NO,     NO,    Warning,     Some(R::TieredStorage)),
+            Self::BrokerSlow              => (Fix,     NoChange,   READY,   NO,     NO,    Warning,     Some(R::SlowRequests)),
+            Self::ProbeCutOff             => (Fix,     NoChange,   READY,   NO,     NO,    Warning,     Some(R::Probe)),
             Self::UnderReplicated         => (Wait,    NoChange,   READY,   BLOCKS, USUAL, Warning,     Some(R::UnderReplicatedPartitions)),
             Self::StaleMetadata           => (Wait,    NoChange,   READY,   BLOCKS, USUAL, Warning,     Some(R::BrokerFailure)),
             Self::VolumeDeleted           => (Act,     NoChange,   READY,   NO,     NO,    Warning,     Some(R::Deletion)),

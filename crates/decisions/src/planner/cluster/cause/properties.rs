@@ -86,6 +86,7 @@ pub enum Runbook {
     NetworkBusy,
     OperatorDown,
     PowerCut,
+    Probe,
     QuorumLoss,
     SecurityException,
     SlowRequests,

@@ -2,12 +2,12 @@
 
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::snapshot::LoadSample;
-use productionkafka_api::BrokerLoadStatus;
+use productionkafka_api::{BrokerLoadStatus, ProbeFault, ProbeStatus};
 
 /// Kafka keeps the percentile of earlier requests until new ones replace them, so that of an idle broker says nothing.
 const MIN_REQUESTS: f64 = 100.0;
 
-pub fn status(input: &ClusterInput) -> Option<BrokerLoadStatus> {
+pub fn status(input: &ClusterInput, probe: Option<&ProbeStatus>) -> Option<BrokerLoadStatus> {
     let thresholds = &input.resource.spec.monitoring.thresholds;
     let old = input
         .status()
@@ -41,7 +41,18 @@ pub fn status(input: &ClusterInput) -> Option<BrokerLoadStatus> {
         }
     }
 
+    // The time of a request includes the wait for followers, so healthy leaders look slow, too.
+    let awaited = probe.map(awaited_brokers).unwrap_or_default();
+    if !status.slow_requests.is_empty() && !awaited.is_empty() {
+        status.slow_requests = awaited;
+    }
+
     (status != BrokerLoadStatus::default()).then_some(status)
+}
+
+fn awaited_brokers(probe: &ProbeStatus) -> Vec<i32> {
+    let hanging = probe.failing_leaders(ProbeFault::NoAnswer);
+    hanging.iter().copied().chain(probe.slow_broker).collect()
 }
 
 fn is_slow(previous: LoadSample, last: LoadSample, milliseconds: i32) -> bool {

@@ -5,6 +5,7 @@ use super::{conditions, data_loss, nodes, quorum, upgradeable};
 use crate::planner::cluster::cause::{Cause, Notice};
 use crate::planner::cluster::disks::volume_growth;
 use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::probe::notices;
 use crate::planner::cluster::quorum::unsafe_recovery;
 use crate::planner::cluster::rolling_update::halt;
 use crate::planner::cluster::rolling_update::restart_input::deleted_claim_message;
@@ -120,7 +121,8 @@ pub(super) fn of_health(input: &ClusterInput, status: &ProductionKafkaStatus) ->
         of_partitions(input, status),
         of_stale_broker(input),
     ];
-    all.into_iter().flatten().chain(others).collect()
+    let of_probe = notices::notices(status, |node| input.command("restart", &format!("--node {node}")));
+    all.into_iter().flatten().chain(others).chain(of_probe).collect()
 }
 
 /// A halt comes first in `nextAction`. But if its node runs again, another problem is more urgent, and may block the

@@ -21,9 +21,13 @@ pub fn fully_replicated(replication: Option<&ReplicationStatus>) -> Verdict {
     }
 
     if replication.under_replicated > 0 {
+        let writes = match replication.stalled {
+            Some(stalled) => format!("and {stalled} have a leader that hangs"),
+            None => format!("{} of them reject writes", replication.under_min_isr),
+        };
         let message = format!(
-            "{} of {} partitions are under-replicated, {} of them reject writes",
-            replication.under_replicated, replication.partitions, replication.under_min_isr
+            "{} of {} partitions are under-replicated, {writes}",
+            replication.under_replicated, replication.partitions
         );
         return Verdict::no("UnderReplicated", message);
     }

@@ -67,6 +67,7 @@ pub fn status(
         // The other nodes keep their revision while one of them tries a new one.
         rollout: old.rollout.filter(|rollout| rollout.canary),
         broker_load: None,
+        probe: None,
         lagging_groups: Vec::new(),
         not_ready: None,
         ..old

@@ -26,11 +26,15 @@ use super::cause::{Cause, Notice};
 use super::certificates::expiry;
 use super::disks::disk_protection;
 use super::input::ClusterInput;
+use super::probe;
 use super::snapshot::pod::KafkaPod;
 use crate::model::ClientListener;
 use crate::model::version::METADATA;
 use crate::render::{self, DesiredObject, DisruptionsAllowed};
-use productionkafka_api::{BrokerCount, ConditionType, ListenerStatus, NodePhase, NodeStatus, ProductionKafkaStatus};
+use productionkafka_api::{
+    BrokerCount, ConditionType, ListenerStatus, NodePhase, NodeStatus, ProbeStatus, ProductionKafkaStatus,
+    ReplicationStatus,
+};
 use verdict::Verdict;
 
 pub use capacity::has_shared_disk;
@@ -94,7 +98,12 @@ fn status_without_conditions(input: &ClusterInput) -> ProductionKafkaStatus {
     let report = &input.report;
     let old = input.status();
 
-    let nodes = capacity::steadied(nodes::nodes(input), old.map_or(&[], |old| &old.nodes));
+    let probe = probe::judgement::status(input);
+    let mut nodes = capacity::steadied(nodes::nodes(input), old.map_or(&[], |old| &old.nodes));
+    if let Some(probe) = &probe {
+        probe::notices::explain_unready_nodes(input, probe, &mut nodes);
+    }
+
     let quorum = input.quorum().and_then(|view| quorum::status(view, input));
     let is_ready = |node: &&NodeStatus| node.is_broker() && node.phase == NodePhase::Running && !node.leaving;
     let features = input.features().into_iter().flat_map(|features| &features.finalized);
@@ -117,10 +126,7 @@ fn status_without_conditions(input: &ClusterInput) -> ProductionKafkaStatus {
             desired: u32::try_from(cluster.brokers()).unwrap_or(u32::MAX),
         }),
         quorum: quorum.or_else(|| quorum::without_leader(input)),
-        replication: input
-            .kafka()
-            .zip(input.partitions())
-            .map(|(kafka, view)| replication::replication(view, cluster.min_in_sync_replicas, &kafka.topic_minimums)),
+        replication: partitions(input, probe.as_ref()),
         nodes,
         unused_claims: super::disks::volume_reclaim::unused(input),
         listeners: listeners(input),
@@ -144,11 +150,35 @@ fn status_without_conditions(input: &ClusterInput) -> ProductionKafkaStatus {
         ),
         lag_unknown: lags.and_then(|lags| lags.problem.clone()),
         not_ready: input.snapshot.not_ready.clone(),
+        applications: applications(input),
         data_loss: data_loss::status(input),
-        broker_load: broker_load::status(input),
+        broker_load: broker_load::status(input, probe.as_ref()),
+        probe,
         loggers: loggers.or(old.map(|old| &old.loggers)).cloned().unwrap_or_default(),
         ..ProductionKafkaStatus::default()
     }
+}
+
+fn partitions(input: &ClusterInput, probe: Option<&ProbeStatus>) -> Option<ReplicationStatus> {
+    let view = input.partitions()?;
+    let counts = replication::replication(view, input.cluster.min_in_sync_replicas, &input.kafka()?.topic_minimums);
+
+    let isolated = (counts.under_min_isr > 0).then(|| probe::partitions::isolated_leader(input, &view.partitions));
+    Some(ReplicationStatus {
+        stalled: probe::partitions::stalled(&view.partitions, probe),
+        isolated_leader: isolated.flatten(),
+        ..counts
+    })
+}
+
+/// A new process keeps what the status has, until it has read the brokers.
+fn applications(input: &ClusterInput) -> Option<productionkafka_api::ApplicationsStatus> {
+    let users = input.snapshot.users.as_ref();
+    let observed = users.and_then(|users| users.applications.as_ref());
+    let known = observed.or_else(|| input.status()?.applications.as_ref());
+    known
+        .filter(|known| **known != productionkafka_api::ApplicationsStatus::default())
+        .cloned()
 }
 
 /// PodDisruptionBudgets allow evictions only while Kafka can spare a node.

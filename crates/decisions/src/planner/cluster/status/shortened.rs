@@ -28,6 +28,9 @@ pub fn shortened(
     for node in &mut status.nodes {
         node.message = None;
     }
+    for failure in status.probe.iter_mut().flat_map(|probe| &mut probe.failures) {
+        LEFT_OUT.clone_into(&mut failure.detail);
+    }
     if let Some(not_ready) = &mut status.not_ready {
         not_ready.examples.clear();
     }

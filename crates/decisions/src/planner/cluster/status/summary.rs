@@ -131,6 +131,7 @@ pub fn mark_outdated(status: &mut ProductionKafkaStatus, why: &str) {
     status.brokers = None;
     status.replication = None;
     status.broker_load = None;
+    status.probe = None;
     status.certificate_problems = None;
     status.lagging_groups = Vec::new();
     for exception in &mut status.exceptions {

@@ -1,0 +1,252 @@
+//! Turns the probe's results into `status.probe`. Only brokers that Kafka and Kubernetes take for running are judged:
+//! one that is down or restarts has a cause of its own.
+
+use super::results::{BrokerChecks, Check, ProbeResults};
+use crate::model::ClientListener;
+use crate::model::text::first_chars;
+use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::snapshot::pod::KafkaPod;
+use jiff::SignedDuration;
+use productionkafka_api::{ProbeFailure, ProbeFault, ProbeStatus};
+use std::collections::BTreeSet;
+
+/// Results that are older say nothing. A new process of the operator has as long to repeat the checks.
+const MAX_AGE: SignedDuration = SignedDuration::from_secs(60);
+const MAX_DETAIL_CHARS: usize = 200;
+
+/// A broker that isn't fenced, and whose process runs and has been ready. It may hang.
+pub(super) struct ServingBroker<'a> {
+    pub id: i32,
+    pub is_ready: bool,
+    /// `None` until the probe has seen this process.
+    pub checks: Option<&'a BrokerChecks>,
+}
+
+impl<'a> ServingBroker<'a> {
+    /// The check of a listener, or else that of writes.
+    pub fn check(&self, listener: Option<&str>) -> Option<&'a Check> {
+        let checks = self.checks?;
+        listener.map_or(Some(&checks.write), |name| checks.listeners.get(name))
+    }
+}
+
+/// By id.
+pub(super) fn serving_brokers(input: &ClusterInput) -> Vec<ServingBroker<'_>> {
+    let unfenced: BTreeSet<i32> = input.kafka().iter().flat_map(|kafka| kafka.all_serving()).collect();
+    let has_started = |pod: &&KafkaPod| pod.running && !pod.terminating && (pod.ready || pod.unready_since.is_some());
+    let results = input.snapshot.probe.as_deref();
+
+    let pods = input.snapshot.pods.iter().filter(has_started);
+    let mut brokers: Vec<ServingBroker<'_>> = pods
+        .filter_map(|pod| {
+            let id = pod.node_id.filter(|id| unfenced.contains(id))?;
+            let checks = results.and_then(|results| results.brokers.get(&id));
+            Some(ServingBroker {
+                id,
+                is_ready: pod.ready,
+                checks: checks.filter(|checks| checks.process == pod.process),
+            })
+        })
+        .collect();
+    brokers.sort_by_key(|broker| broker.id);
+    brokers
+}
+
+pub fn status(input: &ClusterInput) -> Option<ProbeStatus> {
+    let results = input.snapshot.probe.as_deref()?;
+    let brokers = serving_brokers(input);
+    if brokers.is_empty() {
+        return None;
+    }
+
+    let is_recent = |at| input.now.duration_since(at).abs() < MAX_AGE;
+    if !is_recent(results.at.unwrap_or(results.started)) {
+        return Some(ProbeStatus {
+            unknown: Some("the probe has had no result for a minute; see the operator's log".to_owned()),
+            ..ProbeStatus::default()
+        });
+    }
+
+    let old = input.status().and_then(|status| status.probe.as_ref());
+    if results.at.is_none() {
+        return old.cloned();
+    }
+
+    let evidence = Evidence {
+        results,
+        listeners: &input.cluster.listeners,
+        brokers,
+        old: old.cloned().unwrap_or_default(),
+        is_starting: is_recent(results.started),
+    };
+    Some(evidence.status())
+}
+
+struct Evidence<'a> {
+    results: &'a ProbeResults,
+    listeners: &'a [ClientListener],
+    brokers: Vec<ServingBroker<'a>>,
+    /// The last status.
+    old: ProbeStatus,
+    /// This process of the operator may not have repeated every check yet.
+    is_starting: bool,
+}
+
+impl Evidence<'_> {
+    fn status(&self) -> ProbeStatus {
+        let mut status = ProbeStatus {
+            checks_writes: self.has_answered(None) || self.is_starting && self.old.checks_writes,
+            unknown: self
+                .results
+                .problem
+                .as_ref()
+                .map(|why| first_chars(why, MAX_DETAIL_CHARS)),
+            ..ProbeStatus::default()
+        };
+
+        self.judge_writes(&mut status);
+        let do_writes_work = status.checks_writes && status.failures.is_empty() && status.unknown.is_none();
+        for listener in self.listeners {
+            self.judge_listener(&listener.name, &mut status);
+        }
+        status.cut_off = do_writes_work && self.is_cut_off(&status);
+
+        // A write that fails has waited, too.
+        let is_failing = status.failures.iter().any(|failure| failure.listener.is_none());
+        let kept = self.old.slow_broker.filter(|_| self.is_starting);
+        let is_serving = |id: &i32| {
+            self.brokers
+                .iter()
+                .any(|broker| broker.id == *id && broker.checks.is_some())
+        };
+        let slow = self.results.slow_broker.or(kept);
+        status.slow_broker = slow.filter(|id| is_serving(id) && !is_failing);
+        status
+    }
+
+    /// Adds the leaders that hang, and then those that their followers can't reach.
+    fn judge_writes(&self, status: &mut ProbeStatus) {
+        let failures = self.brokers.iter().filter_map(|broker| self.failure(broker, None));
+        let mut unreplicated = Vec::new();
+        for failure in failures {
+            match failure.fault {
+                ProbeFault::NoAnswer => add(status, failure),
+                ProbeFault::NotReplicated => unreplicated.push(failure),
+                // Clients use neither the operator's connection nor its ACLs.
+                _ => {
+                    let why = format!("the probe can't write: {}", failure.detail);
+                    status.unknown.get_or_insert(why);
+                }
+            }
+        }
+
+        // Every leader waits for a follower that hangs. So a leader is only the cause if sound followers miss its
+        // records, and more than one, unless it has no other.
+        let hanging = status.failing_leaders(ProbeFault::NoAnswer);
+        let ids = self.brokers.iter().map(|broker| broker.id);
+        let sound: BTreeSet<i32> = ids.filter(|id| !hanging.contains(id)).collect();
+        let needed = if self.results.brokers.len() > 2 { 2 } else { 1 };
+        for failure in unreplicated {
+            let checks = failure.brokers.first().and_then(|id| self.results.brokers.get(id));
+            let last = checks.and_then(|checks| checks.write.failure.as_ref());
+            if last.is_none_or(|last| last.followers.intersection(&sound).count() >= needed) {
+                add(status, failure);
+            }
+        }
+    }
+
+    fn judge_listener(&self, listener: &str, status: &mut ProbeStatus) {
+        let mut is_checked = self.has_answered(Some(listener))
+            || self.is_starting && self.old.checked_listeners.iter().any(|name| name == listener);
+        let mut has_silent_address = false;
+
+        for broker in &self.brokers {
+            let Some(failure) = self.failure(broker, Some(listener)) else {
+                let check = broker.check(Some(listener));
+                has_silent_address |= check.is_some_and(|check| check.is_lasting && !check.has_ever_worked);
+                continue;
+            };
+
+            is_checked = true;
+            // All listeners of a broker that hangs are silent, but its name still resolves.
+            let is_sound = broker.is_ready && !status.failing_leaders(ProbeFault::NoAnswer).contains(&broker.id);
+            if is_sound || failure.fault == ProbeFault::Dns {
+                add(status, failure);
+            }
+        }
+
+        if is_checked && !has_silent_address {
+            status.checked_listeners.push(listener.to_owned());
+        } else {
+            status.unchecked_listeners.push(listener.to_owned());
+        }
+    }
+
+    fn has_answered(&self, listener: Option<&str>) -> bool {
+        let mut checks = self.brokers.iter().filter_map(|broker| broker.check(listener));
+        checks.any(|check| check.has_ever_worked)
+    }
+
+    /// An address that has never answered may be out of the operator's reach by design. Those in the pod network aren't,
+    /// if the same listener of another broker answers.
+    fn must_answer(&self, listener: Option<&str>) -> bool {
+        let Some(name) = listener else { return true };
+
+        let is_internal = |listener: &ClientListener| listener.name == name && !listener.is_exposed();
+        self.listeners.iter().any(is_internal) && self.has_answered(listener)
+    }
+
+    /// How one check of one broker fails. A failure that the status has stays as it is until the check works, also
+    /// across a restart of the operator.
+    fn failure(&self, broker: &ServingBroker<'_>, listener: Option<&str>) -> Option<ProbeFailure> {
+        let check = broker.check(listener);
+        let is_same = |old: &&ProbeFailure| old.listener.as_deref() == listener && old.brokers.contains(&broker.id);
+        let old = self.old.failures.iter().find(is_same);
+
+        let counts = |check: &&Check| {
+            old.is_some() || (check.has_ever_worked || self.must_answer(listener)) && !check.has_just_worked()
+        };
+        let lasting = check.filter(counts).and_then(Check::lasting);
+        if let Some(new) = lasting.filter(|new| old.is_none_or(|old| old.fault != new.fault)) {
+            return Some(ProbeFailure {
+                listener: listener.map(str::to_owned),
+                fault: new.fault,
+                brokers: vec![broker.id],
+                detail: first_chars(&new.detail, MAX_DETAIL_CHARS),
+            });
+        }
+
+        let is_untried = self.is_starting && check.is_none_or(|check| !check.has_worked);
+        let goes_on = is_untried || check.is_some_and(|check| check.failure.is_some());
+        old.filter(|_| goes_on).map(|old| ProbeFailure {
+            brokers: vec![broker.id],
+            ..old.clone()
+        })
+    }
+
+    /// Whether nothing answers that once has. Failures that haven't lasted yet count, because they don't all begin in
+    /// the same second.
+    fn is_cut_off(&self, status: &ProbeStatus) -> bool {
+        let is_silence = |fault| matches!(fault, ProbeFault::Connection | ProbeFault::NoAnswer);
+        let checks = self.brokers.iter().filter_map(|broker| broker.checks);
+        let mut answered = checks
+            .flat_map(|checks| checks.listeners.values())
+            .filter(|check| check.has_ever_worked)
+            .peekable();
+
+        let is_known = answered.peek().is_some() || self.old.cut_off;
+        is_known
+            && !status.failures.is_empty()
+            && status.failures.iter().all(|failure| is_silence(failure.fault))
+            && answered.all(|check| check.failure.is_some())
+    }
+}
+
+/// Brokers that fail in the same way share an entry.
+fn add(status: &mut ProbeStatus, failure: ProbeFailure) {
+    let is_same = |other: &&mut ProbeFailure| other.listener == failure.listener && other.fault == failure.fault;
+    match status.failures.iter_mut().find(is_same) {
+        Some(same) => same.brokers.extend(failure.brokers),
+        None => status.failures.push(failure),
+    }
+}

@@ -1,0 +1,10 @@
+//! What clients see: the results of the probe, and what follows from them for the status and for a canary.
+//! Whatever measures never acts, so nothing here creates an action.
+
+pub(crate) mod canary;
+pub(crate) mod judgement;
+pub mod notices;
+pub(crate) mod partitions;
+pub mod results;
+#[cfg(test)]
+mod tests;

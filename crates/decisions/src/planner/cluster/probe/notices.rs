@@ -1,0 +1,109 @@
+//! The sentences for what clients see. They follow from the status alone, so `status` also shows those that another
+//! cause hides in `nextAction`.
+
+use super::judgement::serving_brokers;
+use super::results::Check;
+use crate::planner::cluster::cause::{Cause, Notice};
+use crate::planner::cluster::input::ClusterInput;
+use crate::planner::rolling_update::node_list;
+use productionkafka_api::{NodePhase, NodeStatus, ProbeFailure, ProbeFault, ProbeStatus, ProductionKafkaStatus};
+
+/// `restart`: the command that restarts a node.
+pub fn notices(status: &ProductionKafkaStatus, restart: impl Fn(i32) -> String) -> Vec<Notice> {
+    let probe = status.probe.clone().unwrap_or_default();
+    let replication = status.replication.as_ref();
+    let mut all = Vec::new();
+
+    let hanging = probe.failing_leaders(ProbeFault::NoAnswer);
+    if let Some(first) = hanging.first() {
+        all.push(Cause::BrokerHangs.with(format!(
+            "writes to {} get no answer, as with a hanging disk; run {}",
+            brokers(hanging),
+            restart(*first)
+        )));
+    }
+
+    let mut isolated = probe.failing_leaders(ProbeFault::NotReplicated).to_vec();
+    if isolated.is_empty() {
+        isolated.extend(replication.and_then(|all| all.isolated_leader));
+    }
+    if !isolated.is_empty() {
+        all.push(Cause::LeaderIsolated.with(format!(
+            "writes with acks=all to {} fail, because its followers can't reach it; check the network between the brokers",
+            brokers(&isolated)
+        )));
+    }
+
+    all.extend(of_listeners(&probe));
+    all.extend(probe.slow_broker.map(|id| {
+        Cause::BrokerSlow.with(format!(
+            "broker {id} is slow, and writes with acks=all wait for it; check its CPU, disk and network"
+        ))
+    }));
+    all
+}
+
+fn of_listeners(probe: &ProbeStatus) -> Vec<Notice> {
+    if probe.cut_off {
+        return vec![Cause::ProbeCutOff.with(
+            "the probe reaches no listener of any broker, although writes work; if clients work, something blocks \
+             the operator's own way, such as a network policy",
+        )];
+    }
+
+    let is_of_broker = |failure: &&ProbeFailure| failure.listener.is_some() && failure.fault != ProbeFault::Dns;
+    let failing = probe.failures.iter().find(is_of_broker);
+    let dns = probe
+        .dns_failure()
+        .map(|failure| Cause::DnsFailing.with(format!("{}; check DNS, and leave Kafka running", sentence(failure))));
+    let failing = failing.map(|failure| Cause::ListenerFailing.with(sentence(failure)));
+    dns.into_iter().chain(failing).collect()
+}
+
+/// What fails, where, and how.
+pub fn sentence(failure: &ProbeFailure) -> String {
+    let brokers = brokers(&failure.brokers);
+    let detail = &failure.detail;
+    let Some(listener) = &failure.listener else {
+        return match failure.fault {
+            ProbeFault::NotReplicated => format!("writes to {brokers} aren't replicated"),
+            _ => format!("writes to {brokers} get no answer"),
+        };
+    };
+
+    let how = match failure.fault {
+        ProbeFault::Dns => return format!("DNS doesn't resolve the names of listener {listener}: {detail}"),
+        ProbeFault::Connection => "doesn't accept connections",
+        ProbeFault::NoAnswer => "accepts connections, but doesn't answer",
+        ProbeFault::Certificate => "fails the TLS handshake",
+        ProbeFault::Login => "rejects the probe's login",
+        ProbeFault::NotReplicated | ProbeFault::Error => "answers with an error",
+    };
+    format!("listener {listener} of {brokers} {how}: {detail}")
+}
+
+fn brokers(ids: &[i32]) -> String {
+    match ids {
+        [id] => format!("broker {id}"),
+        [first, others @ ..] if others.len() >= 5 => format!("broker {first} and {} others", others.len()),
+        _ => format!("brokers {}", node_list(ids)),
+    }
+}
+
+/// Kubernetes only knows that the pod of a running broker has turned unready. The probe may know why.
+pub fn explain_unready_nodes(input: &ClusterInput, probe: &ProbeStatus, nodes: &mut [NodeStatus]) {
+    let brokers = serving_brokers(input);
+
+    for node in nodes.iter_mut().filter(|node| node.phase == NodePhase::Failing) {
+        let Some(broker) = brokers.iter().find(|broker| broker.id == node.id && !broker.is_ready) else {
+            continue;
+        };
+
+        let takes_writes = broker.check(None).is_some_and(Check::works);
+        if probe.failing_leaders(ProbeFault::NoAnswer).contains(&node.id) {
+            node.message = Some("the broker hangs, and its partitions take no writes".to_owned());
+        } else if takes_writes && probe.dns_failure().is_some() {
+            node.message = Some("the broker takes writes, but its pod isn't ready while DNS fails".to_owned());
+        }
+    }
+}

@@ -1,0 +1,291 @@
+//! What the probe has measured, and which of it has lasted. The probe only calls the methods that record.
+
+use jiff::{SignedDuration, Timestamp};
+use productionkafka_api::ProbeFault;
+use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::time::Duration;
+
+/// A write or a read that takes longer is slow.
+pub const SLOW: Duration = Duration::from_millis(500);
+
+/// Longer than a pause of a busy machine, and than Kafka takes to fence a dead broker.
+const FAILURE_TIME: SignedDuration = SignedDuration::from_secs(15);
+/// DNS caches and load balancers take a while to find a new pod.
+const FAILURE_TIME_OF_NEW_ADDRESS: SignedDuration = SignedDuration::from_secs(60);
+const FAILURES: u32 = 3;
+/// One success in a row of failures doesn't end them.
+const SUCCESSES: u32 = 2;
+
+/// How long a slow write counts.
+const SLOW_WINDOW: SignedDuration = SignedDuration::from_secs(40);
+/// A new JVM is slow until it has compiled its code.
+const WARM_UP: SignedDuration = SignedDuration::from_secs(30);
+/// A broker is slow once it has had a part in slow writes in this many periods of `SLOW_PERIOD` seconds.
+const SLOW_PERIODS: usize = 4;
+const SLOW_PERIOD: i64 = 5;
+/// It stays slow until it has had none for this long.
+const RECOVERY_TIME: SignedDuration = SignedDuration::from_secs(15);
+
+#[derive(Clone, Debug, Default)]
+pub struct ProbeResults {
+    /// When this process of the operator began to probe the cluster.
+    pub started: Timestamp,
+    /// When a check last ended.
+    pub at: Option<Timestamp>,
+    /// Why the probe can't write, for example because its topic can't be created. Only set once that has lasted.
+    pub problem: Option<String>,
+    pub brokers: BTreeMap<i32, BrokerChecks>,
+    /// The broker for which writes wait.
+    pub slow_broker: Option<i32>,
+    delays: Vec<Delay>,
+    /// When a lasting failure of writes last ended. Its delays alone make no broker slow.
+    recovered: Timestamp,
+}
+
+/// A write that has waited for its leader, or for the way from there to one follower. Either end may be the cause.
+#[derive(Clone, Copy, Debug)]
+struct Delay {
+    at: Timestamp,
+    leader: i32,
+    follower: Option<i32>,
+}
+
+impl Delay {
+    fn ends(self) -> impl Iterator<Item = i32> {
+        self.follower.into_iter().chain([self.leader])
+    }
+
+    fn involves(self, broker: i32) -> bool {
+        self.ends().any(|end| end == broker)
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct BrokerChecks {
+    /// `KafkaPod::process` of the process that was checked last.
+    pub process: Option<String>,
+    /// When the probe first saw that process.
+    seen: Timestamp,
+    /// By name of the listener.
+    pub listeners: BTreeMap<String, Check>,
+    pub write: Check,
+}
+
+/// The attempts of one check.
+#[derive(Clone, Debug, Default)]
+pub struct Check {
+    /// `host:port`. Empty for writes.
+    pub address: String,
+    /// It has worked with the present process.
+    pub has_worked: bool,
+    /// It has worked with some process.
+    pub has_ever_worked: bool,
+    /// Whether it worked when the previous process ended. `None` if the probe hasn't seen that one.
+    pub worked_before: Option<bool>,
+    /// The last failure, until the check works again.
+    pub failure: Option<Failure>,
+    pub is_lasting: bool,
+    failing_since: Option<Timestamp>,
+    failures: u32,
+    successes: u32,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Failure {
+    pub fault: ProbeFault,
+    /// The error in the words of the library or of Kafka. It has no times, durations or pod addresses, because it gets
+    /// into the status.
+    pub detail: String,
+    /// With `NotReplicated`: the followers that don't have the record, without those that are fenced.
+    pub followers: BTreeSet<i32>,
+}
+
+/// One write with `acks=all` through a leader, and the read of its record.
+#[derive(Clone, Debug, Default)]
+pub struct Write {
+    pub failure: Option<Failure>,
+    /// The in-sync followers that didn't have the record after [`SLOW`]. Empty if the write had ended by then.
+    pub late_followers: BTreeSet<i32>,
+    /// The leader took longer than [`SLOW`] for a request that needs no follower, such as the read.
+    pub is_leader_late: bool,
+}
+
+impl ProbeResults {
+    pub fn new(now: Timestamp) -> Self {
+        Self {
+            started: now,
+            ..Self::default()
+        }
+    }
+
+    /// Names the process that the next results are about. Nothing is held against a new one.
+    pub fn set_process(&mut self, broker: i32, process: &str, now: Timestamp) {
+        let checks = self.brokers.entry(broker).or_default();
+        let previous = checks.process.replace(process.to_owned());
+        if previous.as_deref() == Some(process) {
+            return;
+        }
+        checks.seen = now;
+        if previous.is_none() {
+            return;
+        }
+
+        for check in checks.listeners.values_mut().chain([&mut checks.write]) {
+            *check = Check {
+                address: std::mem::take(&mut check.address),
+                has_ever_worked: check.has_ever_worked,
+                worked_before: Some(check.works()),
+                ..Check::default()
+            };
+        }
+
+        self.delays.retain(|delay| !delay.involves(broker));
+        self.slow_broker.take_if(|slow| *slow == broker);
+    }
+
+    /// The check of a listener of a broker. It starts over if its address has changed.
+    pub fn listener(&mut self, broker: i32, listener: &str, address: &str) -> &mut Check {
+        let listeners = &mut self.brokers.entry(broker).or_default().listeners;
+        let check = listeners.entry(listener.to_owned()).or_default();
+        if check.address != address {
+            *check = Check {
+                address: address.to_owned(),
+                ..Check::default()
+            };
+        }
+        check
+    }
+
+    /// `began`: when the attempt began.
+    pub fn record_write(&mut self, leader: i32, write: Write, began: Timestamp, now: Timestamp) {
+        self.record_delays(leader, &write, began);
+
+        // Brokers that are down are named as such, and not the leader that misses them.
+        let misses_fenced =
+            |failure: &Failure| failure.fault == ProbeFault::NotReplicated && failure.followers.is_empty();
+        let check = &mut self.brokers.entry(leader).or_default().write;
+        let was_lasting = check.is_lasting;
+        if write.failure.as_ref().is_some_and(misses_fenced) {
+            check.forget_failure();
+        } else {
+            check.record(write.failure, began, now);
+        }
+        if was_lasting && !check.is_lasting {
+            self.recovered = began;
+        }
+
+        self.delays
+            .retain(|delay| now.duration_since(delay.at).abs() < SLOW_WINDOW);
+        let is_recent = |delay: &&Delay| delay.at >= self.recovered && now.duration_since(delay.at) < RECOVERY_TIME;
+        let still_delays = |broker: &i32| {
+            self.delays
+                .iter()
+                .filter(is_recent)
+                .any(|delay| delay.involves(*broker))
+        };
+        self.slow_broker = self.common_broker().or(self.slow_broker).filter(still_delays);
+    }
+
+    fn record_delays(&mut self, leader: i32, write: &Write, at: Timestamp) {
+        // A leader that is late makes all its followers look late.
+        let followers = if write.is_leader_late {
+            vec![None]
+        } else {
+            write.late_followers.iter().copied().map(Some).collect()
+        };
+        let delays = followers.into_iter().map(|follower| Delay { at, leader, follower });
+
+        let is_warm = |broker: i32| {
+            let checks = self.brokers.get(&broker);
+            checks.is_some_and(|checks| at.duration_since(checks.seen) >= WARM_UP)
+        };
+        self.delays.extend(delays.filter(|delay| delay.ends().all(is_warm)));
+    }
+
+    /// The broker leads no partition of the probe now, so its last writes say nothing.
+    pub fn skip_write(&mut self, broker: i32) {
+        if let Some(checks) = self.brokers.get_mut(&broker) {
+            checks.write.forget_failure();
+        }
+    }
+
+    /// The one broker that nearly all slow writes have in common, if they go on. A busy machine delays every broker, so
+    /// then there is none.
+    fn common_broker(&self) -> Option<i32> {
+        let mut counts = BTreeMap::<i32, usize>::new();
+        for broker in self.delays.iter().flat_map(|delay| delay.ends()) {
+            *counts.entry(broker).or_default() += 1;
+        }
+        let (&broker, &most) = counts.iter().max_by_key(|(_, count)| **count)?;
+
+        let is_alone = counts.values().filter(|count| **count == most).count() == 1;
+        let own = self.delays.iter().filter(|delay| delay.involves(broker));
+        let periods: BTreeSet<i64> = own.map(|delay| delay.at.as_second() / SLOW_PERIOD).collect();
+        (is_alone && most * 5 >= self.delays.len() * 4 && periods.len() >= SLOW_PERIODS).then_some(broker)
+    }
+
+    /// A value that changes when the status may. The probe then asks for a reconciliation.
+    pub fn digest(&self) -> u64 {
+        let mut hasher = DefaultHasher::new();
+        self.problem.hash(&mut hasher);
+        self.slow_broker.hash(&mut hasher);
+        for checks in self.brokers.values() {
+            for check in checks.listeners.values().chain([&checks.write]) {
+                let lasting = check.lasting().map(|failure| (failure.fault, &failure.followers));
+                (check.has_worked, check.has_just_worked(), lasting).hash(&mut hasher);
+            }
+        }
+        hasher.finish()
+    }
+}
+
+impl Check {
+    /// `failure` is `None` if the attempt has worked. `began`: when it began.
+    pub fn record(&mut self, failure: Option<Failure>, began: Timestamp, now: Timestamp) {
+        let Some(failure) = failure else {
+            self.has_worked = true;
+            self.has_ever_worked = true;
+            self.successes = self.successes.saturating_add(1);
+            if !self.is_lasting || self.successes >= SUCCESSES {
+                self.forget_failure();
+            }
+            return;
+        };
+
+        // Writes go to the pod's own address.
+        let is_new_address = !self.has_worked && !self.address.is_empty();
+        let limit = if is_new_address {
+            FAILURE_TIME_OF_NEW_ADDRESS
+        } else {
+            FAILURE_TIME
+        };
+
+        let since = *self.failing_since.get_or_insert(began);
+        self.successes = 0;
+        self.failures = self.failures.saturating_add(1);
+        self.is_lasting |= self.failures >= FAILURES && now.duration_since(since) >= limit;
+        self.failure = Some(failure);
+    }
+
+    fn forget_failure(&mut self) {
+        self.failure = None;
+        self.failing_since = None;
+        self.failures = 0;
+        self.is_lasting = false;
+    }
+
+    pub fn lasting(&self) -> Option<&Failure> {
+        self.failure.as_ref().filter(|_| self.is_lasting)
+    }
+
+    /// The last attempt has worked, although the failure before it had lasted.
+    pub const fn has_just_worked(&self) -> bool {
+        self.is_lasting && self.successes > 0
+    }
+
+    /// It has worked with the present process, and hasn't failed for long since.
+    pub const fn works(&self) -> bool {
+        self.has_worked && !self.is_lasting
+    }
+}

@@ -1,0 +1,381 @@
+//! Plays rounds of the probe on three brokers, and reads what the status says.
+
+use super::results::{Failure, ProbeResults, Write};
+use super::{canary, judgement, notices, partitions};
+use crate::planner::cluster::cause::Cause;
+use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::snapshot::kafka::KafkaSnapshot;
+use crate::planner::cluster::snapshot::pod::KafkaPod;
+use crate::planner::rolling_update::ProbeProblem;
+use crate::test_support::objects::identity_of;
+use crate::test_support::partitions::offline;
+use crate::test_support::resource::{valid_cluster, valid_resource};
+use crate::test_support::snapshot::input_of;
+use jiff::{SignedDuration, Timestamp};
+use productionkafka_api::ProbeFault::{Certificate, Connection, Dns, NoAnswer, NotReplicated};
+use productionkafka_api::{ExposureType, ProbeFault, ProbeStatus, ProductionKafkaStatus, RolloutStatus};
+use productionkafka_kafka_client::views::{BrokerState, ClusterView, PartitionState};
+use std::sync::Arc;
+
+const BROKERS: [i32; 3] = [100, 101, 102];
+const ROUND: i64 = 3;
+
+/// What the checks of a broker return.
+#[derive(Clone, Copy)]
+struct Behaviour {
+    listener: fn(i32, &str) -> Option<ProbeFault>,
+    write: fn(i32) -> Write,
+}
+
+const HEALTHY: Behaviour = Behaviour {
+    listener: |_, _| None,
+    write: |_| Write::default(),
+};
+
+const fn listeners(listener: fn(i32, &str) -> Option<ProbeFault>) -> Behaviour {
+    Behaviour { listener, ..HEALTHY }
+}
+
+const fn writes(write: fn(i32) -> Write) -> Behaviour {
+    Behaviour { write, ..HEALTHY }
+}
+
+const DEAD_LISTENER: Behaviour = listeners(|id, name| (id == 102 && name == "scram").then_some(NoAnswer));
+
+const HANGING_DISK: Behaviour = Behaviour {
+    listener: |id, _| (id == 102).then_some(NoAnswer),
+    write: |id| match id {
+        102 => failed(NoAnswer, &[]),
+        _ => failed(NotReplicated, &[102]),
+    },
+};
+
+fn failure(fault: ProbeFault, followers: &[i32]) -> Failure {
+    Failure {
+        fault,
+        detail: "why".into(),
+        followers: followers.iter().copied().collect(),
+    }
+}
+
+fn waits_for(followers: &[i32]) -> Write {
+    Write {
+        late_followers: followers.iter().copied().collect(),
+        ..Write::default()
+    }
+}
+
+fn late_leader() -> Write {
+    Write {
+        is_leader_late: true,
+        ..Write::default()
+    }
+}
+
+fn failed(fault: ProbeFault, followers: &[i32]) -> Write {
+    Write {
+        failure: Some(failure(fault, followers)),
+        is_leader_late: fault == NoAnswer,
+        ..waits_for(followers)
+    }
+}
+
+struct Scene {
+    input: ClusterInput,
+    results: ProbeResults,
+}
+
+impl Scene {
+    /// The probe hasn't checked anything yet.
+    fn new() -> Self {
+        let cluster = valid_cluster();
+        let state = identity_of(&cluster);
+        let now = Timestamp::UNIX_EPOCH;
+        let mut input = input_of(valid_resource(), Arc::new(cluster), state, now);
+
+        let pod = |id| KafkaPod {
+            node_id: Some(id),
+            running: true,
+            ready: true,
+            process: Some("first".into()),
+            ..KafkaPod::default()
+        };
+        input.snapshot.pods = BROKERS.map(pod).into();
+        input.resource.status = Some(ProductionKafkaStatus::default());
+
+        let results = ProbeResults::new(now);
+        let mut scene = Self { input, results };
+        scene.fence(&[]);
+        scene
+    }
+
+    fn healthy() -> Self {
+        let mut scene = Self::new();
+        assert_eq!(scene.play(HEALTHY, 63), [""]);
+        scene
+    }
+
+    fn fence(&mut self, fenced: &[i32]) {
+        let broker = |id| BrokerState {
+            id,
+            host: String::new(),
+            port: 9091,
+            rack: None,
+            fenced: fenced.contains(&id),
+        };
+        self.input.snapshot.kafka = Some(Arc::new(KafkaSnapshot {
+            brokers: Some(ClusterView {
+                cluster_id: String::new(),
+                controller_id: None,
+                brokers: BROKERS.map(broker).into(),
+            }),
+            ..KafkaSnapshot::default()
+        }));
+    }
+
+    fn restart_last_broker(&mut self) {
+        self.input.snapshot.pods[2].process = Some("second".into());
+    }
+
+    fn restart_operator(&mut self) {
+        self.results = ProbeResults::new(self.input.now);
+    }
+
+    fn status(&mut self) -> &mut ProductionKafkaStatus {
+        self.input.resource.status.as_mut().unwrap()
+    }
+
+    fn probe(&mut self) -> ProbeStatus {
+        self.status().probe.clone().unwrap()
+    }
+
+    /// The sentences of the status, without repetitions from one round to the next.
+    fn play(&mut self, behaviour: Behaviour, seconds: i64) -> Vec<String> {
+        let mut said = Vec::new();
+        for _ in 0..seconds / ROUND {
+            self.measure(behaviour);
+            said.push(self.judge());
+        }
+        said.dedup();
+        said
+    }
+
+    fn measure(&mut self, behaviour: Behaviour) {
+        let began = self.input.now;
+        let now = began + SignedDuration::from_secs(ROUND);
+
+        for (id, pod) in BROKERS.into_iter().zip(&self.input.snapshot.pods) {
+            self.results.set_process(id, pod.process.as_ref().unwrap(), began);
+            for name in ["scram", "mtls"] {
+                let failure = (behaviour.listener)(id, name).map(|fault| failure(fault, &[]));
+                self.results.listener(id, name, "host:9094").record(failure, began, now);
+            }
+        }
+        for id in BROKERS {
+            self.results.record_write(id, (behaviour.write)(id), began, now);
+        }
+
+        self.results.at = Some(now);
+        self.input.now = now;
+    }
+
+    fn judge(&mut self) -> String {
+        self.input.snapshot.probe = Some(Arc::new(self.results.clone()));
+        let probe = judgement::status(&self.input);
+        self.status().probe = probe;
+
+        let all = notices::notices(self.status(), |id| format!("restart {id}"));
+        let lines = all
+            .iter()
+            .map(|notice| format!("{:?}: {}", notice.cause, notice.message));
+        lines.collect::<Vec<_>>().join("\n")
+    }
+}
+
+#[test]
+fn each_grey_failure_is_named_once_within_half_a_minute_and_ends() {
+    let cases: [(Behaviour, Cause, &str); 9] = [
+        (
+            DEAD_LISTENER,
+            Cause::ListenerFailing,
+            "listener scram of broker 102 accepts connections, but doesn't answer",
+        ),
+        (
+            listeners(|_, name| (name == "mtls").then_some(Certificate)),
+            Cause::ListenerFailing,
+            "listener mtls of brokers 100, 101, 102 fails the TLS handshake",
+        ),
+        (listeners(|_, _| Some(Dns)), Cause::DnsFailing, "DNS doesn't resolve"),
+        (listeners(|_, _| Some(Connection)), Cause::ProbeCutOff, "own way"),
+        (HANGING_DISK, Cause::BrokerHangs, "writes to broker 102 get no answer"),
+        (
+            writes(|id| match id {
+                102 => failed(NotReplicated, &[100, 101]),
+                _ => Write::default(),
+            }),
+            Cause::LeaderIsolated,
+            "to broker 102 fail, because its followers can't reach it",
+        ),
+        // Too little CPU.
+        (
+            writes(|id| if id == 102 { late_leader() } else { waits_for(&[102]) }),
+            Cause::BrokerSlow,
+            "broker 102 is slow",
+        ),
+        // Lost packets: the broker itself answers at once, and as a leader it waits for a healthy follower.
+        (
+            writes(|id| waits_for(&[if id == 102 { 100 } else { 102 }])),
+            Cause::BrokerSlow,
+            "broker 102 is slow",
+        ),
+        // A follower that fetches from nobody.
+        (
+            writes(|id| match id {
+                102 => Write::default(),
+                _ => failed(NotReplicated, &[102]),
+            }),
+            Cause::BrokerSlow,
+            "broker 102 is slow",
+        ),
+    ];
+
+    for (behaviour, cause, words) in cases {
+        let mut scene = Scene::healthy();
+        let healthy = scene.probe();
+
+        let said = scene.play(behaviour, 30);
+        assert_eq!(said.len(), 2, "{said:?}");
+        assert!(said[1].starts_with(&format!("{cause:?}: ")), "{said:?}");
+        assert!(said[1].contains(words) && !said[1].contains('\n'), "{said:?}");
+
+        let failing = scene.probe();
+        assert_eq!(scene.play(behaviour, 120), said[1..]);
+        assert_eq!(scene.probe(), failing);
+
+        scene.restart_operator();
+        assert_eq!(scene.judge(), said[1]);
+        assert_eq!(scene.play(behaviour, 120), said[1..], "after a restart of the operator");
+
+        assert_eq!(scene.play(HEALTHY, 18), [said[1].as_str(), ""]);
+        assert_eq!(scene.probe(), healthy, "{cause:?}");
+    }
+}
+
+#[test]
+fn pauses_and_a_busy_machine_raise_nothing() {
+    let pause = Behaviour {
+        listener: |_, _| Some(NoAnswer),
+        write: |_| failed(NoAnswer, &[]),
+    };
+    let mut scene = Scene::healthy();
+    let healthy = scene.probe();
+
+    for _ in 0..5 {
+        assert_eq!(scene.play(pause, 9), [""]);
+        assert_eq!(scene.play(HEALTHY, 3), [""]);
+    }
+    assert_eq!(scene.play(writes(|_| late_leader()), 120), [""]);
+    assert_eq!(scene.probe(), healthy);
+}
+
+#[test]
+fn a_broker_that_is_down_or_new_is_not_judged() {
+    let mut scene = Scene::healthy();
+    let healthy = scene.probe();
+
+    assert_eq!(scene.play(HANGING_DISK, 9), [""]);
+    scene.fence(&[102]);
+    assert_eq!(scene.play(HANGING_DISK, 60), [""]);
+
+    // DNS caches have its former address, and its JVM is cold.
+    scene.restart_last_broker();
+    scene.fence(&[]);
+    assert_eq!(scene.judge(), "");
+    let starting = Behaviour {
+        listener: |id, _| (id == 102).then_some(Connection),
+        write: |id| if id == 102 { late_leader() } else { waits_for(&[102]) },
+    };
+    assert_eq!(scene.play(starting, 36), [""]);
+    assert_eq!(scene.play(HEALTHY, 30), [""]);
+    assert_eq!(scene.probe(), healthy);
+}
+
+#[test]
+fn an_address_that_has_never_answered_is_only_a_failure_in_the_pod_network() {
+    let mut scene = Scene::new();
+    let said = scene.play(DEAD_LISTENER, 90);
+    assert!(said[1].starts_with("ListenerFailing"), "{said:?}");
+
+    let mut scene = Scene::new();
+    Arc::make_mut(&mut scene.input.cluster).listeners[0].exposure.kind = ExposureType::LoadBalancer;
+    assert_eq!(scene.play(DEAD_LISTENER, 90), [""]);
+    assert_eq!(scene.probe().unchecked_listeners, ["scram"]);
+    assert_eq!(scene.probe().checked_listeners, ["mtls"]);
+}
+
+#[test]
+fn a_silent_probe_is_unknown() {
+    let mut scene = Scene::healthy();
+    scene.play(DEAD_LISTENER, 30);
+
+    scene.input.now += SignedDuration::from_secs(60);
+    assert_eq!(scene.judge(), "");
+    assert!(scene.probe().unknown.is_some() && !scene.probe().checks_writes);
+}
+
+#[test]
+fn a_canary_only_fails_for_what_worked_before_its_restart_and_works_on_others() {
+    let everywhere = listeners(|_, name| (name == "scram").then_some(NoAnswer));
+
+    for (before, after, fails) in [
+        (HEALTHY, DEAD_LISTENER, true),
+        (HEALTHY, HEALTHY, false),
+        (DEAD_LISTENER, DEAD_LISTENER, false),
+        (HEALTHY, everywhere, false),
+    ] {
+        let mut scene = Scene::healthy();
+        scene.play(before, 30);
+        scene.status().rollout = Some(RolloutStatus {
+            soaking: Some(102),
+            ..RolloutStatus::default()
+        });
+
+        scene.restart_last_broker();
+        assert_eq!(canary::problem(&scene.input, 102), None, "nothing waits for a result");
+
+        scene.play(after, 30);
+        if fails {
+            assert_eq!(canary::problem(&scene.input, 102), Some(ProbeProblem::Undecided));
+        }
+
+        scene.play(after, 33);
+        let problem = canary::problem(&scene.input, 102);
+        assert_eq!(matches!(problem, Some(ProbeProblem::Lasts(_))), fails);
+        assert_eq!(problem.is_some(), fails);
+        assert_eq!(canary::problem(&scene.input, 100), None);
+    }
+}
+
+#[test]
+fn the_only_in_sync_replica_is_isolated_if_its_followers_run_and_follow_others() {
+    let partition = |isr: &[i32]| PartitionState {
+        leader: isr.first().copied(),
+        replicas: BROKERS.into(),
+        isr: isr.into(),
+        ..offline()
+    };
+    let isolated = [partition(&[102]), partition(&BROKERS)];
+    let mut scene = Scene::new();
+    assert_eq!(partitions::isolated_leader(&scene.input, &isolated), Some(102));
+
+    for others in [partition(&[102]), partition(&[100]), partition(&[100, 102])] {
+        let all = [partition(&[102]), others];
+        assert_eq!(partitions::isolated_leader(&scene.input, &all), None);
+    }
+
+    scene.fence(&[100]);
+    assert_eq!(partitions::isolated_leader(&scene.input, &isolated), None);
+
+    // The probe's records are replicated, so these replicas are only catching up.
+    assert_eq!(partitions::isolated_leader(&Scene::healthy().input, &isolated), None);
+}
