@@ -98,6 +98,8 @@ pub enum BlockedReason {
     #[error("node {node} is the first with this revision: the operator observes it for {seconds} s")]
     #[strum(serialize = "CanarySoaking")]
     Soaking { node: i32, seconds: i64 },
+    #[error("broker {node} is the first with this revision, and doesn't pass the probe yet")]
+    CanaryUnreachable { node: i32 },
     #[error("DNS caches may still have the former address of node {node} (maintenance.dnsCacheTime)")]
     AddressCached { node: i32 },
     #[error("restarting {nodes} would leave {partitions}")]

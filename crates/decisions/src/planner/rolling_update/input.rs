@@ -163,6 +163,16 @@ pub struct Node {
     pub waits_for_brokers: bool,
     /// Only for a broker that has just restarted.
     pub remote_read: Option<RemoteReadProblem>,
+    /// Only for the canary that is being observed.
+    pub probe: Option<ProbeProblem>,
+}
+
+/// A check of the probe that worked before a broker's restart fails now.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ProbeProblem {
+    /// It may be the time that DNS caches and load balancers need.
+    Undecided,
+    Lasts(String),
 }
 
 /// Why a broker doesn't serve the records that are only in the bucket.

@@ -82,6 +82,7 @@ pub fn node(id: i32) -> Node {
         fills_up: false,
         waits_for_brokers: false,
         remote_read: None,
+        probe: None,
         address_since: None,
     }
 }

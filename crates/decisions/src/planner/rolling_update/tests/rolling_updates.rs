@@ -162,6 +162,25 @@ fn the_canary_is_observed_for_the_configured_time() {
 }
 
 #[test]
+fn a_canary_that_fails_the_probe_halts_until_the_edit_is_reverted() {
+    use crate::planner::rolling_update::ProbeProblem;
+
+    let mut case = Case::new();
+    case.want(&[100, 101], "2");
+    assert_eq!(case.restarted(), [100]);
+
+    case.come_back(100);
+    case.node(100).probe = Some(ProbeProblem::Undecided);
+    assert_eq!(held(&case.step()), ["CanaryUnreachable"]);
+
+    case.node(100).probe = Some(ProbeProblem::Lasts("a listener doesn't answer".into()));
+    assert!(matches!(case.step(), Decision::Halted { node: 100, .. }));
+
+    case.want(&[100, 101], "1");
+    assert_eq!(case.restarted(), [100]);
+}
+
+#[test]
 fn the_next_node_waits_until_the_previous_one_is_healthy() {
     type Wrong = (i32, fn(&mut Case), &'static str);
     let wrong: [Wrong; 5] = [
