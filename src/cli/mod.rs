@@ -267,7 +267,13 @@ fn block_on(multi_threaded: bool, future: impl Future<Output = ExitCode>) -> Exi
     };
 
     match builder.enable_all().build() {
-        Ok(runtime) => runtime.block_on(future),
+        Ok(runtime) => {
+            let code = runtime.block_on(future);
+            // Dropping the runtime would wait for lookups of names, which can't be cancelled. While DNS doesn't answer,
+            // the kubelet would give up on a probe that has its verdict, and make a healthy broker unready.
+            runtime.shutdown_background();
+            code
+        }
         Err(error) => {
             eprintln!("productionkafka: start a runtime: {error}");
             ExitCode::FAILURE
@@ -281,5 +287,29 @@ async fn init_node(args: node_init::Args) -> ExitCode {
             productionkafka_decisions::model::start_check::BLOCKED_EXIT_CODE.into()
         }
         result => exit(result),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::sync::mpsc;
+    use std::time::Duration;
+
+    #[test]
+    fn a_command_ends_although_a_lookup_still_hangs() {
+        let (answer, lookup) = mpsc::channel();
+
+        block_on(false, async {
+            let (begins, has_begun) = tokio::sync::oneshot::channel();
+            tokio::task::spawn_blocking(move || {
+                begins.send(()).unwrap();
+                lookup.recv_timeout(Duration::from_secs(30))
+            });
+            has_begun.await.unwrap();
+            ExitCode::SUCCESS
+        });
+
+        assert!(answer.send(()).is_ok(), "the command has waited for the lookup");
     }
 }
