@@ -51,13 +51,15 @@ pub async fn observe(context: &Context, input: &BaseInput<'_>, last: &StartupDel
         let Some(age) = pod.created.map(|created| now.duration_since(created)) else {
             continue;
         };
-        if !pod.running || pod.ready || pod.terminating || age < MIN_POD_AGE {
+        // Kubernetes marks all pods of a lost Kubernetes node as not ready, also those that wait or are being deleted.
+        if pod.ready || age < MIN_POD_AGE {
             continue;
         }
 
         let known = last
             .get(&pod.name)
-            .filter(|known| known.uid == pod.uid && is_recent(known.at, CACHE_LIFETIME, now));
+            .filter(|known| known.uid == pod.uid && known.process == pod.process)
+            .filter(|known| is_recent(known.at, CACHE_LIFETIME, now));
         let delay = if let Some(known) = known {
             known.clone()
         } else {
@@ -153,7 +155,7 @@ async fn read_recovery_progress(
     if !node.roles.broker || pod.unready_since.is_some() {
         return Recovery::No;
     }
-    if !cluster.jmx_exporter || age < USUAL_START_TIME {
+    if !pod.running || pod.terminating || !cluster.jmx_exporter || age < USUAL_START_TIME {
         return Recovery::Unknown;
     }
 

@@ -253,6 +253,16 @@ fn an_unreachable_kubernetes_node_is_named() {
         let next = next_action(&simulation);
         assert!(next.contains(&silent), "{next}");
 
+        // Kubernetes does this after five minutes. The grace period ends much later.
+        let ends = clock::now() + jiff::SignedDuration::from_mins(10);
+        simulation.edit("pods", BROKERS[1], |pod| {
+            pod["metadata"]["deletionTimestamp"] = json!(ends.to_string());
+        });
+        nothing_happens(&mut simulation, 40).await;
+        let next = next_action(&simulation);
+        assert!(next.contains(&format!("fix: node 101 is failing: {silent}")), "{next}");
+        assert!(next.contains("node.kubernetes.io/out-of-service"), "{next}");
+
         simulation.edit("nodes", node, |object| drop(object["status"].take()));
         simulation.kafka.state().unreachable.clear();
         simulation.settle().await.unwrap();

@@ -8,17 +8,24 @@ use crate::planner::capacity::Volume;
 use crate::planner::cluster::disks::volume_growth;
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::rolling_update::restart_input;
+use crate::planner::cluster::snapshot::kafka::KafkaSnapshot;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::planner::rolling_update::{POD_START_TIMEOUT, Recovery, RestartReason};
 use crate::render;
 use jiff::{SignedDuration, Timestamp};
 use productionkafka_api::{NodePhase, NodeReason, NodeStatus, ProductionKafkaStatus, VolumeStatus};
+use productionkafka_kafka_client::PartitionState;
 
 /// A pod that still exists this long after it should have ended is on a Kubernetes node that doesn't answer: a kubelet
 /// reports within seconds.
 const TERMINATION_TIMEOUT: SignedDuration = SignedDuration::from_secs(60);
 /// Most volumes are provisioned within this time.
 const PROVISIONING_TIMEOUT: SignedDuration = SignedDuration::from_secs(60);
+/// The operator doesn't delete a pod by force: two processes on one disk or with one node id are worse than a missing
+/// node. Kubernetes does so once it knows that the Kubernetes node is gone.
+const DECLARE_OFF: &str = "If that Kubernetes node is off for good, delete its Node object, or taint it with \
+                           node.kubernetes.io/out-of-service=nodeshutdown:NoExecute: only then does Kubernetes delete \
+                           the pod";
 
 /// Returns all nodes by id.
 pub fn nodes(input: &ClusterInput) -> Vec<NodeStatus> {
@@ -92,6 +99,16 @@ fn node_phase(input: &ClusterInput, node: &Node<'_>, pod: Option<&KafkaPod>) -> 
         );
     };
 
+    // Whatever else the pod says is from before. Kubernetes marks it for deletion after five minutes, and then waits.
+    if let Some(lost) = lost_kubernetes_node(input, &pod.name) {
+        let why = if pod.terminating {
+            format!("{lost}. {DECLARE_OFF}")
+        } else {
+            lost.clone()
+        };
+        return (NodePhase::Failing, Some(why));
+    }
+
     if pod.terminating {
         return match overdue(pod, input.now) {
             Some(why) => (NodePhase::Failing, Some(why)),
@@ -152,7 +169,7 @@ fn node_phase(input: &ClusterInput, node: &Node<'_>, pod: Option<&KafkaPod>) -> 
 }
 
 fn node_reason(input: &ClusterInput, pod: &KafkaPod) -> Option<NodeReason> {
-    if pod.terminating {
+    if pod.terminating || lost_kubernetes_node(input, &pod.name).is_some() {
         return None;
     }
     if start_blocked(input, pod).is_none() {
@@ -165,6 +182,11 @@ fn node_reason(input: &ClusterInput, pod: &KafkaPod) -> Option<NodeReason> {
         StartBlock::BrokerAbsent => NodeReason::BrokerAbsent,
         StartBlock::QuorumRecovering => NodeReason::QuorumRecovering,
     })
+}
+
+/// Says so if the Kubernetes node of the pod with this name doesn't answer.
+pub(super) fn lost_kubernetes_node<'a>(input: &'a ClusterInput, pod: &str) -> Option<&'a String> {
+    input.snapshot.delays.get(pod)?.lost.as_ref()
 }
 
 /// The pod keeps the message until Kafka has started, but a log recovery shows that the block has ended.
@@ -223,10 +245,6 @@ fn with_zone(trouble: &str, node: &Node<'_>, pod: &KafkaPod) -> String {
 /// Phase of a pod that runs and isn't ready.
 fn unready_pod_phase(input: &ClusterInput, node: &Node<'_>, pod: &KafkaPod) -> (NodePhase, Option<String>) {
     let delay = input.snapshot.delays.get(&pod.name);
-    if let Some(lost) = delay.and_then(|delay| delay.lost.clone()) {
-        return (NodePhase::Failing, Some(lost));
-    }
-
     if let Some(Recovery::Progressing { logs_left }) = delay.map(|delay| delay.recovery) {
         let why = format!("Kafka recovers its logs after an unclean stop, {logs_left} to go");
         return (NodePhase::Starting, Some(why));
@@ -237,11 +255,7 @@ fn unready_pod_phase(input: &ClusterInput, node: &Node<'_>, pod: &KafkaPod) -> (
         && node.roles.broker
         && input.quorum().is_some()
     {
-        let why = format!(
-            "the broker hangs or is fenced since {since}; if that lasts, run {}",
-            restart_command(input, node)
-        );
-        return (NodePhase::Failing, Some(why));
+        return (NodePhase::Failing, Some(unready_broker(input, node, since)));
     }
 
     let starting = || {
@@ -259,6 +273,28 @@ fn unready_pod_phase(input: &ClusterInput, node: &Node<'_>, pod: &KafkaPod) -> (
         NodePhase::Starting
     };
     (phase, Some(why))
+}
+
+/// A broker that keeps up doesn't hang, and a restart would do harm: without DNS, it couldn't start again.
+fn unready_broker(input: &ClusterInput, node: &Node<'_>, since: Timestamp) -> String {
+    if input.kafka().is_some_and(|kafka| keeps_up(kafka, node.id)) {
+        return format!(
+            "the broker is in sync, but its readiness probe fails since {since}; check DNS and the events of pod {}",
+            node.names.pod
+        );
+    }
+    format!(
+        "the broker hangs or is fenced since {since}; if that lasts, run {}",
+        restart_command(input, node)
+    )
+}
+
+/// Whether the broker isn't fenced, and has all its replicas in sync.
+fn keeps_up(kafka: &KafkaSnapshot, broker: i32) -> bool {
+    let Some(view) = &kafka.partitions else { return false };
+    let is_behind =
+        |partition: &PartitionState| partition.replicas.contains(&broker) && !partition.isr.contains(&broker);
+    kafka.all_serving().any(|id| id == broker) && !view.partitions.iter().any(is_behind)
 }
 
 fn restart_command(input: &ClusterInput, node: &Node<'_>) -> String {
@@ -304,19 +340,12 @@ fn failed_disk(input: &ClusterInput, node: &Node<'_>, dirs: &[String]) -> String
     )
 }
 
-/// Explains what to do about a pod that should have ended. The operator doesn't delete it by force: two processes on
-/// one disk or with one node id are worse than a missing node. Kubernetes does so once it knows that the Kubernetes
-/// node is gone.
+/// Explains what to do about a pod that should have ended. The operator may not be allowed to read its Kubernetes node.
 fn overdue(pod: &KafkaPod, now: Timestamp) -> Option<String> {
     let late = now.duration_since(pod.ends?);
     let worker_node = pod.worker_node.as_deref().unwrap_or("its Kubernetes node");
-    (late > TERMINATION_TIMEOUT).then(|| {
-        format!(
-            "the pod should have ended and {worker_node} doesn't confirm it. If that Kubernetes node is off for good, \
-             delete its Node object, or taint it with node.kubernetes.io/out-of-service=nodeshutdown:NoExecute: only \
-             then does Kubernetes delete the pod"
-        )
-    })
+    (late > TERMINATION_TIMEOUT)
+        .then(|| format!("the pod should have ended and {worker_node} doesn't confirm it. {DECLARE_OFF}"))
 }
 
 /// Why the pod doesn't match the resource, derived from the pod itself.
@@ -352,7 +381,41 @@ fn pending_restart_reasons(input: &ClusterInput, node: &Node<'_>, pod: &KafkaPod
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::test_support::partitions::offline;
+    use productionkafka_kafka_client::{BrokerState, ClusterView, PartitionsView};
     use serde_json::json;
+
+    #[test]
+    fn an_unready_broker_counts_as_hanging_only_if_it_is_fenced_or_behind() {
+        for (fenced, isr, expected) in [
+            (false, Some(vec![1, 2]), true),
+            (false, Some(vec![2, 3]), false),
+            (true, Some(vec![1, 2, 3]), false),
+            (false, None, false),
+        ] {
+            let broker = BrokerState {
+                id: 1,
+                host: String::new(),
+                port: 9091,
+                rack: None,
+                fenced,
+            };
+            let kafka = KafkaSnapshot {
+                brokers: Some(ClusterView {
+                    cluster_id: String::new(),
+                    controller_id: None,
+                    brokers: vec![broker],
+                }),
+                partitions: isr.clone().map(|isr| PartitionsView {
+                    partitions: vec![PartitionState { isr, ..offline() }],
+                    ..PartitionsView::default()
+                }),
+                ..KafkaSnapshot::default()
+            };
+
+            assert_eq!(keeps_up(&kafka, 1), expected, "fenced: {fenced}, in sync: {isr:?}");
+        }
+    }
 
     #[test]
     fn a_pod_that_waits_long_for_its_volume_names_the_pvc() {
