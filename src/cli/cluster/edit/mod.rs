@@ -1,6 +1,7 @@
 //! `restart`, `pause`, `resume`, `hibernate`, `wake`, `rebalance` and `renew`. Each sends the edit that a user could
 //! write by hand, and prints what the planner makes of it. The operator does the work.
 
+mod holds;
 pub mod request;
 mod wait;
 
@@ -175,7 +176,12 @@ async fn preview_edit(
         node,
         is_forced: request == Request::ForceRestart(node),
     });
-    Box::pin(dry_run::draft_with_request(&context, edited, None, restart))
+    let mut preview = Box::pin(dry_run::draft_with_request(&context, edited, None, restart))
         .await
-        .map_err(|error| error.chain())
+        .map_err(|error| error.chain())?;
+
+    if let Some(node) = request.node() {
+        holds::keep_those_before(node, &mut preview);
+    }
+    Ok(preview)
 }

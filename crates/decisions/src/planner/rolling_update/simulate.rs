@@ -79,10 +79,16 @@ pub fn simulate(input: &PlannerInput<'_>) -> SimulatedUpdate {
         }
     }
 
+    // A wait after the last restart delays none, such as that for the replicas of the restarted broker.
+    let left = simulation.left();
+    if left.is_empty() && !steps.is_empty() {
+        holds.retain(|hold| hold.after < steps.len());
+    }
+
     SimulatedUpdate {
         steps,
         holds,
-        left: simulation.left(),
+        left,
         leader: simulation.kafka.and_then(|kafka| kafka.quorum.leader),
         state: simulation.state,
         nodes: simulation.nodes,

@@ -82,6 +82,18 @@ fn every_wait_is_reported_at_its_step_and_the_order_is_complete() {
 }
 
 #[test]
+fn a_wait_that_no_restart_follows_is_not_reported() {
+    let mut case = Case::new();
+    case.want(&[101], "2");
+    case.out_of_sync(101);
+
+    let update = simulated(&case);
+
+    assert_eq!(order(&update), [[101]]);
+    assert_eq!(holds(&update), []);
+}
+
+#[test]
 fn a_pause_is_reported_once_with_what_it_blocks() {
     let mut case = all_due();
     case.policy.paused = true;
