@@ -4,7 +4,7 @@ use super::cluster_problems::{diagnose, first_step};
 use super::entry::{Entry, Fact, Health, Kind, Node, Topic, command};
 use super::runbook::Runbook;
 use super::text::{age, brokers, count, number};
-use super::{clients, dependents, partitions};
+use super::{clients, consumers, dependents, partitions};
 use jiff::Timestamp;
 use productionkafka_api::{
     ConditionType, NodePhase, NodeStatus, ProductionKafka, ProductionKafkaStatus, RebalancePhase, RolloutPhase,
@@ -44,7 +44,7 @@ pub fn entry(resource: &ProductionKafka, now: Timestamp) -> Entry {
         known(quorum_fact(status), Topic::Quorum, Runbook::QuorumLoss),
         known(disks_fact(status), Topic::Disks, Runbook::DiskFull),
         known(certificates(status), Topic::Certificates, Runbook::CertificateExpiry),
-        consumers(status).map(|fact| explained(fact, Runbook::ConsumerLag)),
+        consumers_fact(status, now).map(|fact| explained(fact, Runbook::ConsumerLag)),
         status.not_ready.as_ref().map(dependents::fact),
         unknown_load(status).map(|fact| explained(fact, Runbook::SlowRequests)),
     ];
@@ -222,11 +222,11 @@ fn certificates(status: &ProductionKafkaStatus) -> Option<Fact> {
     Some(Fact::new(Topic::Certificates, &valid.reason, [valid.message.clone()]))
 }
 
-fn consumers(status: &ProductionKafkaStatus) -> Option<Fact> {
+fn consumers_fact(status: &ProductionKafkaStatus, now: Timestamp) -> Option<Fact> {
     let groups = status
         .lagging_groups
         .iter()
-        .map(|lagging| format!("{}: more than {} records", lagging.group, number(lagging.more_than)));
+        .map(|lagging| format!("{}: {}", lagging.group, consumers::behind(lagging, now)));
 
     if let Some(why) = &status.lag_unknown {
         return Some(Fact::new(

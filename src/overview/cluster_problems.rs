@@ -2,7 +2,7 @@
 
 use super::entry::{Diagnosis, Health, command};
 use super::runbook::Runbook;
-use super::text::{brokers, count, number};
+use super::text::{brokers, count};
 use super::{blocked_start, dependents, readiness};
 use jiff::Timestamp;
 use productionkafka_api::{
@@ -67,7 +67,6 @@ pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus, now:
         }
         all.extend(filling_disk(resource, status));
         all.extend(broker_load_problems(resource, status));
-        all.extend(lag(status));
         all.extend(expired_exception(status));
         all.extend(status.not_ready.as_ref().map(dependents::diagnosis));
 
@@ -310,16 +309,6 @@ fn filling_disk(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> O
         )
         .see(Runbook::DiskFull)
     })
-}
-
-fn lag(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
-    let worst = status.lagging_groups.first()?;
-    let message = format!(
-        "consumer group {} is more than {} records behind",
-        worst.group,
-        number(worst.more_than)
-    );
-    Some(Diagnosis::new(Health::Warning, "ConsumerLag", message).see(Runbook::ConsumerLag))
 }
 
 /// A busy network comes first, because it also makes requests slow.

@@ -6,6 +6,7 @@ mod blocked_start;
 mod clients;
 pub(crate) mod cluster;
 mod cluster_problems;
+mod consumers;
 pub mod dependents;
 pub mod entry;
 pub mod page;

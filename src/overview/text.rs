@@ -22,7 +22,12 @@ pub fn age(time: &str, now: Timestamp) -> String {
     let Ok(time) = time.parse() else {
         return "unknown".into();
     };
-    match now.duration_since(time).as_secs().max(0) {
+    duration(now.duration_since(time).as_secs())
+}
+
+/// `90 s`, `12 min`, `3 days`
+pub fn duration(seconds: i64) -> String {
+    match seconds.max(0) {
         seconds @ ..120 => format!("{seconds} s"),
         seconds @ ..7200 => format!("{} min", seconds / 60),
         seconds @ ..172_800 => format!("{} h", seconds / 3600),

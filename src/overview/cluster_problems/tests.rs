@@ -73,7 +73,6 @@ fn the_runbook_of_each_condition_covers_its_reasons() {
 fn the_runbook_of_each_other_problem_covers_it() {
     let broker = json!({"id": 100, "pod": "pod", "pool": "brokers", "roles": "Broker", "phase": "Failing"});
     let exception = json!({"allows": "AutoCreateTopics", "until": "2026-12-01", "expired": true});
-    let group = json!({"group": "billing", "moreThan": 10_000});
     let users = |locked_out: i32| json!({"topics": 0, "users": 1, "lockedOutUsers": locked_out, "examples": []});
     let replication = json!({
         "partitions": 1,
@@ -92,7 +91,6 @@ fn the_runbook_of_each_other_problem_covers_it() {
         ("DiskFilling", json!({"capacity": {"fullestPercent": 80}})),
         ("NetworkBusy", json!({"brokerLoad": {"networkBusy": [100]}})),
         ("SlowRequests", json!({"brokerLoad": {"slowRequests": [100]}})),
-        ("ConsumerLag", json!({"laggingGroups": [group]})),
         ("SecurityExceptionExpired", json!({"exceptions": [exception]})),
         ("TopicsOrUsersNotReady", json!({"notReady": users(0)})),
         ("UsersLockedOut", json!({"notReady": users(1)})),

@@ -68,7 +68,7 @@ impl Page<'_> {
                         @if let Some(entry) = entry {
                             // Its own element, so that the open sections behind it keep their place in an update.
                             .parts { (self.resource_view(entry)) }
-                            .parts { (tables::lagging_groups(&entry.lagging_groups)) }
+                            .parts { (tables::lagging_groups(&entry.lagging_groups, self.overview.time)) }
                             .parts { (tables::topics_and_users(&self.overview.topics_and_users, self.filter)) }
                             (self.conditions_and_events(entry))
                         } @else {

@@ -1,10 +1,12 @@
 //! The tables of a cluster: its listeners, lagging groups, topics and users.
 
 use super::parts::{MAX_MESSAGE_CHARS, badge};
+use crate::overview::consumers::behind;
 use crate::overview::dependents::{DependentKind, Row};
 use crate::overview::entry::Health;
 use crate::overview::snapshot::ListenerAddress;
-use crate::overview::text::{count, number, shortened};
+use crate::overview::text::{count, shortened};
+use jiff::Timestamp;
 use maud::{Markup, html};
 use productionkafka_api::LaggingGroup;
 
@@ -25,14 +27,14 @@ pub fn listeners(all: &[&ListenerAddress]) -> Markup {
     }
 }
 
-pub fn lagging_groups(all: &[LaggingGroup]) -> Markup {
+pub fn lagging_groups(all: &[LaggingGroup], now: Timestamp) -> Markup {
     html! {
         @if !all.is_empty() {
             section.table {
                 h2 { "Lagging consumer groups" }
                 table {
-                    thead { tr { th { "Group" } th { "Records behind" } } }
-                    tbody { @for group in all { tr { td { b { (group.group) } } td { "more than " (number(group.more_than)) } } } }
+                    thead { tr { th { "Group" } th { "Behind" } } }
+                    tbody { @for group in all { tr { td { b { (group.group) } } td { (behind(group, now)) } } } }
                 }
             }
         }

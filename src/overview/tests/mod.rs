@@ -59,6 +59,8 @@ fn the_first_line_tells_the_situations_of_the_runbooks_apart() {
 
     // A power cut has the reason of any blocked start, and a test of its own.
     runbooks.insert(Runbook::PowerCut);
+    // A team's lag doesn't change the health.
+    runbooks.insert(Runbook::ConsumerLag);
     assert_eq!(runbooks, Runbook::iter().collect());
     assert!(
         runbooks

@@ -79,7 +79,8 @@ pub struct ProductionKafkaStatus {
     pub rebalance: Option<RebalanceStatus>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tiered_storage: Option<TieredStorageStatus>,
-    /// Consumer groups whose lag is above `monitoring.thresholds`, at most 10. The metrics have the exact lag.
+    /// Consumer groups whose lag is above `monitoring.thresholds`, or that lose records to retention, at most 10.
+    /// The metrics have the exact lag.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub lagging_groups: Vec<LaggingGroup>,
     /// Why `laggingGroups` may be incomplete or old.
@@ -336,13 +337,26 @@ pub struct TopicShare {
     pub percent: i32,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct LaggingGroup {
     /// Name of the group, at most 249 characters of it.
     pub group: String,
-    /// The highest threshold that its lag is above, in records.
+    /// The highest threshold that its lag is above, in records. 0 if the group is only listed for its retention.
     pub more_than: i64,
+    /// The timestamp of its oldest unread record (RFC 3339). While the group reads, it is only renewed when the age has
+    /// changed by a tenth.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub oldest_unread_at: Option<String>,
+    /// From when `retention.ms` may delete an unread record (RFC 3339). Absent if `retention.bytes` comes first.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub expires_at: Option<String>,
+    /// Its unread records have used up 80 % of `retention.ms` or `retention.bytes`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub expiring: bool,
+    /// Records after its committed offsets that Kafka has deleted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub deleted_unread: Option<i64>,
 }
 
 /// Ready brokers whose load is above `monitoring.thresholds`, or unknown. Needs `monitoring.jmxExporter`.

@@ -145,8 +145,10 @@ fn status_without_conditions(input: &ClusterInput) -> ProductionKafkaStatus {
         capacity: capacity::status(input, old.and_then(|old| old.capacity.as_ref())),
         rebalance: report.rebalance.clone().or_else(|| old?.rebalance.clone()),
         lagging_groups: lag::lagging(
-            lags.map_or(&[], |lags| &lags.groups),
+            lags,
             &input.resource.spec.monitoring.thresholds,
+            old.map_or(&[], |old| &old.lagging_groups),
+            input.now,
         ),
         lag_unknown: lags.and_then(|lags| lags.problem.clone()),
         not_ready: input.snapshot.not_ready.clone(),
