@@ -19,6 +19,8 @@ pub struct SpecChanges {
     pub fields: Vec<String>,
     /// What a revert doesn't undo.
     pub lasting: Vec<String>,
+    /// The version changes, or when its feature levels rise.
+    pub affects_upgrade: bool,
 }
 
 /// A new cluster has none.
@@ -32,6 +34,7 @@ pub async fn of(client: &kube::Client, wanted: &ProductionKafka) -> Result<SpecC
     Ok(SpecChanges {
         fields: changes_between(&json!(live.spec), &json!(wanted.spec), "spec"),
         lasting: lasting_edits::between(&live.spec, &wanted.spec),
+        affects_upgrade: live.spec.version != wanted.spec.version || live.spec.upgrade != wanted.spec.upgrade,
     })
 }
 

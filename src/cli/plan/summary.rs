@@ -76,7 +76,9 @@ impl Summary {
             if plan.dynamic_quorum {
                 add("the quorum becomes dynamic");
             }
-            for level in plan.levels.iter().filter(|level| level.automatic) {
+            // During the soak of an earlier upgrade, the levels rise whatever this edit does. `status` says when.
+            let is_due_to_edit = cluster.spec_changes.affects_upgrade;
+            for level in plan.levels.iter().filter(|level| level.automatic && is_due_to_edit) {
                 add(&format!(
                     "{} rises to {}, which rules out a downgrade",
                     level.feature, level.to
@@ -175,6 +177,38 @@ impl Summary {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::controller::dry_run::LevelChange;
+
+    #[test]
+    fn a_rising_feature_level_comes_first_only_for_the_edit_that_causes_it() {
+        for affects_upgrade in [true, false] {
+            let level = LevelChange {
+                feature: "metadata.version".to_owned(),
+                from: 30,
+                to: 33,
+                automatic: true,
+            };
+            let cluster = ClusterPlan {
+                preview: Preview {
+                    levels: vec![level],
+                    ..Preview::default()
+                },
+                spec_changes: SpecChanges {
+                    affects_upgrade,
+                    ..SpecChanges::default()
+                },
+            };
+            let summary = Summary {
+                clusters: vec![cluster],
+                ..Summary::default()
+            };
+
+            let text = summary.text(Detail::Brief);
+
+            assert_eq!(text.starts_with("can't be undone"), affects_upgrade, "{text}");
+            assert!(text.contains("metadata.version from 30 to 33"), "{text}");
+        }
+    }
 
     #[test]
     fn a_line_break_in_a_name_forges_no_line() {

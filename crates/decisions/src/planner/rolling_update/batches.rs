@@ -126,7 +126,7 @@ pub(crate) fn blocked_request(index: &Index<'_>, due: &[OutdatedPod<'_>]) -> Opt
     let mut requested = due.iter().filter(|candidate| candidate.node.pod_request.is_some());
     requested.find_map(|candidate| {
         let reasons = guards::judge(index, due, &alone(candidate)).err()?;
-        let first = reasons.shown.first()?;
+        let first = reasons.lines().into_iter().next()?;
         Some(format!(
             "the requested restart of node {} is blocked: {first}",
             candidate.node.id

@@ -2,6 +2,7 @@
 //! of the cluster.
 
 use jiff::Timestamp;
+use std::collections::BTreeSet;
 use std::fmt;
 
 /// How many names of a long list are shown.
@@ -108,15 +109,10 @@ pub enum BlockedReason {
     #[error("{nodes} has the last replica that may become leader: {partitions}")]
     #[strum(serialize = "LastEligibleReplica")]
     LastReplica { nodes: String, partitions: ShortList },
-    #[error(
-        "restarting {nodes} makes partitions unavailable that have no spare replica: {partitions}; add replicas, or \
-         set maintenance.singleReplicaPartitions to Restart"
-    )]
+    #[error("restarting {nodes} makes partitions unavailable that have no spare replica: {partitions}")]
     SingleReplica { nodes: String, partitions: ShortList },
     /// The restart replaces a disk, and these partitions have no spare replica.
-    #[error(
-        "{nodes} gets an empty disk, and these partitions have no spare replica: {partitions}; add replicas to them"
-    )]
+    #[error("{nodes} gets an empty disk, and these partitions have no spare replica: {partitions}")]
     DiskReplaced { nodes: String, partitions: ShortList },
     #[error("partitions of {nodes} are being reassigned: {partitions}")]
     Reassigning { nodes: String, partitions: ShortList },
@@ -169,6 +165,15 @@ impl BlockedReason {
 
     pub fn name(&self) -> &'static str {
         self.into()
+    }
+
+    /// What to do, if several nodes can be blocked for this reason at once.
+    const fn remedy(&self) -> Option<&'static str> {
+        match self {
+            Self::SingleReplica { .. } => Some("add replicas, or set maintenance.singleReplicaPartitions to Restart"),
+            Self::DiskReplaced { .. } => Some("add replicas to them"),
+            _ => None,
+        }
     }
 
     /// The unhealthy node, and how far this reason is from the cause. Of several reasons for a node, only the closest
@@ -241,9 +246,15 @@ impl BlockedReasons {
         self.shown.iter().filter(is_worth_showing).collect()
     }
 
-    /// One line per listed reason. The last line counts the reasons that aren't shown.
+    /// One line per listed reason. A remedy follows only the first reason that needs it. The last line counts the
+    /// reasons that aren't shown.
     pub fn lines(&self) -> Vec<String> {
-        let mut lines: Vec<String> = self.listed().into_iter().map(ToString::to_string).collect();
+        let mut remedies = BTreeSet::new();
+        let line = |reason: &BlockedReason| match reason.remedy() {
+            Some(remedy) if remedies.insert(remedy) => format!("{reason}; {remedy}"),
+            _ => reason.to_string(),
+        };
+        let mut lines: Vec<String> = self.listed().into_iter().map(line).collect();
 
         let more = self.total.saturating_sub(self.shown.len());
         if more > 0 {
@@ -256,6 +267,23 @@ impl BlockedReasons {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_remedy_is_given_once() {
+        let mut reasons = BlockedReasons::default();
+        for id in 100..103 {
+            reasons.push(BlockedReason::SingleReplica {
+                nodes: format!("broker {id}"),
+                partitions: ShortList::default(),
+            });
+        }
+
+        let has_remedy = reasons
+            .lines()
+            .into_iter()
+            .map(|line| line.contains("singleReplicaPartitions"));
+        assert_eq!(has_remedy.collect::<Vec<_>>(), [true, false, false]);
+    }
 
     #[test]
     fn for_a_starting_broker_only_the_cause_is_shown() {
