@@ -3,8 +3,8 @@
 use super::cluster_problems::{diagnose, first_step};
 use super::entry::{Entry, Fact, Health, Kind, Node, Topic, command};
 use super::runbook::Runbook;
-use super::text::{age, brokers, count, number};
-use super::{clients, consumers, dependents, partitions};
+use super::text::{age, brokers, count};
+use super::{clients, consumers, dependents, partitions, quorum};
 use jiff::Timestamp;
 use productionkafka_api::{
     ConditionType, NodePhase, NodeStatus, ProductionKafka, ProductionKafkaStatus, RebalancePhase, RolloutPhase,
@@ -31,6 +31,7 @@ pub fn entry(resource: &ProductionKafka, now: Timestamp) -> Entry {
 
     let facts = [
         restarts_fact(status, now).map(|fact| explained(fact, Runbook::Upgrade)),
+        upgrade_fact(status),
         rebalance(status, now),
         status
             .probe
@@ -41,7 +42,7 @@ pub fn entry(resource: &ProductionKafka, now: Timestamp) -> Entry {
             Topic::Partitions,
             Runbook::UnderReplicatedPartitions,
         ),
-        known(quorum_fact(status), Topic::Quorum, Runbook::QuorumLoss),
+        known(quorum::fact(status), Topic::Quorum, Runbook::QuorumLoss),
         known(disks_fact(status), Topic::Disks, Runbook::DiskFull),
         known(certificates(status), Topic::Certificates, Runbook::CertificateExpiry),
         consumers_fact(status, now).map(|fact| explained(fact, Runbook::ConsumerLag)),
@@ -166,28 +167,14 @@ fn rebalance(status: &ProductionKafkaStatus, now: Timestamp) -> Option<Fact> {
     ))
 }
 
-fn quorum_fact(status: &ProductionKafkaStatus) -> Option<Fact> {
-    let quorum = status.quorum.as_ref()?;
-    let Some(leader) = quorum.leader_id else {
-        let logs = quorum.survivors.iter().map(|log| {
-            format!(
-                "controller {}: epoch {}, offset {}",
-                log.id,
-                log.epoch,
-                number(log.log_end_offset)
-            )
-        });
-        return Some(Fact::new(Topic::Quorum, "no active controller", logs));
-    };
-
-    let leads = format!("controller {leader} leads, epoch {}", quorum.leader_epoch);
-    let behind = quorum
-        .voters
-        .iter()
-        .filter(|voter| !voter.caught_up)
-        .map(|voter| format!("controller {} is behind", voter.id));
-    let value = format!("{}, may lose {}", count(quorum.voters.len(), "voter"), quorum.tolerates);
-    Some(Fact::new(Topic::Quorum, value, [leads].into_iter().chain(behind)))
+/// Once the feature levels have risen, there is no way back to the previous version.
+fn upgrade_fact(status: &ProductionKafkaStatus) -> Option<Fact> {
+    let upgrade = status.upgrade.as_ref()?;
+    Some(Fact::new(
+        Topic::Upgrade,
+        upgrade.next.as_ref()?,
+        upgrade.message.clone(),
+    ))
 }
 
 fn disks_fact(status: &ProductionKafkaStatus) -> Option<Fact> {

@@ -3,7 +3,7 @@
 use super::entry::{Diagnosis, Health, command};
 use super::runbook::Runbook;
 use super::text::{brokers, count};
-use super::{blocked_start, dependents, readiness};
+use super::{blocked_start, dependents, quorum, readiness};
 use jiff::Timestamp;
 use productionkafka_api::{
     Condition, ConditionStatus, ConditionType, NodePhase, NodeReason, ProductionKafka, ProductionKafkaStatus,
@@ -75,6 +75,7 @@ pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus, now:
         }
         readiness::excuse_start(&mut all, status, now);
         readiness::name_outage_in_headline(&mut all);
+        quorum::name_risk_in_headline(&mut all, status);
     }
 
     if cause != Some(Cause::DataLost) {
@@ -324,12 +325,22 @@ fn broker_load_problems(resource: &ProductionKafka, status: &ProductionKafkaStat
         Diagnosis::new(Health::Warning, "NetworkBusy", message).see(Runbook::NetworkBusy)
     });
 
+    // Each restart makes some requests slow, which must not hide its progress.
+    let is_restart = matches!(
+        Cause::of(status),
+        Some(Cause::Restarting | Cause::Rolling | Cause::ElectingLeaders | Cause::RestoringLeaders)
+    );
+    let health = if is_restart {
+        Health::Progressing
+    } else {
+        Health::Warning
+    };
     let slow = brokers(&load.slow_requests).map(|brokers| {
         let message = format!(
             "1 % of the produce requests to {brokers} take longer than {} ms",
             limits.request_p99_milliseconds
         );
-        Diagnosis::new(Health::Warning, "SlowRequests", message).see(Runbook::SlowRequests)
+        Diagnosis::new(health, "SlowRequests", message).see(Runbook::SlowRequests)
     });
 
     busy.into_iter().chain(slow)

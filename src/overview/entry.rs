@@ -84,6 +84,7 @@ pub struct Fact {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, strum::Display)]
 pub enum Topic {
     Restarts,
+    Upgrade,
     Rebalance,
     Clients,
     Partitions,

@@ -13,6 +13,7 @@ pub mod page;
 mod partitions;
 pub mod pods;
 pub(crate) mod problems;
+mod quorum;
 mod readiness;
 pub mod runbook;
 pub mod server;

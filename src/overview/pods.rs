@@ -1,10 +1,13 @@
 //! What the overview knows from the pods of clusters.
 
+use super::entry::{Diagnosis, Entry, Health, Node};
+use super::runbook::Runbook;
 use super::text::age;
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt as _;
 use productionkafka_api::{NodePhase, ProductionKafka};
+use productionkafka_decisions::planner::cluster::cause::Cause;
 use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
 use productionkafka_decisions::render::labels::BROKER;
 use serde::Serialize;
@@ -63,6 +66,26 @@ pub fn has_lost_all_brokers(cluster: &ProductionKafka, pods: &[PodSummary]) -> b
 
     // The list is also empty for somebody who may not read pods.
     !cluster.spec.maintenance.hibernated && !brokers.is_empty() && brokers.iter().all(|pod| !pod.is_ready)
+}
+
+/// An operator that has just started, for example because it has lost its own Kubernetes node, hasn't renewed the status yet.
+pub fn doubt_health(entry: &mut Entry, pods: &[PodSummary]) {
+    if entry.diagnosis.health != Health::Healthy {
+        return;
+    }
+
+    let is_unready = |node: &&Node| {
+        let mut unready = pods.iter().filter(|pod| !pod.is_ready);
+        unready.any(|pod| pod.name == node.status.pod && pod.namespace == entry.namespace)
+    };
+    if let Some(node) = entry.nodes.iter().find(is_unready) {
+        let message = format!(
+            "wait: node {}: the pod isn't ready, and the operator hasn't said why yet",
+            node.status.id
+        );
+        entry.diagnosis =
+            Diagnosis::new(Health::Warning, Cause::NodesStarting.reason(), message).see(Runbook::BrokerFailure);
+    }
 }
 
 /// The cluster without those parts of its status that need a ready broker.

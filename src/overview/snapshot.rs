@@ -2,7 +2,7 @@
 
 use super::dependents::{self, Dependent, Row};
 use super::entry::{Diagnosis, Entry, Health, Kind, Node, RecentEvent};
-use super::pods::{PodSummary, has_lost_all_brokers, without_ready_brokers};
+use super::pods::{PodSummary, doubt_health, has_lost_all_brokers, without_ready_brokers};
 use super::runbook::Runbook;
 use super::{cluster, workloads};
 use jiff::Timestamp;
@@ -159,6 +159,8 @@ impl Overview {
             entry.facts.extend(of_users);
             if is_outdated {
                 mark_outdated(entry);
+            } else {
+                doubt_health(entry, &pods);
             }
         }
 

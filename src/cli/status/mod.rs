@@ -1,5 +1,6 @@
 //! `status` and `ui`: the health of all resources, in the terminal and in a browser.
 
+mod headline;
 pub(crate) mod screen;
 pub mod ui;
 

@@ -1,5 +1,6 @@
 //! An overview as text. The first line names the worst problem.
 
+use super::headline::{self, Headline};
 use crate::cli::output::terminal::{bold, coloured, plain, table};
 use crate::overview::entry::{Entry, Node};
 use crate::overview::runbook::Manual;
@@ -77,11 +78,13 @@ fn diagnosis_headline(entry: &Entry, manual: &Manual) -> String {
         diagnosis.health,
         format_args!("{} ({})", diagnosis.health, diagnosis.reason),
     );
-    let mut lines = vec![format!(
-        "{}: {state}: {}\n",
-        bold(entry.title()),
-        plain(&diagnosis.message)
-    )];
+    let start = format!("{}: {state}: ", bold(entry.title()));
+    let room = headline::MAX_CHARS.saturating_sub(console::measure_text_width(&start));
+    let message = plain(&diagnosis.message).to_string();
+    let Headline { text, details } = Headline::of(&message, room);
+
+    let mut lines = vec![format!("{start}{text}\n")];
+    lines.extend(details.map(|details| format!("  {details}\n")));
 
     if let Some(command) = &diagnosis.command {
         lines.push(format!("  command: {}\n", plain(command)));

@@ -1,5 +1,6 @@
 //! The overview as the terminal and the page show it.
 
+mod first_line;
 mod situations;
 
 use super::dependents::{Dependent, DependentKind};
@@ -100,7 +101,7 @@ fn a_cluster_shows_its_addresses_and_each_pod_with_its_kubernetes_node_and_resta
         let pod = json!({
             "metadata": {"name": "b-101", "namespace": namespace},
             "spec": {"nodeName": worker},
-            "status": {"containerStatuses": [kafka]},
+            "status": {"containerStatuses": [kafka], "conditions": [{"type": "Ready", "status": "True"}]},
         });
         PodSummary::of(&serde_json::from_value(pod).unwrap())
     };

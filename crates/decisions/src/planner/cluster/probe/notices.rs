@@ -1,12 +1,9 @@
 //! The sentences for what clients see. They follow from the status alone, so `status` also shows those that another
 //! cause hides in `nextAction`.
 
-use super::judgement::serving_brokers;
-use super::results::Check;
 use crate::planner::cluster::cause::{Cause, Notice};
-use crate::planner::cluster::input::ClusterInput;
 use crate::planner::rolling_update::node_list;
-use productionkafka_api::{NodePhase, NodeStatus, ProbeFailure, ProbeFault, ProbeStatus, ProductionKafkaStatus};
+use productionkafka_api::{NodeStatus, ProbeFailure, ProbeFault, ProbeStatus, ProductionKafkaStatus};
 
 /// `restart`: the command that restarts a node.
 pub fn notices(status: &ProductionKafkaStatus, restart: impl Fn(i32) -> String) -> Vec<Notice> {
@@ -90,20 +87,10 @@ fn brokers(ids: &[i32]) -> String {
     }
 }
 
-/// Kubernetes only knows that the pod of a running broker has turned unready. The probe may know why.
-pub fn explain_unready_nodes(input: &ClusterInput, probe: &ProbeStatus, nodes: &mut [NodeStatus]) {
-    let brokers = serving_brokers(input);
-
-    for node in nodes.iter_mut().filter(|node| node.phase == NodePhase::Failing) {
-        let Some(broker) = brokers.iter().find(|broker| broker.id == node.id && !broker.is_ready) else {
-            continue;
-        };
-
-        let takes_writes = broker.check(None).is_some_and(Check::works);
-        if probe.failing_leaders(ProbeFault::NoAnswer).contains(&node.id) {
-            node.message = Some("the broker hangs, and its partitions take no writes".to_owned());
-        } else if takes_writes && probe.dns_failure().is_some() {
-            node.message = Some("the broker takes writes, but its pod isn't ready while DNS fails".to_owned());
-        }
+/// Kubernetes only knows that the pod of a broker that hangs has turned unready, and may not even know that.
+pub fn explain_hanging_nodes(probe: &ProbeStatus, nodes: &mut [NodeStatus]) {
+    let hanging = probe.failing_leaders(ProbeFault::NoAnswer);
+    for node in nodes.iter_mut().filter(|node| hanging.contains(&node.id)) {
+        node.message = Some("the broker hangs, and its partitions take no writes".to_owned());
     }
 }

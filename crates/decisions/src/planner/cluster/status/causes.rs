@@ -2,6 +2,7 @@
 
 use super::verdict::Verdict;
 use super::{conditions, data_loss, nodes, quorum, upgradeable};
+use crate::model::Node;
 use crate::planner::cluster::cause::{Cause, Notice};
 use crate::planner::cluster::disks::volume_growth;
 use crate::planner::cluster::input::ClusterInput;
@@ -202,8 +203,13 @@ fn of_quorum(input: &ClusterInput, status: &ProductionKafkaStatus) -> Option<Not
         )));
     }
 
-    let mut controllers = input.cluster.controller_nodes(&input.state).into_iter();
-    let failing = controllers.find_map(|node| Some((node.id, input.pod(&node)?.trouble.as_ref()?)));
+    let controllers = input.cluster.controller_nodes(&input.state);
+    let lost = |node: &Node<'_>| Some((node.id, nodes::lost_kubernetes_node(input, &node.names.pod)?));
+    let troubled = |node: &Node<'_>| Some((node.id, input.pod(node)?.trouble.as_ref()?));
+    let failing = controllers
+        .iter()
+        .find_map(lost)
+        .or_else(|| controllers.iter().find_map(troubled));
     let runs =
         |node: &&NodeStatus| node.is_controller() && matches!(node.phase, NodePhase::Running | NodePhase::Starting);
     Some(Cause::NoLeader.with(match failing {
@@ -217,11 +223,14 @@ fn of_quorum(input: &ClusterInput, status: &ProductionKafkaStatus) -> Option<Not
 
 fn of_nodes(input: &ClusterInput, status: &ProductionKafkaStatus) -> Option<Notice> {
     let restarting = restarting(input, status);
-    let is_down = |node: &&NodeStatus| node.phase != NodePhase::Running && !restarting.contains(&node.id);
+    // No restart explains a dead machine, and the problems of other nodes may follow from it.
+    let is_lost = |node: &NodeStatus| nodes::lost_kubernetes_node(input, &node.pod).is_some();
+    let is_down =
+        |node: &&NodeStatus| is_lost(node) || node.phase != NodePhase::Running && !restarting.contains(&node.id);
     let pod_of = |node: &NodeStatus| input.snapshot.pods.iter().find(|pod| pod.name == node.pod);
     let is_blocked = |pod| nodes::start_blocked(input, pod).is_some();
     let cause = |node: &NodeStatus| match (node.phase, input.snapshot.delays.get(&node.pod)) {
-        (NodePhase::Failing, _) if pod_of(node).is_some_and(is_blocked) => Cause::StartBlocked,
+        (NodePhase::Failing, _) if !is_lost(node) && pod_of(node).is_some_and(is_blocked) => Cause::StartBlocked,
         (NodePhase::Failing, _) => Cause::NodesFailing,
         (NodePhase::Missing, Some(delay)) if delay.rejected.is_some() => Cause::PodRejected,
         _ => Cause::NodesStarting,
@@ -231,7 +240,7 @@ fn of_nodes(input: &ClusterInput, status: &ProductionKafkaStatus) -> Option<Noti
     let all = status.nodes.len();
     let running = all - down.clone().count();
     let blocked = down.clone().find(|node| cause(node) == Cause::StartBlocked);
-    let node = down.min_by_key(|node| cause(node))?;
+    let node = down.min_by_key(|node| (cause(node), !is_lost(node)))?;
 
     let id = node.id;
     let phase = node.phase.to_string().to_lowercase();
@@ -243,7 +252,7 @@ fn of_nodes(input: &ClusterInput, status: &ProductionKafkaStatus) -> Option<Noti
         .is_some_and(|node| volume_growth::awaits_restart(input, &node));
     let force = || input.command("restart", &format!("--node {id} --force"));
 
-    let why = match &input.report.restarts {
+    let why = match input.report.restarts.as_ref().filter(|_| !is_lost(node)) {
         Some(restart) if restart.cause == Cause::RolloutWaiting && is_requested => {
             format!(
                 "its restart is blocked, unless you run {}: {}",

@@ -40,7 +40,7 @@ use verdict::Verdict;
 pub use capacity::has_shared_disk;
 pub use certificates::EXPIRED;
 pub use hibernation::hibernation_notice;
-pub use quorum::{VOTERS_BEHIND, VOTERS_MISSING};
+pub use quorum::{NODE_HOLDS_MAJORITY, RACK_HOLDS_MAJORITY, VOTERS_BEHIND, VOTERS_MISSING};
 pub use security_controls::of_objects;
 
 /// `notices`: what the planner can't know, such as a failed request.
@@ -101,7 +101,7 @@ fn status_without_conditions(input: &ClusterInput) -> ProductionKafkaStatus {
     let probe = probe::judgement::status(input);
     let mut nodes = capacity::steadied(nodes::nodes(input), old.map_or(&[], |old| &old.nodes));
     if let Some(probe) = &probe {
-        probe::notices::explain_unready_nodes(input, probe, &mut nodes);
+        probe::notices::explain_hanging_nodes(probe, &mut nodes);
     }
 
     let quorum = input.quorum().and_then(|view| quorum::status(view, input));

@@ -26,6 +26,8 @@ use std::collections::BTreeMap;
 /// Reasons of `QuorumHealthy`.
 pub const VOTERS_BEHIND: &str = "VotersBehind";
 pub const VOTERS_MISSING: &str = "VotersMissing";
+pub const RACK_HOLDS_MAJORITY: &str = "RackHoldsMajority";
+pub const NODE_HOLDS_MAJORITY: &str = "KubernetesNodeHoldsMajority";
 
 /// A voter counts as caught up if it was so within this many milliseconds of the newest one. That's five times the
 /// fetch timeout (`controller.quorum.fetch.timeout.ms`, 2 s), so that one slow fetch doesn't change the status.
@@ -164,12 +166,12 @@ pub fn healthy(quorum: Option<&QuorumStatus>, nodes: &[NodeStatus], input: &Clus
 
     if let Some(rack) = heaviest_rack(quorum, nodes) {
         let message = format!("{message}; rack {rack} holds the majority, and without it there is no quorum");
-        return Verdict::yes("RackHoldsMajority", message);
+        return Verdict::yes(RACK_HOLDS_MAJORITY, message);
     }
     if let Some(worker_node) = heaviest_kubernetes_node(quorum, &input.snapshot.pods) {
         let message =
             format!("{message}; Kubernetes node {worker_node} runs the majority, and without it there is no quorum");
-        return Verdict::yes("KubernetesNodeHoldsMajority", message);
+        return Verdict::yes(NODE_HOLDS_MAJORITY, message);
     }
     Verdict::yes("LeaderElected", message)
 }
