@@ -15,6 +15,7 @@ pub mod log;
 mod loggers;
 mod mutex;
 pub mod partition;
+pub mod probe;
 pub mod records;
 pub mod secret;
 #[cfg(any(test, feature = "test-support"))]

@@ -12,8 +12,13 @@ pub const TOPICS: [&str; 5] = [
 /// The topics, groups and transactional ids of the operator's mirrors, backups and restores begin with it.
 pub const OPERATOR_PREFIX: &str = "__productionkafka-";
 
+/// The client leaves this topic out of every list of all partitions, replicas or reassignments. So nothing counts it,
+/// waits for it, moves it or copies it.
+pub const PROBE_TOPIC: &str = "__productionkafka-probe";
+
+/// Whether nobody may declare or delete the topic.
 pub fn is_internal(topic: &str) -> bool {
-    TOPICS.contains(&topic)
+    TOPICS.contains(&topic) || topic == PROBE_TOPIC
 }
 
 /// Whether the topic belongs to Kafka, or to the operator's mirrors and backups. Its records mean nothing elsewhere.

@@ -36,7 +36,7 @@ impl Api for ReadLayout {
             brokers: response.brokers.iter().map(endpoint).collect(),
             ..ClusterMetadata::default()
         };
-        for (name, topic) in named {
+        for (name, topic) in named.filter(|(name, _)| !self.0.hides(name.as_str())) {
             if let Err(error) = verdict(topic.error_code, None) {
                 layout.errors.insert(name.to_string(), error);
                 continue;

@@ -6,6 +6,7 @@ use crate::client::call::{Api, Refusal, Repeat};
 use crate::connection::sizes::{EntryCount, check_names};
 use crate::errors::{Outcomes, ProtocolFault};
 use crate::partition::{LogDir, LogDirReplica, TopicPartition};
+use crate::topics::internal_topics::PROBE_TOPIC;
 use kafka_protocol::messages::alter_replica_log_dirs_request::{AlterReplicaLogDir, AlterReplicaLogDirTopic};
 use kafka_protocol::messages::describe_log_dirs_response::DescribeLogDirsResult;
 use kafka_protocol::messages::{
@@ -46,7 +47,8 @@ impl Api for DescribeLogDirs {
 }
 
 fn log_dir(dir: &DescribeLogDirsResult) -> LogDir {
-    let replicas = dir.topics.iter().flat_map(|topic| {
+    let topics = dir.topics.iter().filter(|topic| topic.name.as_str() != PROBE_TOPIC);
+    let replicas = topics.flat_map(|topic| {
         topic.partitions.iter().map(|partition| LogDirReplica {
             partition: TopicPartition::new(topic.name.to_string(), partition.partition_index),
             size_bytes: partition.partition_size,

@@ -18,6 +18,7 @@ use crate::client::call::{Api, Refusal, Repeat};
 use crate::connection::sizes::{EntryCount, check_names};
 use crate::errors::ProtocolFault;
 use crate::partition::TopicPartition;
+use crate::topics::internal_topics::PROBE_TOPIC;
 use crate::topics::topic_id::TopicId;
 use crate::views::{PartitionState, PartitionsView};
 
@@ -40,6 +41,12 @@ pub(crate) struct PartitionPages {
 pub(crate) struct PartitionPage {
     pub view: PartitionsView,
     next: Option<TopicPartition>,
+}
+
+impl Partitions {
+    pub(super) fn hides(&self, topic: &str) -> bool {
+        self.of.is_none() && topic == PROBE_TOPIC
+    }
 }
 
 impl Api for Partitions {
@@ -66,6 +73,9 @@ impl Api for Partitions {
 
         for topic in &response.topics {
             let name = topic.name.as_ref().map(|name| name.to_string()).unwrap_or_default();
+            if self.hides(&name) {
+                continue;
+            }
             if let Err(error) = verdict(topic.error_code, None) {
                 view.errors.insert(name, error);
                 continue;
@@ -122,6 +132,9 @@ impl Api for PartitionPages {
         let mut view = PartitionsView::default();
         for topic in &response.topics {
             let name = topic.name.as_ref().map(|name| name.to_string()).unwrap_or_default();
+            if name == PROBE_TOPIC {
+                continue;
+            }
             if let Err(error) = verdict(topic.error_code, None) {
                 view.errors.insert(name, error);
                 continue;

@@ -9,6 +9,7 @@ use crate::client::call::{Api, Refusal, Repeat};
 use crate::connection::sizes::check_names;
 use crate::errors::{BrokerError, ErrorCode, Outcomes, ProtocolFault};
 use crate::partition::{Reassignment, TopicPartition};
+use crate::topics::internal_topics::PROBE_TOPIC;
 use kafka_protocol::messages::alter_partition_reassignments_request::{ReassignablePartition, ReassignableTopic};
 use kafka_protocol::messages::elect_leaders_request::TopicPartitions;
 use kafka_protocol::messages::list_partition_reassignments_response::OngoingPartitionReassignment;
@@ -112,7 +113,7 @@ impl Api for ListReassignments {
                 (id, reassignment(partition))
             })
         });
-        Ok(ongoing.collect())
+        Ok(ongoing.filter(|(id, _)| id.topic != PROBE_TOPIC).collect())
     }
 }
 

@@ -10,11 +10,13 @@ use crate::errors::{Outcomes, ProtocolFault};
 use crate::topics::topic_id::TopicId;
 use crate::views::{NewPartitions, NewTopic};
 use kafka_protocol::messages::create_partitions_request::CreatePartitionsTopic;
-use kafka_protocol::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
+use kafka_protocol::messages::create_topics_request::{
+    CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig,
+};
 use kafka_protocol::messages::delete_topics_request::DeleteTopicState;
 use kafka_protocol::messages::{
-    CreatePartitionsRequest, CreatePartitionsResponse, CreateTopicsRequest, CreateTopicsResponse, DeleteTopicsRequest,
-    DeleteTopicsResponse,
+    BrokerId, CreatePartitionsRequest, CreatePartitionsResponse, CreateTopicsRequest, CreateTopicsResponse,
+    DeleteTopicsRequest, DeleteTopicsResponse,
 };
 
 /// Tells the broker to use its default (KIP-464).
@@ -26,6 +28,12 @@ pub(crate) struct CreateTopics {
     pub topics: Vec<NewTopic>,
     pub validate_only: bool,
     pub timeout_ms: i32,
+}
+
+/// Creates one topic with these replicas for each partition.
+pub(crate) struct CreateAssignedTopic {
+    topic: CreateTopics,
+    replicas: Vec<Vec<i32>>,
 }
 
 pub(crate) struct CreatePartitions {
@@ -58,6 +66,42 @@ impl Api for CreateTopics {
             (topic.name.to_string(), outcome)
         });
         settled(outcomes.collect())
+    }
+}
+
+impl CreateAssignedTopic {
+    pub(crate) fn new(topic: NewTopic, replicas: Vec<Vec<i32>>, timeout_ms: i32) -> Self {
+        let topic = CreateTopics {
+            topics: vec![topic],
+            validate_only: false,
+            timeout_ms,
+        };
+        Self { topic, replicas }
+    }
+}
+
+impl Api for CreateAssignedTopic {
+    const NAME: &'static str = CreateTopics::NAME;
+    const REPEAT: Repeat = CreateTopics::REPEAT;
+    type Request = CreateTopicsRequest;
+    type Output = Outcomes<String>;
+
+    fn request(&self, version: i16) -> Result<CreateTopicsRequest, ProtocolFault> {
+        let assignments = (0..).zip(&self.replicas).map(|(partition, brokers)| {
+            CreatableReplicaAssignment::default()
+                .with_partition_index(partition)
+                .with_broker_ids(brokers.iter().copied().map(BrokerId).collect())
+        });
+
+        let mut request = self.topic.request(version)?;
+        if let Some(topic) = request.topics.first_mut() {
+            topic.assignments = assignments.collect();
+        }
+        Ok(request)
+    }
+
+    fn read(&self, response: CreateTopicsResponse) -> Result<Outcomes<String>, Refusal> {
+        self.topic.read(response)
     }
 }
 
