@@ -2,6 +2,7 @@
 
 use crate::controller::connections::Network;
 use crate::controller::gauges::scrape;
+use crate::controller::probe;
 use crate::controller::queue::work_queue::{self, WorkQueue};
 use crate::controller::reconcilers::Reconcilers;
 use crate::controller::watch::cache::WatchCache;
@@ -213,6 +214,7 @@ async fn run_operator(args: Args) -> Result<(), RunError> {
         triggers.clone(),
         shutdown.clone(),
     ));
+    let probing = probe::supervisor::start(Arc::clone(&reconcilers), triggers.clone(), shutdown.clone());
     let working = tokio::spawn(work_queue::run(reconcilers, triggers, shutdown.clone(), heartbeat));
 
     let drained = async {
@@ -226,6 +228,7 @@ async fn run_operator(args: Args) -> Result<(), RunError> {
     };
 
     polling.abort();
+    probing.abort();
     serving.abort();
     match outcome {
         Outcome::Released => Ok(()),

@@ -17,6 +17,7 @@ mod internal_topics;
 pub mod memory;
 pub(crate) mod mirror;
 pub mod not_allowed;
+pub mod probe;
 pub mod queue;
 pub(crate) mod reconcilers;
 mod records;

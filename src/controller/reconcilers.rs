@@ -12,12 +12,14 @@ use super::internal_topics::{self, LastCheck};
 use super::memory::over_limit;
 use super::memory::usage::{self, SizedCache};
 use super::mirror::cache::MirrorsCache;
+use super::probe::registry::Probes;
 use super::queue::requeue::Requeue;
 use super::queue::work_item::WorkItem;
 use super::topics::cache::TopicsCache;
 use super::users::cache::UsersCache;
-use super::{backup, cluster, connect, mirror, topics, users};
+use super::{backup, cluster, connect, mirror, probe, topics, users};
 use crate::error::ReconcileError;
+use productionkafka_decisions::model::Cluster;
 use productionkafka_decisions::model::names::ClusterKey;
 use productionkafka_decisions::planner::cluster::snapshot::users::UsersReport;
 use productionkafka_runtime::metrics::Outcome;
@@ -37,6 +39,7 @@ type Reconciled = Option<Result<Requeue, ReconcileError>>;
 
 pub struct Reconcilers {
     pub context: Context,
+    pub probes: Arc<Probes>,
     /// Shared with the scrapes, which compute the gauges from it.
     clusters: Arc<ByCluster<Arc<ClusterCache>>>,
     users: ByCluster<UsersCache>,
@@ -64,8 +67,12 @@ impl Reconcilers {
             .metrics
             .export(move || scrape::of_leader(&stores, &caches, now()));
 
+        let probes: Arc<Probes> = Arc::default();
+        probe::metrics::export(&context.metrics, &probes);
+
         Self {
             context,
+            probes,
             clusters,
             users: ByCluster::default(),
             topics: ByCluster::default(),
@@ -82,6 +89,17 @@ impl Reconcilers {
     /// Clusters whose last reconciliation observed Kafka.
     pub fn observed_clusters(&self) -> Vec<Arc<ClusterHandle>> {
         self.handles.all()
+    }
+
+    /// The cluster, if its last reconciliation observed Kafka.
+    pub fn handle(&self, key: &ClusterKey) -> Option<Arc<ClusterHandle>> {
+        self.handles.get(key)
+    }
+
+    /// All clusters that have had a valid spec, whether they run or not.
+    pub fn valid_clusters(&self) -> Vec<Arc<Cluster>> {
+        let caches = self.clusters.all();
+        caches.iter().filter_map(|cache| cache.cluster.clone()).collect()
     }
 
     /// Whether reconciling the item takes much memory meanwhile, because the cluster has many partitions.
@@ -189,6 +207,7 @@ impl Reconcilers {
         };
 
         let mut cache = Arc::unwrap_or_clone(self.clusters.get(key).unwrap_or_default());
+        cache.probe = self.probes.results_of(key, self.context.now());
         let users = self.reports.get(key).unwrap_or_default();
         let result = Box::pin(cluster::reconcile::reconcile(
             &self.context,

@@ -14,6 +14,7 @@ use super::state::StateCache;
 use jiff::Timestamp;
 use productionkafka_api::ProductionKafkaStatus;
 use productionkafka_decisions::model::Cluster;
+use productionkafka_decisions::planner::cluster::probe::results::ProbeResults;
 use productionkafka_decisions::planner::cluster::report::Report;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -34,6 +35,8 @@ pub struct ClusterCache {
     pub kafka: KafkaObserver,
     pub pods: PodObserver,
     pub monitors: Monitors,
+    /// What the probe had found when the reconciliation began.
+    pub probe: Option<Arc<ProbeResults>>,
     pub certificate_expiry: CertificateExpiry,
     /// Listeners whose clients trust the CAs of their system.
     pub public_listeners: BTreeSet<String>,

@@ -19,6 +19,7 @@ use productionkafka_decisions::planner::cluster::certificates::annotations::Rota
 use productionkafka_decisions::planner::cluster::hibernation;
 use productionkafka_decisions::planner::cluster::input::{BaseInput, ClusterInput};
 use productionkafka_decisions::planner::cluster::plan::{ServedCluster, served_cluster};
+use productionkafka_decisions::planner::cluster::probe::results::ProbeResults;
 use productionkafka_decisions::planner::cluster::report::Report;
 use productionkafka_decisions::planner::cluster::rolling_update::restart_input::unreadable_request;
 use productionkafka_decisions::planner::cluster::snapshot::live::LiveState;
@@ -156,6 +157,7 @@ pub struct Readings {
 /// What the operator has found before it observes Kafka.
 pub struct EarlierSteps {
     pub users: UsersReport,
+    pub probe: Option<Arc<ProbeResults>>,
     /// `None` if the StorageClasses can't be read.
     pub encryption: Option<Vec<VolumeEncryption>>,
     pub failed_controls: Vec<security_controls::Outcome>,
@@ -200,6 +202,7 @@ fn snapshot(context: &Context, base: &BaseInput<'_>, lost_claims: &BTreeSet<Stri
     let invalid_requests = unreadable_request(base.resource).or_else(|| RotationRequests::unreadable(base.resource));
     // A dry run doesn't list connectors.
     let reads_connectors = cluster.protects_disks && steps.is_some();
+    let is_probed = cluster.probe && !cluster.maintenance.hibernated;
 
     Snapshot {
         pods: base.pods.to_vec(),
@@ -233,6 +236,7 @@ fn snapshot(context: &Context, base: &BaseInput<'_>, lost_claims: &BTreeSet<Stri
         not_ready: context.stores.not_ready(cluster, base.now),
         consumer_lag: measured.map(|measured| measured.consumer_lag.clone()),
         losses: measured.map(|measured| measured.losses.clone()),
+        probe: steps.filter(|_| is_probed).and_then(|steps| steps.probe.clone()),
         broker_load: measured.map(|measured| measured.broker_load.clone()),
         rates: measured.map(|measured| Arc::clone(&measured.rates)),
         tiered_storage: measured.map(|measured| measured.tiered_storage.clone()),

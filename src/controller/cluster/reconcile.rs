@@ -89,6 +89,7 @@ pub async fn reconcile(
                 known: cache.certificates.known.take(),
                 ..CertificateCache::default()
             },
+            probe: cache.probe.take(),
             ..ClusterCache::default()
         };
     }
@@ -218,6 +219,7 @@ async fn reconcile_objects(
 
     let earlier_steps = EarlierSteps {
         users: users.clone(),
+        probe: cache.probe.clone(),
         encryption: cache.spec.at_rest.clone(),
         failed_controls: rendered.failed_controls.clone(),
         postponed,

@@ -23,6 +23,7 @@ pub fn of_leader(stores: &WatchCache, caches: &ByCluster<Arc<ClusterCache>>, now
         .collect();
 
     let mut all = cluster::families(&clusters);
+    all.extend(super::applications::families(&clusters));
     all.extend(workloads::families(stores));
     all.push(problems(stores, now));
     all

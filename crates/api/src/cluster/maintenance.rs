@@ -116,6 +116,10 @@ pub struct Monitoring {
     /// Runs the JMX exporter in each node, at port 9404.
     #[serde(default = "yes")]
     pub jmx_exporter: bool,
+    /// The operator connects to each listener, and writes to each broker, as clients do. The status and the metrics show
+    /// the results. Turning it off deletes the topic `__productionkafka-probe`, and restarts no pod.
+    #[serde(default = "yes")]
+    pub probe: bool,
     /// Who may read the metrics at port 9404, as NetworkPolicy peers. Empty: the cluster's namespace, and the chart's
     /// `networkPolicy.metricsFrom`, which is the namespace `monitoring` by default.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -130,6 +134,7 @@ impl Default for Monitoring {
     fn default() -> Self {
         Self {
             jmx_exporter: true,
+            probe: true,
             allowed_peers: Vec::new(),
             thresholds: Thresholds::default(),
         }

@@ -46,6 +46,7 @@ pub struct Cluster {
     pub log_levels: BTreeMap<String, LogLevel>,
     pub log_format: LogFormat,
     pub jmx_exporter: bool,
+    pub probe: bool,
     /// Clients that may read the metrics; empty: the cluster's namespace, and those of the chart's `metricsFrom`.
     pub metrics_peers: Vec<NetworkPeer>,
     /// Kernel parameters of the pods' network namespaces. All of them are safe sysctls.

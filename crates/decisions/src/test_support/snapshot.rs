@@ -63,6 +63,7 @@ pub fn empty_snapshot() -> Snapshot {
         not_ready: None,
         consumer_lag: None,
         losses: None,
+        probe: None,
         broker_load: None,
         rates: None,
         tiered_storage: None,

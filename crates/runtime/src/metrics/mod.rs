@@ -1,7 +1,7 @@
 //! Metrics of the operator and its Kafka clusters, in `OpenMetrics` text format.
 //!
 //! Counters and histograms have label values that are fixed in the code: kinds, verbs, API names and outcomes. The gauges
-//! of resources are computed for each scrape. Error messages and node ids never become labels.
+//! of resources are computed for each scrape. Error messages never become labels.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,8 +16,11 @@ use prometheus_client::registry::{Registry, Unit};
 
 use gauges::GaugeSources;
 pub use gauges::{GaugeFamily, ProblemLabels};
+use measurements::MeasurementSources;
+pub use measurements::{Latencies, MeasuredFamily, Measurement};
 
 mod gauges;
+mod measurements;
 
 /// Result of a reconciliation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, strum::IntoStaticStr)]
@@ -55,6 +58,7 @@ pub struct Metrics {
     kube_writes: Family<Labels<2>, Counter>,
     leader: Gauge,
     gauges: Arc<GaugeSources>,
+    measurements: Arc<MeasurementSources>,
 }
 
 impl Metrics {
@@ -69,6 +73,7 @@ impl Metrics {
             kube_writes: Family::default(),
             leader: Gauge::default(),
             gauges: Arc::default(),
+            measurements: Arc::default(),
             registry: Arc::default(),
         };
 
@@ -108,11 +113,17 @@ impl Metrics {
             self.leader.clone(),
         );
         registry.register_collector(Box::new(Arc::clone(&self.gauges)));
+        registry.register_collector(Box::new(Arc::clone(&self.measurements)));
     }
 
     /// From now on, each scrape has the gauges that `source` returns.
     pub fn export(&self, source: impl Fn() -> Vec<GaugeFamily> + Send + Sync + 'static) {
         self.gauges.add(Box::new(source));
+    }
+
+    /// The same for counters and histograms.
+    pub fn export_measurements(&self, source: impl Fn() -> Vec<MeasuredFamily> + Send + Sync + 'static) {
+        self.measurements.add(Box::new(source));
     }
 
     /// Records a finished reconciliation of an object of `kind`.

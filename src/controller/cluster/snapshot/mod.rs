@@ -8,7 +8,7 @@ pub(crate) mod consumer_lag;
 pub(crate) mod controller_log_ends;
 pub(crate) mod disks;
 pub(crate) mod eligible_nodes;
-mod exporter;
+pub(crate) mod exporter;
 pub mod high_watermarks;
 pub mod kafka;
 pub mod live;

@@ -81,7 +81,7 @@ impl ClientListener {
     }
 
     /// Whether every broker asks for TLS and a login at this listener.
-    pub(crate) const fn is_hardened(&self) -> bool {
+    pub const fn is_hardened(&self) -> bool {
         !self.authentication.is_exception() && self.transition.exception_peers.is_none()
     }
 

@@ -158,6 +158,7 @@ fn cluster_from_parts(resource: &ProductionKafka, facts: &ValidationFacts, parts
         log_levels: spec.logging.loggers.clone(),
         log_format: spec.logging.format.unwrap_or_default(),
         jmx_exporter: spec.monitoring.jmx_exporter,
+        probe: spec.monitoring.probe,
         metrics_peers: spec.monitoring.allowed_peers.clone(),
         sysctls: spec.tuning.os.sysctls.clone(),
         least_map_count: spec.tuning.os.require_max_map_count,

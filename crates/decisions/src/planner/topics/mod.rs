@@ -4,6 +4,7 @@
 pub mod applied;
 pub mod config_edit;
 pub mod internal_topics;
+pub mod probe_topic;
 pub mod topic_config;
 pub mod topic_tiering;
 

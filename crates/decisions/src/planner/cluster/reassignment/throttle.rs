@@ -4,6 +4,7 @@ use crate::model::validate;
 use crate::planner::cluster::action::ReplicaMoves;
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::report::Report;
+use crate::planner::cluster::snapshot::LoadSample;
 use crate::planner::cluster::snapshot::live::ReplicaSnapshot;
 use crate::planner::reassignment::adaptive_throttle::{AdaptiveThrottle, Budgets, FIRST_RATE, Latency};
 use crate::planner::reassignment::log_dirs::LogDirMove;
@@ -94,9 +95,30 @@ fn slow_brokers(input: &ClusterInput) -> BTreeMap<i32, Latency> {
             has_risen: last.produce_p99_milliseconds > previous.produce_p99_milliseconds,
         };
 
-        // The percentile of an idle broker is that of earlier requests.
-        let is_slow = last.produce_requests > previous.produce_requests && last.produce_p99_milliseconds > threshold;
+        let is_slow = has_producers(previous, last) && last.produce_p99_milliseconds > threshold;
         is_slow.then_some((*id, latency))
     });
     slow.collect()
+}
+
+/// The percentile of an idle broker is that of earlier requests. The probe alone sends fewer than one a second.
+fn has_producers(previous: LoadSample, last: LoadSample) -> bool {
+    last.produce_requests - previous.produce_requests > last.at.duration_since(previous.at).as_secs_f64()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_writes_of_the_probe_slow_no_move_down() {
+        let after_a_minute = |produce_requests| LoadSample {
+            at: jiff::Timestamp::from_second(60).unwrap(),
+            produce_requests,
+            ..LoadSample::default()
+        };
+
+        assert!(!has_producers(LoadSample::default(), after_a_minute(20.0)));
+        assert!(has_producers(LoadSample::default(), after_a_minute(100.0)));
+    }
 }

@@ -14,6 +14,7 @@ pub mod users;
 pub mod watched_certificate;
 
 use super::certificates::node_certificates::NodeCertificates;
+use super::probe::results::ProbeResults;
 use crate::model::ObservedListeners;
 use crate::model::disks::encryption_at_rest::VolumeEncryption;
 use crate::model::state::observed_state::VolumeId;
@@ -59,6 +60,8 @@ pub struct Snapshot {
     pub not_ready: Option<productionkafka_api::NotReadyStatus>,
     pub consumer_lag: Option<GroupLags>,
     pub losses: Option<LossCheck>,
+    /// `None` while the probe is off, and in a dry run.
+    pub probe: Option<Arc<ProbeResults>>,
     /// By ready broker.
     pub broker_load: Option<BTreeMap<i32, BrokerLoad>>,
     /// They say themselves whether they were measured for long enough.

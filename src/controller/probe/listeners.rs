@@ -1,0 +1,151 @@
+//! Checks the listeners of one Kafka process, each at its own pace.
+
+use super::counters::{Attempts, Span};
+use super::state::{Moment, Shared, State, failure_of};
+use productionkafka_decisions::model::with_port;
+use productionkafka_kafka_client::probe::fault::{Fault, FaultKind};
+use productionkafka_kafka_client::probe::listener::{AdvertisedListener, ListenerCheck};
+use std::sync::Arc;
+use std::time::Duration;
+
+const INTERVAL: Duration = Duration::from_secs(8);
+const RETRY: Duration = Duration::from_secs(1);
+/// An address that has never answered is probably out of the operator's reach, so it's tried less and less often.
+const LONGEST_INTERVAL: Duration = Duration::from_mins(1);
+/// A broker that stops closes its listeners, and the probe learns only within this time that it leads nothing.
+const LEADER_DELAY: Duration = Duration::from_secs(6);
+
+pub async fn run(shared: Arc<Shared>, broker: i32) {
+    let listeners = loop {
+        let access = shared.access();
+        match access.client.listeners(broker).await {
+            Ok(listeners) => break listeners,
+            Err(error) => tracing::debug!(broker, error = error.explain(), "can't read the advertised listeners"),
+        }
+        tokio::time::sleep(RETRY * 3).await;
+    };
+
+    forget(&mut shared.state(), broker, |name| {
+        listeners.iter().all(|listener| listener.name != name)
+    });
+    let checks = listeners.into_iter().map(|listener| watch(&shared, broker, listener));
+    futures::future::join_all(checks).await;
+}
+
+fn forget(state: &mut State, broker: i32, is_gone: impl Fn(&str) -> bool) {
+    if let Some(checks) = state.results.brokers.get_mut(&broker) {
+        checks.listeners.retain(|name, _| !is_gone(name));
+    }
+    let counters = &mut state.counters.listeners;
+    counters.retain(|(id, name), _| *id != broker || !is_gone(name));
+}
+
+async fn watch(shared: &Shared, broker: i32, listener: AdvertisedListener) {
+    let mut watched = WatchedListener {
+        broker,
+        check: ListenerCheck::new(listener),
+        attempts: Attempts::default(),
+        outage: None,
+        first_check: shared.now().elapsed,
+    };
+
+    loop {
+        let access = shared.access();
+        let pause = if let Some(access) = access.to_listener(&watched.check.listener) {
+            let began = shared.now();
+            let result = watched.check.run(access).await;
+            watched.record(&mut shared.state(), &result, began, shared.now())
+        } else {
+            watched.check.disconnect();
+            forget(&mut shared.state(), broker, |name| name == watched.check.listener.name);
+            INTERVAL
+        };
+
+        drop(access);
+        tokio::time::sleep(pause).await;
+    }
+}
+
+struct WatchedListener {
+    broker: i32,
+    check: ListenerCheck,
+    attempts: Attempts,
+    /// While not even an open connection works.
+    outage: Option<Outage>,
+    first_check: Duration,
+}
+
+#[derive(Clone, Copy)]
+struct Outage {
+    assumed_since: Duration,
+    noticed: Duration,
+}
+
+impl WatchedListener {
+    /// Returns the pause before the next check.
+    fn record(
+        &mut self,
+        state: &mut State,
+        result: &Result<Duration, Fault>,
+        began: Moment,
+        ended: Moment,
+    ) -> Duration {
+        let listener = &self.check.listener;
+        let address = with_port(&listener.host, listener.port.into());
+        let check = state.results.listener(self.broker, &listener.name, &address);
+        check.record(result.as_ref().err().map(failure_of), began.at, ended.at);
+
+        // DNS caches and load balancers take a while to find a new pod, whose broker then isn't at fault.
+        let counts = check.has_worked || check.has_ever_worked && check.is_lasting;
+        let has_ever_worked = check.has_ever_worked;
+        state.results.at = Some(ended.at);
+
+        if counts {
+            let attempt = Span {
+                from: began.elapsed,
+                to: ended.elapsed,
+                is_bad: result.is_err(),
+            };
+            self.count(state, attempt, result.as_ref().ok().copied());
+        }
+
+        match result {
+            Ok(_) => INTERVAL,
+            Err(_) if !has_ever_worked => {
+                (ended.elapsed.saturating_sub(self.first_check) / 4).clamp(INTERVAL, LONGEST_INTERVAL)
+            }
+            // The broker logs each of these as a failed login.
+            Err(fault) if matches!(fault.kind, FaultKind::Certificate | FaultKind::Login) => INTERVAL,
+            Err(_) => RETRY,
+        }
+    }
+
+    fn count(&mut self, state: &mut State, attempt: Span, took: Option<Duration>) {
+        let key = (self.broker, self.check.listener.name.clone());
+        let own = state.counters.listeners.entry(key).or_default();
+        let [earlier, latest] = self.attempts.add(attempt);
+        own.seconds.mark(earlier);
+        own.seconds.mark(latest);
+        if let Some(took) = took {
+            own.latencies.observe(took);
+        }
+
+        // Clients need a broker only for the partitions that it leads, and those that are connected need no DNS.
+        let mut partitions = state.partitions.iter();
+        if self.check.is_connected() || !partitions.any(|partition| partition.leader == Some(self.broker)) {
+            self.outage = None;
+            return;
+        }
+
+        let outage = *self.outage.get_or_insert(Outage {
+            assumed_since: latest.from,
+            noticed: attempt.from,
+        });
+        if attempt.to.saturating_sub(outage.noticed) >= LEADER_DELAY {
+            state.counters.cluster.mark(Span {
+                from: outage.assumed_since,
+                ..attempt
+            });
+        }
+    }
+}

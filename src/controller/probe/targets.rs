@@ -1,0 +1,59 @@
+//! The brokers that the probe checks, from the cluster's last reconciliation and the watch of its pods.
+
+use crate::controller::cluster::handle::ClusterHandle;
+use productionkafka_decisions::model::listeners::ports;
+use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
+use productionkafka_decisions::planner::topics::probe_topic::{Member, ProbeTopic};
+use productionkafka_kafka_client::Endpoint;
+use std::collections::BTreeMap;
+
+#[derive(Clone, Default, PartialEq, Eq)]
+pub struct Targets {
+    /// Every broker, with its Kafka process if that is checked.
+    pub brokers: BTreeMap<i32, Option<String>>,
+    /// Also those of brokers that start or stop, which may lead a partition.
+    pub endpoints: Vec<Endpoint>,
+    pub topic: ProbeTopic,
+}
+
+impl Targets {
+    pub fn of(handle: &ClusterHandle, pods: &[KafkaPod]) -> Self {
+        let mut targets = Self::default();
+        targets.topic.replication_factor = usize::try_from(handle.cluster.replication_factor).unwrap_or(1);
+
+        for node in handle.cluster.nodes(&handle.state) {
+            if !node.roles.broker {
+                continue;
+            }
+
+            // A node that has just gained the role has no such port until it restarts.
+            let is_broker = |pod: &&KafkaPod| pod.ports.iter().any(|(_, port)| *port == ports::REPLICATION);
+            let pod = pods.iter().find(|pod| pod.name == node.names.pod).filter(is_broker);
+            targets
+                .endpoints
+                .extend(pod.and_then(KafkaPod::host).map(|host| Endpoint {
+                    node_id: Some(node.id),
+                    address: format!("{host}:{}", ports::REPLICATION),
+                    server_name: node.names.host.clone(),
+                }));
+
+            // A broker that hangs is no longer ready, and is what the probe should find.
+            let pod = pod.filter(|pod| !pod.terminating && (pod.ready || pod.unready_since.is_some()));
+            targets.brokers.insert(node.id, pod.and_then(|pod| pod.process.clone()));
+
+            if !node.leaving {
+                targets.topic.members.push(Member {
+                    id: node.id,
+                    rack: node.rack.map(str::to_owned),
+                    is_ready: pod.is_some_and(|pod| pod.ready),
+                });
+            }
+        }
+        targets
+    }
+
+    /// `None` while the broker starts, stops or is down.
+    pub fn process(&self, broker: i32) -> Option<&String> {
+        self.brokers.get(&broker)?.as_ref()
+    }
+}
