@@ -85,6 +85,7 @@ edits:
   isTemporary: true
 - set:
     monitoring/jmxExporter: false
+    monitoring/probe: false
     monitoring/allowedPeers: [{podSelector: {}}]
     monitoring/thresholds: {diskWarningPercent: 60}
 
