@@ -1,7 +1,7 @@
 //! How far a partition was copied. The mirror stores that as the position of a consumer group in its own cluster.
 
 use super::offset_map::OffsetMap;
-use super::report::problems::{Problem, Severity};
+use super::report::problems::{Losses, Problem, Severity};
 use productionkafka_kafka_client::groups::coordinators::Coordinator;
 use productionkafka_kafka_client::records::Run;
 use productionkafka_kafka_client::{
@@ -10,6 +10,8 @@ use productionkafka_kafka_client::{
 use std::collections::{BTreeMap, BTreeSet};
 
 const PARTITIONS_PER_REQUEST: usize = 5_000;
+/// Begins the note of a position that misses tombstones. Earlier versions read it as the sign of the epoch.
+const MISSES_TOMBSTONES: &str = "+";
 
 /// The next offset to read in the source, and in the note what else the mirror needs to continue. The mirror of the
 /// other cluster reads it, too, and may be of another version.
@@ -22,13 +24,16 @@ pub struct StoredPosition {
     /// The topic in the source.
     pub topic: TopicId,
     pub map: OffsetMap,
+    /// The source may have removed tombstones before they were copied. Kafka forgets that together with the copy.
+    pub misses_tombstones: bool,
 }
 
 impl StoredPosition {
     pub fn to_position(&self) -> CommittedOffset {
+        let sign = if self.misses_tombstones { MISSES_TOMBSTONES } else { "" };
         CommittedOffset {
             next: self.next,
-            note: format!("{} {} {}", self.primary_epoch, self.topic, self.map.to_text()),
+            note: format!("{sign}{} {} {}", self.primary_epoch, self.topic, self.map.to_text()),
         }
     }
 
@@ -39,6 +44,7 @@ impl StoredPosition {
             primary_epoch: words.next()?.parse().ok()?,
             topic: TopicId::parse(words.next()?)?,
             map: OffsetMap::parse(words.next()?)?,
+            misses_tombstones: position.note.starts_with(MISSES_TOMBSTONES),
         })
     }
 
@@ -49,7 +55,20 @@ impl StoredPosition {
             primary_epoch: self.primary_epoch,
             topic: copy,
             map: self.map.reversed(),
+            misses_tombstones: false,
         }
+    }
+
+    /// The loss stays in the report after a failover, when no position counts any more.
+    pub fn note_missed_tombstones(&mut self, topic: &str, losses: &Losses) {
+        if std::mem::replace(&mut self.misses_tombstones, true) {
+            return;
+        }
+
+        losses.add(format!(
+            "{topic} may have keys here that were deleted on the source cluster, because the mirror was behind for \
+             longer than the topic's delete.retention.ms: to have an exact copy, delete the topic here"
+        ));
     }
 
     /// The offset after the last record of the copy that is accounted for.

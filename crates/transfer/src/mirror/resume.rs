@@ -166,6 +166,7 @@ mod tests {
             primary_epoch: 0,
             topic,
             map: OffsetMap::parse("0 0 100").unwrap(),
+            misses_tombstones: false,
         };
         let mut facts = Facts {
             id: &TopicPartition::new("orders", 0),

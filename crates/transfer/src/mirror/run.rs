@@ -157,6 +157,7 @@ impl Mirror {
             problems.push(interruption.problem.clone());
         }
 
+        self.note_lead(&source);
         self.note_undecided(&source, &summary);
         self.reporter.update(summary, problems);
         self.note_phase(step.notice, source.is_wrong, drain);
@@ -277,6 +278,14 @@ impl Mirror {
         mark
     }
 
+    /// While only this cluster accepts writes, it lacks none of the other one's.
+    fn note_lead(&mut self, source: &SourceState) {
+        let report = &mut self.reporter.report;
+        if report.mark.state == State::Leads && source.peer().is_some_and(|peer| !peer.open) {
+            report.followed_until = report.source_seen;
+        }
+    }
+
     fn note_undecided(&mut self, source: &SourceState, summary: &Summary) {
         let undecided = &mut self.reporter.report.undecided;
         if source.is_wrong {
@@ -315,6 +324,7 @@ impl Mirror {
         if mark.state == State::Leads {
             report.primary_epoch = mark.epoch;
             report.is_new = false;
+            report.was_drill = false;
             report.effect = PromotionEffect::default();
             report.complete_until = None;
             report.counted_at = None;
@@ -439,9 +449,10 @@ impl Mirror {
         // Each report shows that this pod wasn't replaced. The second one also saves the losses.
         self.reporter.write().await?;
         let clients = Arc::clone(&self.clients);
+        let followed_until = self.reporter.report.followed_until();
         let fenced = async {
             let producer = clients.target.start_producer(&clients.settings.own_name()).await?;
-            let positions = mirror_maker::fence(&clients).await?;
+            let positions = mirror_maker::fence(&clients, followed_until).await?;
             Ok::<_, KafkaError>((producer, positions))
         }
         .await;
@@ -484,6 +495,7 @@ impl Mirror {
         let report = &mut self.reporter.report;
         if notice == Notice::Drill && !report.open {
             report.drills += 1;
+            report.was_drill = true;
         }
         report.open = report.mark.state == State::Leads || notice == Notice::Drill;
 

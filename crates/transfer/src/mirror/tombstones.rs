@@ -3,9 +3,10 @@
 //! Kafka keeps a tombstone for at least `delete.retention.ms`, and removing one leaves an offset without a record. So a
 //! reader has only missed one if it is later than that, and finds such an offset.
 
-use jiff::SignedDuration;
+use jiff::{SignedDuration, Timestamp};
 use productionkafka_kafka_client::FetchedPartition;
 use productionkafka_kafka_client::records::CommittedBatches;
+use productionkafka_kafka_client::topics::topic_config::{CLEANUP_POLICY, CleanupPolicy, TopicConfig};
 
 pub const DELETE_RETENTION_MS: &str = "delete.retention.ms";
 /// Kafka's default of `delete.retention.ms`.
@@ -15,6 +16,17 @@ pub const DEFAULT_RETENTION: SignedDuration = SignedDuration::from_hours(24);
 pub fn retention(value: Option<&str>) -> SignedDuration {
     let milliseconds = value.and_then(|value| value.parse().ok());
     milliseconds.map_or(DEFAULT_RETENTION, SignedDuration::from_millis)
+}
+
+/// How long a topic keeps its tombstones. `None` unless it is compacted.
+pub fn retention_of(config: &TopicConfig) -> Option<SignedDuration> {
+    let is_compacted = CleanupPolicy::new(config.get(CLEANUP_POLICY)?).compacts();
+    is_compacted.then(|| retention(config.get(DELETE_RETENTION_MS)))
+}
+
+/// Whether a topic with this retention may have removed tombstones that were written after `followed_until`.
+pub fn is_late(followed_until: Timestamp, now: Timestamp, retention: Option<SignedDuration>) -> bool {
+    retention.is_some_and(|retention| now.duration_since(followed_until) > retention)
 }
 
 /// Whether compaction has removed a record of the fetched batches, or between the offset `from` and them.

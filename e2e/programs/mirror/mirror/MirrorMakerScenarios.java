@@ -18,6 +18,7 @@ public final class MirrorMakerScenarios {
             alone("MirrorMaker: a failover while the workers are down", MirrorMakerScenarios::failOver),
             alone("MirrorMaker: the engine changes in both directions under load", MirrorMakerScenarios::engines),
             alone("MirrorMaker: an unreadable record among its offsets is reported", MirrorMakerScenarios::unreadable),
+            alone("MirrorMaker: a missed tombstone blocks a switch", MirrorMakerScenarios::tombstone),
             alone("MirrorMaker: expired records, other writers and recreated topics", MirrorMakerScenarios::losses));
 
     private MirrorMakerScenarios() {}
@@ -46,6 +47,20 @@ public final class MirrorMakerScenarios {
         pair.east().copies.expectGroup(group, topic);
         scene.east.records.write(topic, 10);
         pair.west().copies.awaitExact(topic);
+    }
+
+    private static void tombstone(Scene scene) throws Exception {
+        String topic = scene.compactedTopic("table");
+        Mirror mirror = Mirror.of(scene).withMirrorMaker().start();
+        mirror.status.awaitGreen();
+        mirror.workers.kill();
+
+        // The mirror trails MirrorMaker by seconds, so a shorter outage doesn't count.
+        scene.east.records.eraseFirstKey(topic);
+        Wait.throughout(Duration.ofSeconds(10), () -> mirror.status.expectNever("may have keys here"));
+        mirror.workers.start();
+        mirror.status.awaitProblem(topic, "may have keys here");
+        mirror.status.await("blocks a switch", report -> report.json().hasNonNull("blocksSwitch"));
     }
 
     /** MirrorMaker is ahead of the stored positions, and its workers come back after the takeover. */

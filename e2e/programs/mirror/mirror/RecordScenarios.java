@@ -53,6 +53,7 @@ public final class RecordScenarios {
 
         scene.east.records.eraseFirstKey(topic);
         mirror.start().status.awaitLoss(topic, "delete.retention.ms");
+        mirror.status.awaitProblem(topic, "may have keys here");
     }
 
     private static void overlappingAborts(Scene scene) throws Exception {

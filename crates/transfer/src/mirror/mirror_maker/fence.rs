@@ -7,12 +7,14 @@ use crate::mirror::clients::Clients;
 use crate::mirror::offset_map::OffsetMap;
 use crate::mirror::position::{self, StoredPosition};
 use crate::mirror::settings::{Settings, offset_syncs_topic, workers_prefix};
+use crate::mirror::tombstones;
 use futures::future::try_join_all;
 use jiff::Timestamp;
 use productionkafka_kafka_client::groups::coordinators::{Coordinator, Transactional};
 use productionkafka_kafka_client::log::log_client::{Log, by_leader};
 use productionkafka_kafka_client::log::tail::Tail;
 use productionkafka_kafka_client::records::Batch;
+use productionkafka_kafka_client::topics::topic_descriptions::describe_topics;
 use productionkafka_kafka_client::{
     ClusterMetadata, CommittedOffset, KafkaError, LogPosition, Positions, TopicPartition,
 };
@@ -115,8 +117,12 @@ pub async fn commit(
     target.end_transaction(producer, true).await
 }
 
-/// Returns the positions that the caller has to commit, once a report has the losses.
-pub async fn fence(clients: &Clients) -> Result<BTreeMap<TopicPartition, StoredPosition>, KafkaError> {
+/// Returns the positions that the caller has to commit, once a report has the losses. `followed_until`: the copies
+/// lack no tombstone from before.
+pub async fn fence(
+    clients: &Clients,
+    followed_until: Timestamp,
+) -> Result<BTreeMap<TopicPartition, StoredPosition>, KafkaError> {
     let Some(mut lease) = Lease::read(clients).await? else {
         return Ok(BTreeMap::new());
     };
@@ -143,6 +149,7 @@ pub async fn fence(clients: &Clients) -> Result<BTreeMap<TopicPartition, StoredP
     }
 
     let mut checks = prepare_checks(clients, &target_metadata, offsets).await?;
+    note_ages(clients, &mut checks, followed_until).await;
     verify(clients, &mut checks, true).await;
     Ok(checks
         .into_iter()
@@ -258,6 +265,21 @@ async fn prepare_checks(
     Ok(checks.collect())
 }
 
+/// The copies have the settings of the originals, which may not answer.
+async fn note_ages(clients: &Clients, checks: &mut [Check], followed_until: Timestamp) {
+    let names: BTreeSet<String> = checks.iter().map(|check| check.log.partition.topic.clone()).collect();
+    let configs = describe_topics(&clients.target, Vec::from_iter(names)).await;
+
+    for check in checks {
+        // A failover doesn't wait for settings.
+        let retention = match configs.get(&check.log.partition.topic) {
+            Some(Ok(config)) => tombstones::retention_of(config),
+            _ => Some(tombstones::DEFAULT_RETENTION),
+        };
+        check.note_age(followed_until, retention);
+    }
+}
+
 /// `None` for a copy that was deleted, which has no positions at all.
 fn stored_or_initial(
     positions: &BTreeMap<TopicPartition, StoredPosition>,
@@ -274,6 +296,7 @@ fn stored_or_initial(
         primary_epoch: first.primary_epoch,
         topic: first.topic,
         map: OffsetMap::default(),
+        misses_tombstones: false,
     };
     initial.continue_at(0);
     Some(initial)

@@ -11,5 +11,7 @@ pub(super) mod verify;
 
 pub use connector::Workers;
 pub use fence::{Lease, commit, fence};
+#[cfg(test)]
+pub use offsets::CopyProgress;
 pub use offsets::Offsets;
 pub use verify::{Check, Verdict, verify};

@@ -1,24 +1,27 @@
 //! Moves positions to where MirrorMaker is, after checking them against the source. MirrorMaker itself passes over
-//! expired records and truncated logs in silence.
+//! expired records, removed tombstones and truncated logs in silence.
 
 use super::offsets::CopyProgress;
 use crate::mirror::clients::Clients;
 use crate::mirror::position::StoredPosition;
 use crate::mirror::report::problems::no_answer;
-use crate::mirror::resume;
 use crate::mirror::scan::{self, Scan};
+use crate::mirror::{resume, tombstones};
 use futures::future::join_all;
+use jiff::{SignedDuration, Timestamp};
 use productionkafka_kafka_client::log::log_client::{Edge, Log};
 use productionkafka_kafka_client::records::{CommittedBatches, Record, Run};
 use productionkafka_kafka_client::{BrokerError, ErrorCode, FetchedPartition, KafkaClient, KafkaError, LogPosition};
 use std::collections::BTreeMap;
 use std::ops::{ControlFlow, Range};
 use std::time::Duration;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout, timeout_at};
 
 /// What one check reads from a broker, and how long it waits for that.
 const FETCH_BYTES: usize = 256 * 1024;
 const FETCH_TIMEOUT: Duration = Duration::from_secs(5);
+/// Positions follow MirrorMaker after some seconds, so being behind by less says nothing about MirrorMaker.
+const USUAL_DELAY: SignedDuration = SignedDuration::from_secs(10);
 
 /// One partition, before and after it was checked.
 pub struct Check {
@@ -29,6 +32,8 @@ pub struct Check {
     /// `None` while it has no leader.
     source: Option<Log>,
     progress: CopyProgress,
+    /// The offset before the check, if the source may have removed tombstones after it.
+    late_from: Option<i64>,
 }
 
 pub enum Verdict {
@@ -62,10 +67,15 @@ pub async fn verify(clients: &Clients, checks: &mut [Check], is_fenced: bool) {
     join_all(requests).await;
 
     if is_fenced {
-        for check in checks {
+        for check in checks.iter_mut() {
             check.note_rewind(clients);
             check.advance_stored_position();
         }
+    }
+
+    let deadline = Instant::now() + FETCH_TIMEOUT;
+    for check in checks {
+        check.note_compaction(clients, deadline).await;
     }
 }
 
@@ -109,7 +119,33 @@ impl Check {
             verdict: Verdict::Unknown,
             source,
             progress,
+            late_from: None,
         }
+    }
+
+    /// The copy lacks no tombstone from before `followed_until`, and the source keeps them for `retention`.
+    pub fn note_age(&mut self, followed_until: Timestamp, retention: Option<SignedDuration>) {
+        let retention = retention.map(|retention| retention.max(USUAL_DELAY));
+        let is_late = tombstones::is_late(followed_until, Timestamp::now(), retention);
+        self.late_from = is_late.then_some(self.stored.next.offset);
+    }
+
+    /// A late MirrorMaker counts as having missed tombstones, unless the source shows in time that it still has every
+    /// record that the position has passed.
+    async fn note_compaction(&mut self, clients: &Clients, deadline: Instant) {
+        let Some(from) = self.late_from else { return };
+        let passed = from..self.stored.next.offset;
+        if passed.is_empty() || self.stored.misses_tombstones {
+            return;
+        }
+
+        if let Some(source) = &self.source
+            && let Ok(true) = timeout_at(deadline, has_every_record(clients, source, passed)).await
+        {
+            return;
+        }
+        self.stored
+            .note_missed_tombstones(&self.log.partition.topic, &clients.losses);
     }
 
     /// The furthest offset of the source whose place in the copy is known.
@@ -345,6 +381,24 @@ async fn count_records(clients: &Clients, client: &KafkaClient, log: &Log, offse
     scan.is_done().then_some(scan.found)
 }
 
+/// Whether the source has a record at each of these offsets. False if it doesn't answer.
+async fn has_every_record(clients: &Clients, source: &Log, mut offsets: Range<i64>) -> bool {
+    while !offsets.is_empty() {
+        let Ok(fetched) = clients.source.fetch_one(source, offsets.start, FETCH_BYTES).await else {
+            return false;
+        };
+        if tombstones::lacks_records(&fetched, offsets.start, clients.settings.largest_batch()) {
+            return false;
+        }
+
+        match CommittedBatches::of(&fetched).map_while(Result::ok).last() {
+            Some(batch) => offsets.start = batch.end().offset,
+            None => return false,
+        }
+    }
+    true
+}
+
 /// The leader epoch of the record before `next`, if the log still has it.
 async fn epoch_before(
     client: &KafkaClient,
@@ -439,6 +493,7 @@ mod tests {
             primary_epoch: 0,
             topic: TopicId::default(),
             map: OffsetMap::parse("0 0 0").unwrap(),
+            misses_tombstones: false,
         };
 
         let mut check = Check::new(log, None, stored, progress);

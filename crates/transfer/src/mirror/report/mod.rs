@@ -37,6 +37,9 @@ pub struct Report {
     pub primary_epoch: i64,
     /// Number of drills that have begun.
     pub drills: i64,
+    /// Applications have last worked here in a drill, and not because this cluster was the primary one.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub was_drill: bool,
     /// The `promotion.request` for which a loss was accepted. It counts only once.
     pub accepted: Option<String>,
     /// The last `spec.acknowledge`. It counts only once, too.
@@ -55,6 +58,9 @@ pub struct Report {
     /// When the source last answered.
     pub source_seen: Option<Timestamp>,
     pub complete_until: Option<Timestamp>,
+    /// The copies lack no tombstone that was written before. Unlike `complete_until`, it is known during a first copy.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub followed_until: Option<Timestamp>,
     /// `effect` knows nothing of records that were written later.
     pub counted_at: Option<Timestamp>,
     pub effect: PromotionEffect,
@@ -103,6 +109,12 @@ impl Report {
     /// Rises whenever applications have worked here in place of the other cluster. Zero if they never have.
     pub const fn era(&self) -> i64 {
         self.primary_epoch.saturating_add(self.drills)
+    }
+
+    /// See the field. Earlier versions haven't written it.
+    pub fn followed_until(&self) -> Timestamp {
+        let known = self.followed_until.or(self.complete_until);
+        known.unwrap_or_else(Timestamp::now)
     }
 
     /// The last report of a deleted `KafkaMirror`. No mirror of another cluster takes it for its peer's. A new

@@ -93,6 +93,7 @@ impl Reporter {
             report.is_new = false;
         }
         report.complete_until = lag.complete_until;
+        report.followed_until = Some(lag.followed_until);
         report.counted_at = lag.counted_at;
         report.effect.lost_records = lag.missing;
         if let Some(reread) = lag.reread {
@@ -192,9 +193,10 @@ fn starting_report(last: Option<Report>, settings: &Settings, cluster_id: &str) 
         ..Report::default()
     });
 
-    // The time doesn't hold for topics that were added to the spec since.
-    if spec.copies().iter().any(|topic| !report.topics.contains(topic)) {
-        report.complete_until = None;
+    // The times don't hold for topics that were added to the spec since. They may have copies of any age.
+    let has_new_topics = spec.copies().iter().any(|topic| !report.topics.contains(topic));
+    if has_new_topics && report.complete_until.take().is_some() {
+        report.followed_until = Some(Timestamp::UNIX_EPOCH);
     }
 
     // The command sets the role together with its consent, so a standby has that consent only if the role was reverted.

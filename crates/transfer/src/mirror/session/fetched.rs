@@ -80,13 +80,15 @@ pub fn take(
                     record: settings.largest_batch(),
                 };
 
-                let known_until = state.known_until.get(id).copied();
+                let retention = limits.and_then(|limits| limits.tombstone_retention);
                 let has_copied_some = partition.fetched.offset > part.start;
                 if has_copied_some
-                    && is_late_for_tombstones(partition.progress.complete_until().or(known_until), limits)
+                    && tombstones::is_late(partition.followed_until(), Timestamp::now(), retention)
                     && tombstones::lacks_records(&part, partition.fetched.offset, sizes.record)
                 {
-                    shared.clients.losses.add(missed_tombstones(&id.topic));
+                    partition
+                        .stored
+                        .note_missed_tombstones(&id.topic, &shared.clients.losses);
                 }
 
                 if enqueue_batches(partition, &part, sizes, response) {
@@ -105,21 +107,6 @@ pub fn take(
         shared.wake.writer.notify_one();
     }
     taken
-}
-
-/// Whether the original may have removed tombstones that were written after `complete_until`.
-fn is_late_for_tombstones(complete_until: Option<Timestamp>, limits: Option<&CopyLimits>) -> bool {
-    let (Some(until), Some(retention)) = (complete_until, limits.and_then(|limits| limits.tombstone_retention)) else {
-        return false;
-    };
-    Timestamp::now().duration_since(until) > retention
-}
-
-fn missed_tombstones(topic: &str) -> String {
-    format!(
-        "{topic} may have keys here that were deleted on the source cluster, because the mirror was behind for longer \
-         than the topic's delete.retention.ms: to have an exact copy, delete the topic here"
-    )
 }
 
 /// The first partition that is behind always gets records, unless they have to come from remote storage.

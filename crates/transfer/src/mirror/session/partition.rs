@@ -3,6 +3,7 @@
 use crate::mirror::position::StoredPosition;
 use crate::mirror::progress::Progress;
 use crate::mirror::resume::Restart;
+use jiff::Timestamp;
 use productionkafka_kafka_client::LogPosition;
 use productionkafka_kafka_client::log::log_client::{Log, LogRange};
 use productionkafka_kafka_client::records::Batch;
@@ -38,6 +39,8 @@ pub struct Partition {
     pub batch_limit: Option<BatchLimit>,
     pub last_read: Instant,
     pub progress: Progress,
+    /// When the copy began, or was last known to be complete before the partition started.
+    pub followed_since: Timestamp,
     pub audited: AuditPosition,
     /// Deletions in the source have followed up to this offset.
     pub deleted_until: i64,
@@ -149,6 +152,7 @@ impl Partition {
             batch_limit: None,
             last_read: Instant::now(),
             progress: Progress::at(stored.next.offset, high_watermark),
+            followed_since: Timestamp::now(),
             audited: AuditPosition {
                 until: stored.copy_end(),
                 ..AuditPosition::default()
@@ -156,6 +160,11 @@ impl Partition {
             deleted_until: stored.map.start().unwrap_or(0),
             stored,
         }
+    }
+
+    /// The copy lacks no tombstone that was written before this time, unless its position says so.
+    pub fn followed_until(&self) -> Timestamp {
+        self.progress.complete_until().unwrap_or(self.followed_since)
     }
 
     pub fn is_readable(&self, now: Instant) -> bool {

@@ -387,6 +387,7 @@ impl Starter {
             primary_epoch: self.shared.terms.primary_epoch,
             topic: candidate.source.topic,
             map,
+            misses_tombstones: false,
         }
     }
 
@@ -439,6 +440,9 @@ impl Starter {
         let mut partition = Partition::new(state.next_serial(), source, target, stored, source_range.end);
         if is_unchanged {
             partition.storage = Storage::Current;
+        }
+        if target_range.end > 0 {
+            partition.followed_since = state.known_until.get(&id).copied().unwrap_or(state.was_followed_until);
         }
 
         round.uncopied.remove(&id);

@@ -45,6 +45,8 @@ pub struct SessionContext {
     pub terms: Terms,
     /// See [`Report::era`].
     pub era: i64,
+    /// See [`Report::was_drill`].
+    pub was_drill: bool,
     pub wake: Wakeups,
     state: Mutex<State>,
 }
@@ -71,6 +73,7 @@ impl SessionContext {
     pub fn new(clients: Arc<Clients>, terms: Terms, report: &Report) -> Self {
         let state = State {
             was_complete_until: report.complete_until,
+            was_followed_until: report.followed_until(),
             is_new: report.is_new,
             last_growth: Timestamp::now(),
             ..State::default()
@@ -79,6 +82,7 @@ impl SessionContext {
             clients,
             terms,
             era: report.era(),
+            was_drill: report.was_drill,
             wake: Wakeups::default(),
             state: Mutex::new(state),
         }
@@ -111,6 +115,10 @@ impl SourceTopics {
             let numbers = topic.layout.partitions.keys();
             numbers.map(|number| TopicPartition::new(name.clone(), *number))
         })
+    }
+
+    pub fn partition_count(&self) -> usize {
+        self.topics.values().map(|topic| topic.layout.partitions.len()).sum()
     }
 
     pub fn has(&self, id: &TopicPartition) -> bool {
@@ -199,6 +207,7 @@ pub struct State {
     /// Until when partitions are complete that have no time of their own yet.
     pub known_until: BTreeMap<TopicPartition, Timestamp>,
     pub was_complete_until: Option<Timestamp>,
+    pub was_followed_until: Timestamp,
     pub findings: BTreeMap<Part, Findings>,
     pub followed: Option<GroupProgress>,
     /// When the last complete check of the settings began.
@@ -232,6 +241,19 @@ impl State {
     /// Whether the last listing of the source has this partition.
     pub fn is_listed(&self, id: &TopicPartition) -> bool {
         self.source.as_ref().is_some_and(|listing| listing.has(id))
+    }
+
+    /// The copies lack no tombstone that was written before this time.
+    pub fn followed_until(&self) -> Timestamp {
+        let listed = || self.partitions.iter().filter(|(id, _)| self.is_listed(id));
+        let has_all = self
+            .source
+            .as_ref()
+            .is_some_and(|listing| listing.hidden.is_empty() && listed().count() == listing.partition_count());
+
+        let of_others = (!has_all).then_some(self.was_followed_until);
+        let times = listed().map(|(_, partition)| partition.followed_until());
+        times.chain(of_others).min().unwrap_or(self.was_followed_until)
     }
 
     /// Whether the settings of this copy were read, and not only those of an earlier topic with its name.

@@ -44,6 +44,7 @@ pub struct Summary {
 #[derive(Clone)]
 pub struct Lag {
     pub complete_until: Option<Timestamp>,
+    pub followed_until: Timestamp,
     pub counted_at: Option<Timestamp>,
     pub missing: i64,
     pub reread: Option<i64>,
@@ -90,6 +91,7 @@ fn current_lag(state: &State, listing: &SourceTopics) -> Lag {
     let number = |count: usize| i64::try_from(count).unwrap_or(i64::MAX);
     Lag {
         complete_until: complete_until(state, listing),
+        followed_until: state.followed_until(),
         counted_at: Some(counted_at),
         has_begun: !state.is_new,
         missing: missing.values().sum(),
@@ -103,9 +105,16 @@ fn current_lag(state: &State, listing: &SourceTopics) -> Lag {
     }
 }
 
+/// The copies that may have keys which the source has deleted. Only a new copy ends that.
+fn missing_tombstones(state: &State) -> impl Iterator<Item = &TopicPartition> {
+    let partitions = state.partitions.iter();
+    let inexact = partitions.filter(|(id, partition)| partition.stored.misses_tombstones && state.is_listed(id));
+    inexact.map(|(id, _)| id)
+}
+
 /// Everything that was written before this time is copied. `None` unless that is known of every partition.
 fn complete_until(state: &State, listing: &SourceTopics) -> Option<Timestamp> {
-    if !listing.hidden.is_empty() {
+    if !listing.hidden.is_empty() || missing_tombstones(state).next().is_some() {
         return None;
     }
 
@@ -119,8 +128,7 @@ fn complete_until(state: &State, listing: &SourceTopics) -> Option<Timestamp> {
         started_count += usize::from(listing.has(id));
     }
 
-    let listed_count: usize = listing.topics.values().map(|topic| topic.layout.partitions.len()).sum();
-    if started_count < listed_count {
+    if started_count < listing.partition_count() {
         for id in listing.partitions().filter(|id| !state.partitions.contains_key(id)) {
             earliest = earliest.min(*state.known_until.get(&id)?);
         }
@@ -216,7 +224,16 @@ fn problems_to_report(state: &State) -> Vec<Problem> {
         }
     }
 
+    problems.extend(missing_tombstones(state).map(inexact_copy_problem));
     merged(problems)
+}
+
+fn inexact_copy_problem(id: &TopicPartition) -> Problem {
+    let text = format!(
+        "{id} may have keys here that were deleted on the source cluster: delete the topic here to copy it again, \
+         and raise its delete.retention.ms there if a copy takes longer than that"
+    );
+    Problem::of_partition(Severity::Missing, id, text)
 }
 
 /// Why a partition doesn't advance, if that has lasted.
@@ -247,7 +264,7 @@ fn stuck_partition_problem(id: &TopicPartition, partition: &Partition) -> Option
 
 /// One problem about each thing: the most severe one, with the number of the others.
 fn merged(problems: Vec<Problem>) -> Vec<Problem> {
-    let mut by_subject: BTreeMap<String, Vec<Problem>> = BTreeMap::new();
+    let mut by_subject: BTreeMap<Subject, Vec<Problem>> = BTreeMap::new();
     for problem in problems {
         by_subject.entry(problem.about.clone()).or_default().push(problem);
     }

@@ -3,7 +3,7 @@
 
 use super::fetched;
 use super::partition::{Partition, Step, Storage};
-use super::state::{Part, SessionContext, State};
+use super::state::{CopyLimits, Part, SessionContext, State};
 use crate::mirror::mirror_maker::{self, Check, Lease, Offsets, Verdict, Workers};
 use crate::mirror::position::{self, StoredPosition};
 use crate::mirror::report::problems::{Problem, Severity};
@@ -130,15 +130,19 @@ impl Supervisor {
         Ok(())
     }
 
-    fn new_check(&self, id: &TopicPartition, partition: &Partition) -> Check {
+    fn new_check(&self, id: &TopicPartition, partition: &Partition, limits: Option<&CopyLimits>) -> Check {
         let running = self.running.as_ref();
         let copied = running.and_then(|running| running.offsets.partitions.get(id));
-        Check::new(
+        let mut check = Check::new(
             partition.target.log.clone(),
             partition.source.reachable().cloned(),
             partition.stored.clone(),
             copied.cloned().unwrap_or_default(),
-        )
+        );
+
+        let retention = limits.and_then(|limits| limits.tombstone_retention);
+        check.note_age(partition.followed_until(), retention);
+        check
     }
 
     /// Checks all positions, and stores those that have changed.
@@ -156,7 +160,7 @@ impl Supervisor {
                     continue;
                 }
 
-                let check = self.new_check(id, partition);
+                let check = self.new_check(id, partition, state.limits.get(&id.topic));
                 if state.delegated.contains(&id.topic) {
                     delegated.push(check);
                 } else {
@@ -407,7 +411,8 @@ impl Supervisor {
         self.store_positions(BTreeMap::new()).await?;
 
         self.drain().await;
-        let positions = mirror_maker::fence(&self.shared.clients).await?;
+        let followed_until = self.shared.state().followed_until();
+        let positions = mirror_maker::fence(&self.shared.clients, followed_until).await?;
         self.running = None;
         self.store_positions(positions).await?;
 

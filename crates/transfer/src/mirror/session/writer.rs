@@ -155,6 +155,8 @@ fn finish_write(shared: &SessionContext, mut write: Write, outcome: Outcome) {
 
 fn note_committed(partition: &mut Partition, write: &mut Write) {
     write.stored.map.forget_before(partition.target.start);
+    // A reader may have found that out during the transaction.
+    write.stored.misses_tombstones |= partition.stored.misses_tombstones;
     partition.stored = write.stored.clone();
     partition.storage = Storage::Current;
     partition.progress.copy(partition.stored.next.offset);

@@ -19,6 +19,21 @@ impl Sites {
             .await;
     }
 
+    /// The group `billing` follows, and then commits the offset 3 in a drill.
+    async fn after_drill() -> Self {
+        let mut sites = Self::with_orders().await;
+        Box::pin(sites.mirror(sites.follows("billing", 1))).await;
+
+        sites.role = MirrorRole::Primary;
+        sites.promotion.loss = PromotionLoss::Drill;
+        let drill = async { drop(sites.until_reported("the drill", |report| report.open).await) };
+        Box::pin(sites.mirror(drill)).await;
+        sites.west.state().commit("billing", ORDERS, 3, "");
+
+        sites.role = MirrorRole::Standby;
+        sites
+    }
+
     async fn until_checked(&self) -> Report {
         self.until_copied(ORDERS, &["1", "2", "3"]).await;
         self.until_reported("a check", |report| report.checked).await
@@ -105,26 +120,38 @@ async fn a_star_that_matches_no_group_blocks_a_switch() {
 
 #[tokio::test]
 async fn after_a_drill_only_the_groups_that_followed_before_follow_again() {
-    let mut sites = Sites::with_orders().await;
-    Box::pin(sites.mirror(sites.follows("billing", 1))).await;
-
-    sites.role = MirrorRole::Primary;
-    sites.promotion.loss = PromotionLoss::Drill;
-    let drill = async { drop(sites.until_reported("the drill", |report| report.open).await) };
-    Box::pin(sites.mirror(drill)).await;
-    sites.west.state().commit("billing", ORDERS, 3, "");
+    let sites = Sites::after_drill().await;
 
     // These two groups only have the same name.
     sites.west.state().commit("local", ORDERS, 3, "");
     sites.east.state().commit("local", ORDERS, 1, "");
 
-    sites.role = MirrorRole::Standby;
     let steps = async {
         sites.follows("billing", 2).await;
         sites.until_problem("group local isn't copied").await;
     };
     Box::pin(sites.mirror(steps)).await;
     assert_eq!(sites.west.state().committed("local", ORDERS), Some(3));
+}
+
+#[tokio::test]
+async fn a_group_that_is_used_here_after_a_drill_is_left_alone_once_it_is_idle() {
+    let sites = Sites::after_drill().await;
+    sites.west.state().groups_with_members.push("billing".into());
+
+    let steps = async {
+        sites.until_problem("doesn't move group billing here").await;
+
+        sites.west.state().commit("billing", ORDERS, 2, "");
+        let is_left_alone = "group billing isn't copied, because it has committed";
+        sites.until_problem(is_left_alone).await;
+
+        sites.west.state().groups_with_members.clear();
+        sites.follows("audit", 1).await;
+    };
+    Box::pin(sites.mirror(steps)).await;
+
+    assert_eq!(sites.west.state().committed("billing", ORDERS), Some(2));
 }
 
 #[tokio::test]

@@ -5,6 +5,7 @@ mod groups;
 mod positions;
 mod retention;
 mod stored;
+mod tombstones;
 
 use super::clients::Clients;
 use super::report::Report;
@@ -63,6 +64,10 @@ impl Sites {
 
     /// Copies all topics from east to west until `until` is done.
     async fn mirror(&self, until: impl Future<Output = ()>) {
+        run_until(self.clients().await, until).await.unwrap();
+    }
+
+    async fn clients(&self) -> Clients {
         let spec = serde_json::json!({
             "cluster": "west",
             "role": self.role,
@@ -85,10 +90,9 @@ impl Sites {
             has_tiered_storage: false,
         };
 
-        let clients = Clients::new(settings, self.west_credentials.path(), self.east_credentials.path())
+        Clients::new(settings, self.west_credentials.path(), self.east_credentials.path())
             .await
-            .unwrap();
-        run_until(clients, until).await.unwrap();
+            .unwrap()
     }
 
     /// Writes the report of a mirror in east that became the primary after west was.

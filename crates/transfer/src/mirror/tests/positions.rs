@@ -37,6 +37,7 @@ fn position_after(runs: &[Run]) -> StoredPosition {
         primary_epoch: 2,
         topic: SOURCE_TOPIC,
         map,
+        misses_tombstones: false,
     }
 }
 

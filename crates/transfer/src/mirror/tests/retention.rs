@@ -1,7 +1,6 @@
 //! A copy only keeps less if somebody has asked for that.
 
-use super::{Sites, last_report};
-use crate::mirror::report::Report;
+use super::Sites;
 use std::time::Duration;
 
 const ORDERS: &str = "orders";
@@ -73,39 +72,4 @@ async fn a_rejected_setting_does_not_hold_back_a_longer_retention() {
         sites.until_problem("compression.type is producer here").await;
     };
     Box::pin(sites.mirror(steps)).await;
-}
-
-#[tokio::test]
-async fn a_tombstone_that_may_have_expired_during_an_outage_is_a_loss() {
-    let sites = Sites::start().await;
-    for (topic, tombstone_retention) in [("brief", "1"), ("lasting", "86400000"), ("uncleaned", "1")] {
-        let mut east = sites.east.state();
-        east.create(topic);
-        east.configure(topic, "cleanup.policy", Some("compact"));
-        east.configure(topic, "delete.retention.ms", Some(tombstone_retention));
-        east.write(topic, &["1"]);
-    }
-    let is_complete = |report: &Report| report.complete_until.is_some();
-    let first_copy = async { drop(sites.until_reported("a complete copy", is_complete).await) };
-    Box::pin(sites.mirror(first_copy)).await;
-
-    for topic in ["brief", "lasting", "uncleaned"] {
-        sites.east.state().write(topic, &["2", "3"]);
-    }
-    sites.east.state().compact("brief", 1);
-    sites.east.state().compact("lasting", 1);
-
-    let steps = async {
-        sites.until_copied("brief", &["1", "3"]).await;
-        sites.until_copied("lasting", &["1", "3"]).await;
-        sites.until_copied("uncleaned", &["1", "2", "3"]).await;
-    };
-    Box::pin(sites.mirror(steps)).await;
-
-    let lost = last_report(&sites.west.state()).unwrap().lost;
-    assert_eq!(lost.len(), 1, "{lost:?}");
-    assert!(
-        lost[0].starts_with("brief may have keys here that were deleted"),
-        "{lost:?}"
-    );
 }

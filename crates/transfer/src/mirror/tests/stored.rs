@@ -63,6 +63,15 @@ fn positions_are_written_as_they_were_read() {
 }
 
 #[test]
+fn missed_tombstones_are_stored_as_a_sign_that_all_releases_read_as_part_of_the_epoch() {
+    let position = committed(LogPosition::at(30), "+2 TEgxAmaTT0OrL3bKwUBMwg 7 0 3");
+    let stored = StoredPosition::parse(&position).unwrap();
+
+    assert!(stored.misses_tombstones);
+    assert_eq!((stored.primary_epoch, stored.to_position()), (2, position));
+}
+
+#[test]
 fn saved_settings_are_written_as_they_were_read() {
     let note = r#"{"message.timestamp.after.max.ms":null,"message.timestamp.type":"LogAppendTime"}"#;
     let stored = Positions::from([(TopicPartition::new("audit", 0), committed(LogPosition::at(0), note))]);

@@ -120,7 +120,14 @@ impl Move<'_> {
 
         match self.author() {
             Author::Mirror => self.follow().await,
-            Author::FormerEra if self.is_one_application().await? => self.adopt().await,
+            Author::FormerEra if self.is_one_application().await? => {
+                // No application moves away after a drill, so what the group commits here from now on is its own.
+                if self.shared.was_drill {
+                    self.follow().await
+                } else {
+                    self.adopt().await
+                }
+            }
             Author::FormerEra | Author::Group => self.leave_alone().await,
         }
     }

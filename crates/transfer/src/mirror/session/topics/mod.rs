@@ -8,9 +8,9 @@ use super::state::{Copies, CopyLimits, Drain, Part, SessionContext, SourceTopic,
 use crate::mirror::report::problems::{Problem, Severity};
 use crate::mirror::topic_config::{self, Lift, Plan};
 use crate::mirror::{retention, tombstones};
-use jiff::{SignedDuration, Timestamp};
+use jiff::Timestamp;
 use pair::Pair;
-use productionkafka_kafka_client::topics::topic_config::{CLEANUP_POLICY, CleanupPolicy, TopicConfig, change};
+use productionkafka_kafka_client::topics::topic_config::{TopicConfig, change};
 use productionkafka_kafka_client::topics::topic_descriptions::describe_topics;
 use productionkafka_kafka_client::views::{NewPartitions, NewTopic};
 use productionkafka_kafka_client::{BrokerError, ConfigOp, ErrorCode, KafkaAdmin, KafkaError, Outcomes, TopicLayout};
@@ -418,16 +418,11 @@ impl Topics {
                 largest_batch: config.largest_batch().unwrap_or(usize::MAX),
                 min_in_sync: config.min_in_sync().unwrap_or(1),
                 follows_deletions: config.deletes() && has_same_retention,
-                tombstone_retention: pair.source_config.as_ref().and_then(tombstone_retention),
+                tombstone_retention: pair.source_config.as_ref().and_then(tombstones::retention_of),
             };
             state.limits.insert(pair.name.to_owned(), limits);
         }
     }
-}
-
-fn tombstone_retention(config: &TopicConfig) -> Option<SignedDuration> {
-    let is_compacted = CleanupPolicy::new(config.get(CLEANUP_POLICY)?).compacts();
-    is_compacted.then(|| tombstones::retention(config.get(tombstones::DELETE_RETENTION_MS)))
 }
 
 fn severity(error: &BrokerError, lasting: Severity) -> Severity {
