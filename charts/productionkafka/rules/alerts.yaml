@@ -301,9 +301,16 @@ groups:
       summary: "user {{ $labels.user }} of {{ $labels.namespace }}/{{ $labels.name }} is throttled by its {{ $labels.quota }}"
       description: "Kafka delays the user's requests. Raise the quota, or lower the application's traffic."
       runbook_url: RUNBOOKS/topics-and-users.md
+  # The probe writes to each broker every 3 seconds. The percentile of those writes alone is that of a cold JVM.
   - alert: KafkaRequestsSlow
     expr: >-
-      max by (namespace, name) (kafka_network_requestmetrics_totaltimems{request="Produce", quantile="0.99"})
+      max by (namespace, name) (
+        kafka_network_requestmetrics_totaltimems{request="Produce", quantile="0.99"}
+        unless on (namespace, name, node) (
+          sum by (namespace, name, node) (rate(kafka_network_requestmetrics_requests_total{request="Produce"}[5m])) < 0.5
+          and on (namespace, name) productionkafka_probe_last_check_timestamp_seconds
+        )
+      )
       > on (namespace, name) productionkafka_cluster_request_p99_threshold_milliseconds
     for: 5m
     labels: {severity: warning}

@@ -267,6 +267,12 @@ tests:
   - {series: 'kafka_network_requestmetrics_totaltimems{namespace="n", name="bad", node="100", request="Produce", quantile="0.99"}', values: '250x60'}
   - {series: 'kafka_network_requestmetrics_totaltimems{namespace="n", name="bad", node="101", request="Produce", quantile="0.99"}', values: '5x60'}
   - {series: 'kafka_network_requestmetrics_totaltimems{namespace="n", name="good", node="100", request="Produce", quantile="0.99"}', values: '5x60'}
+  # Broker 101 of "good" only gets the probe's writes.
+  - {series: 'kafka_network_requestmetrics_totaltimems{namespace="n", name="good", node="101", request="Produce", quantile="0.99"}', values: '250x60'}
+  - {series: 'kafka_network_requestmetrics_requests_total{namespace="n", name="good", node="101", request="Produce"}', values: '0+10x60'}
+  - {series: 'kafka_network_requestmetrics_requests_total{namespace="n", name="bad", node="100", request="Produce"}', values: '0+900x60'}
+  - {series: 'productionkafka_probe_last_check_timestamp_seconds{namespace="n", name="good"}', values: '0+30x60'}
+  - {series: 'productionkafka_probe_last_check_timestamp_seconds{namespace="n", name="bad"}', values: '0+30x60'}
   - {series: 'kafka_network_requestmetrics_totaltimems{namespace="n", name="good", node="100", request="Fetch", quantile="0.99"}', values: '500x60'}
   - {series: 'kafka_network_requestmetrics_totaltimems{namespace="n", name="good", node="100", request="Produce", quantile="0.999"}', values: '500x60'}
   - {series: 'productionkafka_cluster_request_p99_threshold_milliseconds{namespace="n", name="bad"}', values: '100x60'}
