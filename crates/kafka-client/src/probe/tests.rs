@@ -9,13 +9,20 @@ use crate::test_support::scripted::{Script, ScriptedBroker, Step};
 use crate::topics::internal_topics::PROBE_TOPIC;
 use crate::{ClientIdentity, ClientOptions, KafkaAdmin, KafkaClient, PartitionState, TopicId, Transport};
 use bytes::Bytes;
+use kafka_protocol::messages::describe_log_dirs_response::{
+    DescribeLogDirsPartition, DescribeLogDirsResult, DescribeLogDirsTopic,
+};
 use kafka_protocol::messages::fetch_response::{FetchableTopicResponse, PartitionData};
 use kafka_protocol::messages::list_offsets_response::{ListOffsetsPartitionResponse, ListOffsetsTopicResponse};
+use kafka_protocol::messages::list_partition_reassignments_response::{
+    OngoingPartitionReassignment, OngoingTopicReassignment,
+};
 use kafka_protocol::messages::metadata_response::{MetadataResponsePartition, MetadataResponseTopic};
 use kafka_protocol::messages::produce_response::{PartitionProduceResponse, TopicProduceResponse};
 use kafka_protocol::messages::{
-    ApiVersionsRequest, FetchRequest, FetchResponse, ListOffsetsRequest, ListOffsetsResponse, MetadataRequest,
-    MetadataResponse, ProduceRequest, ProduceResponse, TopicName,
+    ApiVersionsRequest, DescribeLogDirsRequest, DescribeLogDirsResponse, FetchRequest, FetchResponse,
+    ListOffsetsRequest, ListOffsetsResponse, ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse,
+    MetadataRequest, MetadataResponse, ProduceRequest, ProduceResponse, TopicName,
 };
 use kafka_protocol::protocol::StrBytes;
 use std::collections::BTreeSet;
@@ -263,4 +270,29 @@ async fn only_a_request_that_names_the_topic_of_the_probe_gets_it() {
     let layout = client.layout(None).await.unwrap();
     assert_eq!(layout.topics.keys().collect::<Vec<_>>(), ["orders"]);
     assert_eq!(probe.partitions(Target::Brokers).await.unwrap().len(), 1);
+}
+
+#[tokio::test]
+async fn neither_disks_nor_reassignments_show_the_topic_of_the_probe() {
+    let script = Script::new()
+        .on::<DescribeLogDirsRequest>(|_, _| {
+            let topic = DescribeLogDirsTopic::default()
+                .with_name(name(PROBE_TOPIC))
+                .with_partitions(vec![DescribeLogDirsPartition::default()]);
+            let directory = DescribeLogDirsResult::default().with_topics(vec![topic]);
+            Step::Reply(DescribeLogDirsResponse::default().with_results(vec![directory]))
+        })
+        .on::<ListPartitionReassignmentsRequest>(|_, _| {
+            let topic = OngoingTopicReassignment::default()
+                .with_name(name(PROBE_TOPIC))
+                .with_partitions(vec![OngoingPartitionReassignment::default()]);
+            Step::Reply(ListPartitionReassignmentsResponse::default().with_topics(vec![topic]))
+        });
+    let broker = ScriptedBroker::plain(script).await;
+    let client = ProbeClient::new(Transport::Plain, Duration::from_secs(8));
+    client.use_brokers(vec![broker.endpoint(Some(0), HOST)]);
+
+    let directories = client.admin.describe_log_dirs(vec![0]).await.unwrap();
+    assert!(directories[&0].as_ref().unwrap()[0].replicas.is_empty());
+    assert!(client.admin.list_partition_reassignments().await.unwrap().is_empty());
 }

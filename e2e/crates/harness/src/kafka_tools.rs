@@ -92,9 +92,11 @@ impl<'a> Admin<'a> {
         Ok(listed(&self.pod.run(60, &tool)?))
     }
 
-    /// Replicas of each partition as broker ids, as `kafka-topics.sh` prints them.
+    /// Replicas of each partition as broker ids, as `kafka-topics.sh` prints them. The probe places its own.
     pub fn replicas(&self) -> Result<BTreeMap<String, Vec<i32>>> {
-        Ok(replicas(&self.tool("kafka-topics.sh", "--describe")?))
+        let mut all = replicas(&self.tool("kafka-topics.sh", "--describe")?);
+        all.retain(|partition, _| !partition.starts_with("__productionkafka-probe-"));
+        Ok(all)
     }
 
     /// All ACLs in the form `User:a READ TOPIC orders LITERAL ALLOW *`, as `kafka-acls.sh` lists them.

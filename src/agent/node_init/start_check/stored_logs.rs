@@ -4,6 +4,7 @@ use crate::agent::node_init::checkpoint::{self, RECOVERY_POINTS};
 use crate::agent::node_init::disks::log_directories::METADATA_PARTITION;
 use crate::agent::node_init::segments::{self, Unflushed, ValidEnd};
 use productionkafka_kafka_client::PartitionState;
+use productionkafka_kafka_client::topics::internal_topics::PROBE_TOPIC;
 use std::collections::BTreeMap;
 use std::fs;
 use std::io;
@@ -83,7 +84,8 @@ impl StoredReplicas {
             let entry = entry?;
             let name = entry.file_name().to_string_lossy().into_owned();
             let path = entry.path();
-            if name == METADATA_PARTITION || !path.is_dir() {
+            let is_of_probe = name.rsplit_once('-').is_some_and(|(topic, _)| topic == PROBE_TOPIC);
+            if name == METADATA_PARTITION || is_of_probe || !path.is_dir() {
                 continue;
             }
 
@@ -151,6 +153,18 @@ mod tests {
 
         assert!(!has_crashed(UnflushedWrites::Kept));
         assert!(has_crashed(UnflushedWrites::MayBeLost));
+    }
+
+    #[test]
+    fn no_start_waits_for_the_records_of_the_probe() {
+        let volume = volume_with(&[RECOVERY_POINTS]);
+        for topic in ["orders", PROBE_TOPIC] {
+            fs::create_dir(volume.path().join(format!("{topic}-0"))).unwrap();
+        }
+
+        let stored = StoredReplicas::list(&[volume.path().to_owned()], UnflushedWrites::MayBeLost);
+
+        assert_eq!(stored.replicas.keys().collect::<Vec<_>>(), ["orders-0"]);
     }
 
     #[test]
