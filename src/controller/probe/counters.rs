@@ -118,7 +118,8 @@ mod tests {
         let mut checks = [Attempts::default(), Attempts::default()];
         let mut now = 0;
         while now < END {
-            let is_bad = now % PERIOD >= PERIOD - OUTAGE;
+            let start = 30_000 + now / PERIOD * 1_100 % 6_000;
+            let is_bad = (start..start + OUTAGE).contains(&(now % PERIOD));
             let attempt = Span {
                 from: Duration::from_millis(now),
                 to: Duration::from_millis(now + 10),

@@ -22,11 +22,12 @@ use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout};
 
 /// The topic inherits `min.insync.replicas`, and no default of the cluster that would make it grow or reject a record.
-const TOPIC_CONFIG: [(&str, &str); 7] = [
+const TOPIC_CONFIG: [(&str, &str); 8] = [
     ("cleanup.policy", "delete"),
     ("compression.type", "producer"),
     ("message.timestamp.type", "LogAppendTime"),
     ("retention.ms", "3600000"),
+    ("segment.bytes", "1048576"),
     ("segment.index.bytes", "65536"),
     ("segment.ms", "3600000"),
     ("unclean.leader.election.enable", "false"),
