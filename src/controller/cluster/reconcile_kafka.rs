@@ -27,6 +27,7 @@ use productionkafka_decisions::planner::cluster::status::shortened::shortened;
 use productionkafka_decisions::planner::cluster::{spec, status};
 use productionkafka_kafka_client::LogEnds;
 use productionkafka_runtime::metrics::Outcome;
+use std::sync::Arc;
 use std::time::Duration;
 
 /// Runs the observers. Also returns the high watermarks, if they were read just now.
@@ -36,7 +37,7 @@ pub async fn observe(
     certs: &ClusterCertificates,
     earlier_steps: EarlierSteps,
     cache: &mut ClusterCache,
-) -> (Readings, Option<LogEnds>) {
+) -> (Readings, Option<Arc<LogEnds>>) {
     cache.public_listeners = public_trust::listeners(base, certs.cluster_ca.public().unwrap_or_default());
 
     let (kafka, served) = if base.hibernation.is_resting() {
@@ -79,7 +80,7 @@ pub async fn observe(
 /// Plans, executes the actions, writes the status, and then executes the disruption that it names.
 pub async fn reconcile(
     executor: &mut Executor<'_>,
-    high_watermarks: Option<&LogEnds>,
+    high_watermarks: Option<&Arc<LogEnds>>,
     mut problems: Problems,
 ) -> Result<Requeue, ReconcileError> {
     let context = executor.context;
@@ -130,7 +131,7 @@ pub async fn reconcile(
     let admin = executor.cache.kafka.admin();
     let monitors = &mut executor.cache.monitors;
     monitors
-        .read_ahead(context, input, admin.as_deref(), high_watermarks)
+        .read_ahead(context, input, admin.as_ref(), high_watermarks)
         .await;
 
     Ok(requeue_of(&problems, is_ready, again, executor.cache))

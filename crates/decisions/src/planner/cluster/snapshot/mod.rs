@@ -27,6 +27,7 @@ use crate::planner::{hibernation, security_controls};
 use jiff::Timestamp;
 use kafka::KafkaSnapshot;
 use pod::KafkaPod;
+use productionkafka_kafka_client::groups::lag::GroupLag;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -113,8 +114,8 @@ impl Snapshot {
 /// The lag of consumer groups.
 #[derive(Clone)]
 pub struct GroupLags {
-    /// In records, the largest first.
-    pub groups: Vec<(String, u64)>,
+    /// The worst by each measure.
+    pub groups: Vec<(String, GroupLag)>,
     /// Why `groups` is incomplete or old.
     pub problem: Option<String>,
 }
