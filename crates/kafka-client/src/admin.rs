@@ -8,6 +8,7 @@ use super::configs::{ConfigChange, ConfigEntry, ConfigOp, ConfigQuery, ConfigRes
 use super::connection::endpoint::Target;
 use super::errors::{BrokerError, ErrorCode, KafkaError, Outcomes, ResourceConfigs};
 use super::features::FeatureChange;
+use super::groups::lag_query::{LagQuery, LagReading};
 use super::log::metadata_log::ElectionPage;
 use super::log::{Leader, ReadFrom};
 use super::partition::{LogDir, LogEnds, Reassignment, TopicPartition};
@@ -242,9 +243,8 @@ pub trait KafkaAdmin: Send + Sync {
     /// error.
     fn describe_log_dirs(&self, brokers: Vec<i32>) -> AdminFuture<'_, BTreeMap<i32, Result<Vec<LogDir>, KafkaError>>>;
 
-    /// The lag of each group that this broker coordinates. It is `None` if `ends` is missing one of the group's
-    /// partitions.
-    fn group_lags<'a>(&'a self, coordinator: i32, ends: &'a LogEnds) -> AdminFuture<'a, BTreeMap<String, Option<u64>>>;
+    /// The lag of each group that these brokers coordinate. It takes many calls, and may last a minute.
+    fn group_lags(&self, query: LagQuery) -> AdminFuture<'_, LagReading>;
 
     /// The high watermarks of partitions that this broker leads, with its leader epochs.
     fn high_watermarks(&self, leader: i32, partitions: Vec<TopicPartition>) -> AdminFuture<'_, LogEnds>;

@@ -16,6 +16,7 @@ use super::connection::response_memory::ResponseBudget;
 use super::connection::{ConnectionSettings, sizes};
 use super::errors::{KafkaError, Outcomes, ResourceConfigs};
 use super::features::FeatureChange;
+use super::groups::lag_query::{LagQuery, LagReading};
 use super::log::metadata_log::{ElectionPage, election_page};
 use super::log::{ClusterMetadata, Leader, ReadFrom};
 use super::partition::{LogDir, LogEnds, Reassignment, TopicPartition};
@@ -324,8 +325,8 @@ impl KafkaAdmin for KafkaClient {
         self.log_dirs_of(brokers).map(Ok).boxed()
     }
 
-    fn group_lags<'a>(&'a self, coordinator: i32, ends: &'a LogEnds) -> AdminFuture<'a, BTreeMap<String, Option<u64>>> {
-        self.lags_at(Target::Node(coordinator), ends).boxed()
+    fn group_lags(&self, query: LagQuery) -> AdminFuture<'_, LagReading> {
+        self.read_lags(query).boxed()
     }
 
     fn high_watermarks(&self, leader: i32, partitions: Vec<TopicPartition>) -> AdminFuture<'_, LogEnds> {

@@ -51,6 +51,7 @@ with_throttle_time! {
     DescribeProducersResponse,
     DescribeShareGroupOffsetsResponse,
     DescribeTopicPartitionsResponse,
+    DescribeTransactionsResponse,
     DescribeUserScramCredentialsResponse,
     ElectLeadersResponse,
     EndTxnResponse,

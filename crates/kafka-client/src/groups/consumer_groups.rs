@@ -1,124 +1,152 @@
-//! The lag of the groups that a broker coordinates. A lag that can't be calculated whole is unknown.
+//! The lag of all groups of a cluster, for the operator. A group that has read everything costs no more than the requests
+//! for its offsets and members, and the memory doesn't grow with the number of offsets.
 
+use super::group_descriptions::GroupDescription;
+use super::lag::{Gap, GroupLag, PartitionLag, PartitionsByGroup, ranks};
+use super::lag_query::{LagQuery, LagReading};
 use crate::client::KafkaClient;
-use crate::connection::endpoint::Target;
 use crate::errors::KafkaError;
-use crate::partition::{LogEnds, TopicPartition};
-use crate::wire::groups::{FetchOffsets, GroupType, ListGroups, ListedGroup};
-use crate::wire::share_lags::{ReadShareLags, ShareLags};
-use crate::wire::share_offsets::ReadShareOffsets;
+use crate::partition::LogEnds;
+use crate::topics::internal_topics::OPERATOR_PREFIX;
+use crate::wire::groups::ListedGroup;
+use futures::future::join_all;
+use jiff::Timestamp;
 use std::collections::BTreeMap;
+use std::time::Duration;
 
-/// Groups in one `OffsetFetch` request.
-const GROUPS_PER_REQUEST: usize = 100;
+/// Groups of one coordinator whose offsets are in memory together.
+const GROUPS_PER_BATCH: usize = 20;
+/// Partitions of all groups whose age is measured. Each group gets an equal share, and the others only count as records.
+const MAX_MEASURED_PARTITIONS: usize = 20_000;
+/// For the list of a coordinator's groups, and again for all their offsets.
+const TIMEOUT: Duration = Duration::from_secs(10);
+
+/// A group before its measurement.
+struct CountedGroup {
+    name: String,
+    /// Of the partitions that aren't measured.
+    lag: GroupLag,
+    behind: Vec<PartitionLag>,
+}
 
 impl KafkaClient {
-    /// Each answer is summed at once, so the memory doesn't grow with the number of offsets.
-    pub(crate) async fn lags_at(
+    pub(crate) async fn read_lags(&self, query: LagQuery) -> Result<LagReading, KafkaError> {
+        let mut failures = BTreeMap::new();
+
+        let mut requests = Vec::new();
+        for broker in &query.coordinators {
+            requests.push(in_time(*broker, "ListGroups", self.list_groups(*broker)));
+        }
+        let lists = successful(join_all(requests).await, &mut failures);
+
+        let share = MAX_MEASURED_PARTITIONS / lists.values().map(Vec::len).sum::<usize>().max(1);
+        let mut requests = Vec::new();
+        for (broker, listed) in lists {
+            let counted = self.count_lags(broker, listed, &query.ends, share);
+            requests.push(in_time(broker, "OffsetFetch", counted));
+        }
+        let counted = successful(join_all(requests).await, &mut failures);
+        drop(query.ends);
+
+        let mut groups: BTreeMap<String, GroupLag> = BTreeMap::new();
+        let mut behind = PartitionsByGroup::new();
+        for group in counted.into_values().flatten() {
+            groups.insert(group.name.clone(), group.lag);
+            behind.insert(group.name, group.behind);
+        }
+
+        let memory = self.measure_lags(&mut behind, &query.memory).await?;
+        for (name, lag) in &mut groups {
+            *lag = lag.with(behind.get(name).into_iter().flatten(), memory.read_at);
+        }
+
+        Ok(LagReading {
+            at: memory.read_at,
+            groups,
+            failures,
+            memory,
+        })
+    }
+
+    async fn count_lags(
         &self,
-        coordinator: Target,
+        broker: i32,
+        mut listed: Vec<ListedGroup>,
         ends: &LogEnds,
-    ) -> Result<BTreeMap<String, Option<u64>>, KafkaError> {
-        let listed = self.caller.call(coordinator, ListGroups).await?;
-        let (sharing, committing): (Vec<_>, Vec<_>) = listed.into_iter().partition(|group| group.is_share);
-        let names = |batch: &[ListedGroup]| batch.iter().map(|group| group.name.clone()).collect();
+        share: usize,
+    ) -> Result<Vec<CountedGroup>, KafkaError> {
+        // Mirrors and restores keep their positions in groups, which stay for days after their resource is deleted.
+        listed.retain(|group| !group.name.starts_with(OPERATOR_PREFIX));
 
-        let mut lags = BTreeMap::new();
-        for batch in committing.chunks(GROUPS_PER_REQUEST) {
-            let committed = self
-                .caller
-                .call(coordinator, FetchOffsets { groups: names(batch) })
-                .await?;
+        let mut counted = Vec::new();
+        while !listed.is_empty() {
+            let batch = listed.split_off(listed.len().saturating_sub(GROUPS_PER_BATCH));
 
-            for group in batch {
-                add_lag(&mut lags, group, committed.get(&group.name), ends);
-            }
-        }
-
-        for batch in sharing.chunks(GROUPS_PER_REQUEST) {
-            let started = self.caller.call(coordinator, ReadShareOffsets(names(batch))).await?;
-            let reported = self.caller.call(coordinator, ReadShareLags(names(batch))).await?;
-
-            for group in batch {
-                let mut offsets = started.get(&group.name).and_then(|offsets| offsets.clone().ok());
-                if let (Some(offsets), Some(Ok(reported))) = (&mut offsets, reported.get(&group.name)) {
-                    skip_finished_records(offsets, reported, ends);
+            for (name, described) in self.describe_groups(broker, batch).await {
+                match described {
+                    Ok(group) => counted.extend(count(&group, ends, share)),
+                    Err(_) => counted.push(CountedGroup {
+                        name,
+                        lag: GroupLag::unknown(Gap::Unreadable),
+                        behind: Vec::new(),
+                    }),
                 }
-                add_lag(&mut lags, group, offsets.as_ref(), ends);
             }
         }
-        Ok(lags)
+        Ok(counted)
     }
 }
 
-/// Moves each start offset of a share group to where a consumer group with the reported lag would be.
-fn skip_finished_records(offsets: &mut BTreeMap<TopicPartition, i64>, reported: &ShareLags, ends: &LogEnds) {
-    for (partition, offset) in offsets {
-        if let (Some(lag), Some(end)) = (reported.get(partition), ends.get(partition)) {
-            *offset = end.offset.saturating_sub(*lag);
-        }
+/// Keeps at most `share` of the partitions that the group is behind in. `None` for a group that reads no topics.
+fn count(group: &GroupDescription, ends: &LogEnds, share: usize) -> Option<CountedGroup> {
+    let mut partitions = group.partitions();
+    let lag = group.initial_lag();
+    if partitions.is_empty() && lag.gap.is_none() {
+        return None;
     }
-}
 
-/// `offsets`: `None` if they can't be read.
-fn add_lag(
-    lags: &mut BTreeMap<String, Option<u64>>,
-    group: &ListedGroup,
-    offsets: Option<&BTreeMap<TopicPartition, i64>>,
-    ends: &LogEnds,
-) {
-    // A consumer that fails on its first record never commits, and may be any distance behind.
-    let should_have_offsets = group.has_members && group.kind != GroupType::Other;
+    for partition in &mut partitions {
+        partition.end = ends.get(&partition.id).map(|end| end.offset);
+    }
+    partitions.retain(|partition| partition.records() != Ok(0));
 
-    let known = match offsets {
-        Some(offsets) if !offsets.is_empty() => lag(offsets, ends),
-        Some(_) if !should_have_offsets => return,
-        _ => None,
-    };
-    lags.insert(group.name.clone(), known);
-}
+    let mut ranked: Vec<(usize, PartitionLag)> = ranks(&partitions).into_iter().zip(partitions).collect();
+    ranked.sort_by_key(|(rank, _)| *rank);
+    let mut behind: Vec<PartitionLag> = ranked.into_iter().map(|(_, partition)| partition).collect();
+    let only_counted = behind.split_off(share.min(behind.len()));
+    behind.shrink_to_fit();
 
-/// Without the end of one partition, the sum would be too small, and the group would seem to catch up.
-fn lag(offsets: &BTreeMap<TopicPartition, i64>, ends: &LogEnds) -> Option<u64> {
-    offsets.iter().try_fold(0_u64, |sum, (partition, offset)| {
-        let behind = ends.get(partition)?.offset.saturating_sub(*offset);
-        Some(sum.saturating_add(behind.max(0).unsigned_abs()))
+    Some(CountedGroup {
+        name: group.name.clone(),
+        lag: lag.with(&only_counted, Timestamp::now()),
+        behind,
     })
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
+async fn in_time<T>(
+    broker: i32,
+    api: &'static str,
+    request: impl Future<Output = Result<T, KafkaError>>,
+) -> (i32, Result<T, KafkaError>) {
+    let answer = tokio::time::timeout(TIMEOUT, request).await;
+    let timeout = KafkaError::Timeout {
+        api,
+        after: TIMEOUT,
+        last: None,
+    };
+    (broker, answer.unwrap_or(Err(timeout)))
+}
 
-    #[test]
-    fn a_group_without_offsets_has_an_unknown_lag_only_while_it_consumes() {
-        for (kind, has_members, expected) in [
-            (GroupType::Classic, true, Some(None)),
-            (GroupType::Classic, false, None),
-            (GroupType::Other, true, None),
-        ] {
-            let group = ListedGroup {
-                name: "g".into(),
-                is_share: false,
-                has_members,
-                kind,
-                state: String::new(),
-            };
-            let mut lags = BTreeMap::new();
-            add_lag(&mut lags, &group, Some(&BTreeMap::new()), &LogEnds::new());
-            assert_eq!(lags.remove("g"), expected);
+fn successful<T>(
+    answers: Vec<(i32, Result<T, KafkaError>)>,
+    failures: &mut BTreeMap<i32, KafkaError>,
+) -> BTreeMap<i32, T> {
+    let mut values = BTreeMap::new();
+    for (broker, answer) in answers {
+        match answer {
+            Ok(value) => drop(values.insert(broker, value)),
+            Err(error) => drop(failures.insert(broker, error)),
         }
     }
-
-    #[test]
-    fn a_lag_is_the_sum_over_all_partitions_or_unknown() {
-        let at = |partition, offset| (TopicPartition::new("a", partition), offset);
-        let ends = [at(0, 100), at(1, 20)]
-            .map(|(id, offset)| (id, crate::LogEnd { epoch: 0, offset }))
-            .into();
-
-        assert_eq!(lag(&[at(0, 10), at(1, 5)].into(), &ends), Some(105));
-        assert_eq!(lag(&[at(1, 25)].into(), &ends), Some(0));
-        assert_eq!(lag(&[at(0, 10), at(2, 1)].into(), &ends), None);
-    }
+    values
 }

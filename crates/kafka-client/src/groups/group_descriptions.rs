@@ -1,6 +1,7 @@
 //! The members and offsets of groups. Each type of group has requests of its own.
 
 use super::coordinators::{Coordinator, ListedGroup, outcomes_by_name};
+use super::lag::{Finding, Gap, GroupLag, PartitionLag};
 use crate::client::KafkaClient;
 use crate::client::call::Api;
 use crate::connection::endpoint::Target;
@@ -11,9 +12,10 @@ use crate::wire::group_deletion::DeleteGroup;
 pub use crate::wire::groups::GroupType;
 pub use crate::wire::members::Member;
 use crate::wire::members::{DescribeClassicGroups, DescribeConsumerGroups, DescribeShareGroups};
-use crate::wire::share_lags::{ReadShareLags, ShareLags};
+use crate::wire::own_codec::share_lags::ReadShareLags;
+use crate::wire::own_codec::streams_members::DescribeStreamsGroups;
 use crate::wire::share_offsets::{ReadShareOffsets, SetShareOffsets};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 const GROUPS_PER_REQUEST: usize = 20;
 
@@ -27,9 +29,45 @@ pub struct GroupDescription {
     pub kind: GroupType,
     pub state: String,
     pub has_members: bool,
-    /// `None` for a group of Kafka Streams' own protocol, which the codec doesn't know.
-    pub members: Option<Vec<Member>>,
+    pub members: Result<Vec<Member>, KafkaError>,
     pub offsets: GroupOffsets,
+    /// The partitions of a share group for which Kafka reports an error instead of an offset.
+    unreadable: BTreeSet<TopicPartition>,
+    /// The records that a share group hasn't finished, in the partitions for which Kafka knows that.
+    unfinished: BTreeMap<TopicPartition, i64>,
+}
+
+impl GroupDescription {
+    /// The partitions that the group has an offset for, or that a member reads. Their logs aren't measured yet.
+    pub fn partitions(&self) -> Vec<PartitionLag> {
+        let assigned = self.members.iter().flatten().flat_map(|member| &member.partitions);
+        let ids: BTreeSet<&TopicPartition> = self.offsets.keys().chain(&self.unreadable).chain(assigned).collect();
+
+        let partition = |id: &TopicPartition| {
+            let offset = match self.offsets.get(id) {
+                Some(offset) => Finding::Found(*offset),
+                None if self.unreadable.contains(id) => Finding::Unknown,
+                None => Finding::Absent,
+            };
+            PartitionLag {
+                unfinished: self.unfinished.get(id).copied(),
+                ..PartitionLag::new(id.clone(), offset)
+            }
+        };
+        ids.into_iter().map(partition).collect()
+    }
+
+    /// The lag before its partitions are added. It is unknown if the group consumes, and nothing tells what.
+    pub fn initial_lag(&self) -> GroupLag {
+        // During a rebalance, Kafka lists the members without their partitions.
+        let is_settled = self.state == "Stable" && self.members.is_ok();
+        let reads_topics = self.has_members && self.kind != GroupType::Other;
+
+        if reads_topics && !is_settled && self.offsets.is_empty() && self.partitions().is_empty() {
+            return GroupLag::unknown(Gap::NoCommit);
+        }
+        GroupLag::default()
+    }
 }
 
 impl KafkaClient {
@@ -43,31 +81,45 @@ impl KafkaClient {
         let classic = names(|group| group.has_members && matches!(group.kind, GroupType::Classic | GroupType::Other));
         let consumer = names(|group| group.has_members && group.kind == GroupType::Consumer);
         let share = names(|group| group.has_members && group.is_share);
+        let streams = names(|group| group.has_members && group.kind == GroupType::Streams);
+        let sharing = names(|group| group.is_share);
+        let committing = names(|group| !group.is_share);
+
         let mut members = self.for_groups(broker, &classic, DescribeClassicGroups).await;
         members.extend(self.for_groups(broker, &consumer, DescribeConsumerGroups).await);
         members.extend(self.for_groups(broker, &share, DescribeShareGroups).await);
+        members.extend(self.for_groups(broker, &streams, DescribeStreamsGroups).await);
 
-        let mut offsets = self
-            .for_groups(broker, &names(|group| group.is_share), ReadShareOffsets)
-            .await;
-        for (name, positions) in self.positions_at(broker, names(|group| !group.is_share), false).await {
-            let committed = positions.map(|all| {
-                all.into_iter()
-                    .map(|(id, position)| (id, position.next.offset))
-                    .collect()
-            });
-            offsets.insert(name, committed);
-        }
+        let mut positions = self.positions_at(broker, committing, false).await;
+        let mut starts = self.for_groups(broker, &sharing, ReadShareOffsets).await;
+        let mut share_lags = self.for_groups(broker, &sharing, ReadShareLags).await;
 
         let mut describe = |group: ListedGroup| {
-            let members = members.remove(&group.name).transpose()?;
+            let committed = positions.remove(&group.name).transpose()?.into_iter().flatten();
+            let mut offsets: GroupOffsets = committed.map(|(id, position)| (id, position.next.offset)).collect();
+
+            let mut unreadable = BTreeSet::new();
+            for (id, start) in starts.remove(&group.name).transpose()?.into_iter().flatten() {
+                if let Some(start) = start {
+                    offsets.insert(id, start);
+                } else {
+                    unreadable.insert(id);
+                }
+            }
+
+            let unfinished = match share_lags.remove(&group.name) {
+                None | Some(Err(KafkaError::UnsupportedApi { .. })) => BTreeMap::new(),
+                Some(lags) => lags?,
+            };
             Ok(GroupDescription {
-                members: members.or_else(|| (!group.has_members).then(Vec::new)),
-                offsets: offsets.remove(&group.name).transpose()?.unwrap_or_default(),
+                members: members.remove(&group.name).unwrap_or(Ok(Vec::new())),
                 name: group.name,
                 kind: group.kind,
                 state: group.state,
                 has_members: group.has_members,
+                offsets,
+                unreadable,
+                unfinished,
             })
         };
         listed
@@ -83,13 +135,6 @@ impl KafkaClient {
         listed.retain(|group| group.name == name);
 
         self.describe_groups(broker, listed).await.remove(name).transpose()
-    }
-
-    /// The records that a share group hasn't finished, in the partitions for which Kafka knows that.
-    pub async fn share_lags(&self, group: &str) -> Result<ShareLags, KafkaError> {
-        let broker = self.coordinator_of(group).await?;
-        let mut lags = self.for_groups(broker, &[group.to_owned()], ReadShareLags).await;
-        Ok(lags.remove(group).transpose()?.unwrap_or_default())
     }
 
     /// Kafka rejects this while the group has members.
@@ -131,5 +176,32 @@ impl KafkaClient {
             all.extend(outcomes_by_name(names, answer, A::NAME, &format!("broker {broker}")));
         }
         all
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_group_without_partitions_has_no_known_lag_only_while_it_rebalances() {
+        for (kind, state, total) in [
+            (GroupType::Classic, "PreparingRebalance", None),
+            (GroupType::Streams, "NotReady", None),
+            (GroupType::Consumer, "Stable", Some(0)),
+            (GroupType::Other, "PreparingRebalance", Some(0)),
+        ] {
+            let group = GroupDescription {
+                name: "shop".into(),
+                kind,
+                state: state.into(),
+                has_members: true,
+                members: Ok(Vec::new()),
+                offsets: BTreeMap::new(),
+                unreadable: BTreeSet::new(),
+                unfinished: BTreeMap::new(),
+            };
+            assert_eq!(group.initial_lag().total(), total, "{kind} {state}");
+        }
     }
 }

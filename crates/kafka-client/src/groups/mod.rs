@@ -1,5 +1,12 @@
-//! Groups of consumers: their coordinators, members and committed offsets.
+//! Groups of consumers: their coordinators, members and committed offsets, and how far they are behind.
 
-pub mod consumer_groups;
+mod consumer_groups;
 pub mod coordinators;
+pub mod expiry;
 pub mod group_descriptions;
+pub mod lag;
+pub mod lag_query;
+mod measurement;
+pub mod open_transactions;
+mod record_reads;
+pub mod search;

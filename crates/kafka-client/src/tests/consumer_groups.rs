@@ -1,77 +1,393 @@
-//! Consumer groups: each broker reports the groups that it coordinates. If a broker fails, the results of the others
-//! are kept.
+//! The lag of consumer groups: what it is for each kind of log, and which requests it costs.
 
 use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
 
+use bytes::Bytes;
+use jiff::Timestamp;
+use kafka_protocol::messages::describe_configs_response::{DescribeConfigsResourceResult, DescribeConfigsResult};
+use kafka_protocol::messages::describe_groups_response::{DescribedGroup, DescribedGroupMember};
+use kafka_protocol::messages::fetch_response::{FetchableTopicResponse, PartitionData};
+use kafka_protocol::messages::find_coordinator_response::Coordinator;
 use kafka_protocol::messages::list_groups_response::ListedGroup;
 use kafka_protocol::messages::list_offsets_response::{ListOffsetsPartitionResponse, ListOffsetsTopicResponse};
+use kafka_protocol::messages::metadata_response::{MetadataResponsePartition, MetadataResponseTopic};
 use kafka_protocol::messages::offset_fetch_response::{
     OffsetFetchResponseGroup, OffsetFetchResponsePartitions, OffsetFetchResponseTopics,
 };
 use kafka_protocol::messages::{
-    GroupId, ListGroupsRequest, ListGroupsResponse, ListOffsetsRequest, ListOffsetsResponse, OffsetFetchRequest,
+    DescribeConfigsRequest, DescribeConfigsResponse, DescribeGroupsRequest, DescribeGroupsResponse, FetchRequest,
+    FetchResponse, FindCoordinatorRequest, FindCoordinatorResponse, GroupId, ListGroupsRequest, ListGroupsResponse,
+    ListOffsetsRequest, ListOffsetsResponse, MetadataRequest, MetadataResponse, OffsetFetchRequest,
     OffsetFetchResponse, TopicName,
 };
 
-use super::super::test_support::scripted::{Script, ScriptedBroker, Step};
 use super::*;
+use crate::groups::lag::{Gap, GroupLag};
+use crate::groups::lag_query::{LagQuery, LagReading};
+use crate::groups::search::LagMemory;
+use crate::records::Batch;
 
-fn listed(name: &'static str, kind: &'static str) -> ListedGroup {
-    ListedGroup::default()
-        .with_group_id(GroupId(StrBytes::from_static_str(name)))
-        .with_group_type(StrBytes::from_static_str(kind))
+const TOPIC: &str = "payments";
+const MINUTE_MS: i64 = 60_000;
+
+/// One broker with one topic, whose retention is an hour. Partition 1 is assigned to each member, and is like partition 0.
+#[derive(Default)]
+struct Kafka {
+    /// The offset in partition 0 of each group. Those whose name begins with `live` have a member.
+    offsets: BTreeMap<String, i64>,
+    /// Replaces them after one request.
+    next_offsets: Option<BTreeMap<String, i64>>,
+    /// The timestamp of each record by its offset. Compaction has removed the others.
+    records: BTreeMap<i64, i64>,
+    start: i64,
+    local_start: i64,
+    end: i64,
+    /// The first offset of an open transaction.
+    stable: Option<i64>,
 }
 
-fn offset(partition: i32, offset: i64) -> OffsetFetchResponsePartitions {
-    OffsetFetchResponsePartitions::default()
-        .with_partition_index(partition)
-        .with_committed_offset(offset)
+struct Fixture {
+    kafka: Arc<Mutex<Kafka>>,
+    broker: ScriptedBroker,
+    memory: Arc<LagMemory>,
 }
 
-fn topic() -> TopicName {
-    TopicName(StrBytes::from_static_str("payments"))
+fn text(value: &str) -> StrBytes {
+    StrBytes::from_string(value.to_owned())
+}
+
+fn minutes_ago(minutes: i64) -> i64 {
+    Timestamp::now().as_millisecond() - minutes * MINUTE_MS
+}
+
+fn age_minutes(lag: &GroupLag) -> Option<i64> {
+    lag.age_seconds(Timestamp::now()).map(|seconds| seconds / 60)
+}
+
+impl Kafka {
+    fn with_group(offset: i64, records: &[(i64, i64)]) -> Self {
+        Self {
+            offsets: [("app".to_owned(), offset)].into(),
+            records: records.iter().copied().collect(),
+            end: 500,
+            ..Self::default()
+        }
+    }
+
+    fn groups(&self) -> ListGroupsResponse {
+        let groups = self.offsets.keys().map(|name| {
+            let state = if name.starts_with("live") { "Stable" } else { "Empty" };
+            ListedGroup::default()
+                .with_group_id(GroupId(text(name)))
+                .with_group_state(text(state))
+        });
+        ListGroupsResponse::default().with_groups(groups.collect())
+    }
+
+    fn committed(&mut self, request: &OffsetFetchRequest) -> OffsetFetchResponse {
+        let groups = request.groups.iter().map(|group| {
+            let offset = self.offsets[group.group_id.as_str()];
+            let topic = OffsetFetchResponseTopics::default()
+                .with_name(TopicName(text(TOPIC)))
+                .with_partitions(vec![
+                    OffsetFetchResponsePartitions::default().with_committed_offset(offset),
+                ]);
+            let has_moved = group.group_id.as_str() == "moved";
+
+            OffsetFetchResponseGroup::default()
+                .with_group_id(group.group_id.clone())
+                .with_error_code(if has_moved { ErrorCode::NOT_COORDINATOR.0 } else { 0 })
+                .with_topics(vec![topic])
+        });
+        let response = OffsetFetchResponse::default().with_groups(groups.collect());
+
+        if let Some(next) = self.next_offsets.take() {
+            self.offsets = next;
+        }
+        response
+    }
+
+    fn edges(&self, request: &ListOffsetsRequest) -> ListOffsetsResponse {
+        let partitions = request.topics[0].partitions.iter().map(|asked| {
+            let offset = match asked.timestamp {
+                -2 => self.start,
+                -4 => self.local_start.max(self.start),
+                _ => self.end,
+            };
+            ListOffsetsPartitionResponse::default()
+                .with_partition_index(asked.partition_index)
+                .with_offset(offset)
+        });
+        let topic = ListOffsetsTopicResponse::default()
+            .with_name(TopicName(text(TOPIC)))
+            .with_partitions(partitions.collect());
+        ListOffsetsResponse::default().with_topics(vec![topic])
+    }
+
+    fn fetch(&self, request: &FetchRequest) -> FetchResponse {
+        let stable = self.stable.unwrap_or(self.end);
+        let limit = if request.isolation_level == 0 { self.end } else { stable };
+
+        let from = request.topics[0].partitions[0].fetch_offset;
+        let mut records = Vec::new();
+        for (offset, time) in self
+            .records
+            .range(from..)
+            .take(3)
+            .filter(|(offset, _)| **offset < limit)
+        {
+            let batch = Batch::of_value(b"value", *time).encode(None);
+            records.extend_from_slice(&offset.to_be_bytes());
+            records.extend_from_slice(&batch[size_of::<i64>()..]);
+        }
+
+        let partition = PartitionData::default()
+            .with_high_watermark(self.end)
+            .with_last_stable_offset(stable)
+            .with_records(Some(Bytes::from(records)));
+        FetchResponse::default()
+            .with_responses(vec![FetchableTopicResponse::default().with_partitions(vec![partition])])
+    }
+}
+
+fn metadata() -> MetadataResponse {
+    let partition = |index| {
+        MetadataResponsePartition::default()
+            .with_partition_index(index)
+            .with_leader_id(BrokerId(100))
+    };
+    let topic = MetadataResponseTopic::default()
+        .with_name(Some(TopicName(text(TOPIC))))
+        .with_partitions(vec![partition(0), partition(1)]);
+    MetadataResponse::default().with_topics(vec![topic])
+}
+
+fn settings() -> DescribeConfigsResponse {
+    let settings = [
+        ("cleanup.policy", "delete"),
+        ("retention.ms", "3600000"),
+        ("retention.bytes", "-1"),
+    ];
+    let entries = settings.map(|(name, value)| {
+        DescribeConfigsResourceResult::default()
+            .with_name(text(name))
+            .with_value(Some(text(value)))
+    });
+    let topic = DescribeConfigsResult::default()
+        .with_resource_type(2)
+        .with_resource_name(text(TOPIC))
+        .with_configs(entries.into());
+    DescribeConfigsResponse::default().with_results(vec![topic])
+}
+
+fn members(request: &DescribeGroupsRequest) -> DescribeGroupsResponse {
+    let assignment = Bytes::from_static(b"\0\0\0\0\0\x01\0\x08payments\0\0\0\x01\0\0\0\x01");
+    let groups = request.groups.iter().map(|name| {
+        DescribedGroup::default()
+            .with_group_id(name.clone())
+            .with_protocol_type(text("consumer"))
+            .with_members(vec![
+                DescribedGroupMember::default().with_member_assignment(assignment.clone()),
+            ])
+    });
+    DescribeGroupsResponse::default().with_groups(groups.collect())
+}
+
+fn coordinators(request: FindCoordinatorRequest) -> FindCoordinatorResponse {
+    let keys = request.coordinator_keys.into_iter();
+    let found = keys.map(|key| Coordinator::default().with_key(key).with_node_id(BrokerId(100)));
+    FindCoordinatorResponse::default().with_coordinators(found.collect())
+}
+
+impl Fixture {
+    async fn start(kafka: Kafka) -> Self {
+        let kafka = Arc::new(Mutex::new(kafka));
+        let [for_groups, for_offsets, for_edges, for_records] = [(); 4].map(|()| Arc::clone(&kafka));
+
+        let script = Script::new()
+            .on::<ListGroupsRequest>(move |_, _| Step::Reply(for_groups.lock().unwrap().groups()))
+            .on::<OffsetFetchRequest>(move |request, _| Step::Reply(for_offsets.lock().unwrap().committed(&request)))
+            .on::<ListOffsetsRequest>(move |request, _| Step::Reply(for_edges.lock().unwrap().edges(&request)))
+            .on::<FetchRequest>(move |request, _| Step::Reply(for_records.lock().unwrap().fetch(&request)))
+            .on::<DescribeGroupsRequest>(|request, _| Step::Reply(members(&request)))
+            .on::<FindCoordinatorRequest>(|request, _| Step::Reply(coordinators(request)))
+            .on::<MetadataRequest>(|_, _| Step::Reply(metadata()))
+            .on::<DescribeConfigsRequest>(|_, _| Step::Reply(settings()));
+
+        Self {
+            kafka,
+            broker: ScriptedBroker::plain(script).await,
+            memory: Arc::default(),
+        }
+    }
+
+    /// Broker 101 can't be reached.
+    async fn read(&mut self) -> LagReading {
+        let offset = self.kafka.lock().unwrap().end;
+        let ends = [0, 1].map(|number| (TopicPartition::new(TOPIC, number), LogEnd { epoch: 0, offset }));
+        let query = LagQuery {
+            coordinators: vec![100, 101],
+            ends: Arc::new(ends.into()),
+            memory: Arc::clone(&self.memory),
+        };
+
+        let reading = client_of(&self.broker).group_lags(query).await.unwrap();
+        self.memory = Arc::new(reading.memory.clone());
+        reading
+    }
+
+    async fn lag(&mut self) -> GroupLag {
+        self.read().await.groups["app"]
+    }
+
+    fn fetches(&self) -> usize {
+        self.broker.asked::<FetchRequest>().len()
+    }
 }
 
 #[tokio::test]
 async fn a_lag_is_unknown_if_its_group_has_moved_or_its_coordinator_fails() {
-    let coordinator = Script::new()
-        .on::<ListGroupsRequest>(|_, _| {
-            let groups = vec![listed("app", "classic"), listed("new", "consumer")];
-            Step::Reply(ListGroupsResponse::default().with_groups(groups))
-        })
-        .on::<OffsetFetchRequest>(|request, _| {
-            let asked: Vec<&str> = request.groups.iter().map(|group| group.group_id.as_str()).collect();
-            assert_eq!(asked, ["app", "new"]);
-            assert!(request.groups.iter().all(|group| group.topics.is_none()));
+    let mut kafka = Kafka::with_group(497, &[]);
+    kafka.offsets.insert("moved".into(), 0);
+    kafka.offsets.insert("__productionkafka-mirror-orders".into(), 0);
 
-            let partitions = vec![offset(0, 7), offset(1, -1)];
-            let topics = OffsetFetchResponseTopics::default()
-                .with_name(topic())
-                .with_partitions(partitions);
-            let app = OffsetFetchResponseGroup::default()
-                .with_group_id(GroupId(StrBytes::from_static_str("app")))
-                .with_topics(vec![topics]);
-            let moved = OffsetFetchResponseGroup::default()
-                .with_group_id(GroupId(StrBytes::from_static_str("new")))
-                .with_error_code(ErrorCode::NOT_COORDINATOR.0);
-            Step::Reply(OffsetFetchResponse::default().with_groups(vec![app, moved]))
-        });
-    let refusing = Script::new().on::<ListGroupsRequest>(|_, _| {
-        Step::Reply(ListGroupsResponse::default().with_error_code(ErrorCode::CLUSTER_AUTHORIZATION_FAILED.0))
-    });
-    let coordinator = ScriptedBroker::plain(coordinator).await;
-    let refusing = ScriptedBroker::plain(refusing).await;
-    let client = plain(brokers(vec![
-        coordinator.endpoint(Some(100), HOST),
-        refusing.endpoint(Some(101), HOST),
-    ]));
+    let reading = Fixture::start(kafka).await.read().await;
 
-    let ends = LogEnds::from([(TopicPartition::new("payments", 0), LogEnd { epoch: 0, offset: 10 })]);
+    let totals: Vec<_> = reading
+        .groups
+        .iter()
+        .map(|(name, lag)| (name.as_str(), lag.total()))
+        .collect();
+    assert_eq!(totals, [("app", Some(3)), ("moved", None)]);
+    assert_eq!(Vec::from_iter(reading.failures.into_keys()), [101]);
+}
 
-    let lags = client.group_lags(100, &ends).await.unwrap();
+#[tokio::test]
+async fn the_age_is_that_of_the_first_unread_record_with_a_credible_timestamp() {
+    let year_2100 = 4_102_444_800_000;
 
-    assert_eq!(lags, BTreeMap::from([("app".into(), Some(3)), ("new".into(), None)]));
-    assert!(client.group_lags(101, &ends).await.is_err());
+    for (records, age, is_expiring) in [
+        (
+            vec![(19, minutes_ago(59)), (20, minutes_ago(55)), (21, minutes_ago(1))],
+            Some(55),
+            true,
+        ),
+        (vec![(19, minutes_ago(59)), (300, minutes_ago(5))], Some(5), false),
+        (vec![(20, 0), (21, minutes_ago(5))], Some(5), false),
+        (vec![(20, 1_700_000_000)], None, false),
+        (vec![(20, year_2100)], None, false),
+    ] {
+        let lag = Fixture::start(Kafka::with_group(20, &records)).await.lag().await;
+
+        assert_eq!((lag.total(), age_minutes(&lag)), (Some(480), age), "{records:?}");
+        assert_eq!(
+            lag.expiry.is_some_and(|expiry| expiry.used_percent > 90),
+            is_expiring,
+            "{records:?}"
+        );
+    }
+}
+
+#[tokio::test]
+async fn a_group_that_is_caught_up_costs_no_request_and_one_that_stands_still_one_fetch() {
+    let mut fixture = Fixture::start(Kafka::with_group(500, &[(20, minutes_ago(55))])).await;
+    assert_eq!(fixture.lag().await, GroupLag::default());
+    assert!(fixture.broker.asked::<MetadataRequest>().is_empty());
+    assert!(fixture.broker.asked::<ListOffsetsRequest>().is_empty());
+
+    fixture.kafka.lock().unwrap().offsets = [("app".into(), 20), ("twin".into(), 20)].into();
+    for _ in 0..3 {
+        assert_eq!(age_minutes(&fixture.lag().await), Some(55));
+    }
+    assert_eq!(fixture.fetches(), 1);
+}
+
+#[tokio::test]
+async fn a_group_that_keeps_up_with_old_timestamps_is_not_behind() {
+    let records = [(499, minutes_ago(600)), (599, minutes_ago(600))];
+    let mut fixture = Fixture::start(Kafka::with_group(499, &records)).await;
+    fixture.read().await;
+
+    fixture.kafka.lock().unwrap().end = 600;
+    fixture.kafka.lock().unwrap().offsets.insert("app".into(), 599);
+
+    assert_eq!(age_minutes(&fixture.lag().await), Some(0));
+    assert_eq!(age_minutes(&fixture.lag().await), Some(600));
+}
+
+#[tokio::test]
+async fn a_reading_takes_few_records_from_a_bucket_and_the_next_ones_continue() {
+    let records: Vec<(i64, i64)> = (0..5).map(|offset| (offset, minutes_ago(30))).collect();
+    let kafka = Kafka {
+        offsets: (0..5).map(|offset| (format!("g{offset}"), offset)).collect(),
+        local_start: 400,
+        ..Kafka::with_group(0, &records)
+    };
+    let mut fixture = Fixture::start(kafka).await;
+
+    for expected in [2, 4, 5, 5] {
+        let groups = fixture.read().await.groups;
+        let dated = groups.values().filter(|lag| lag.oldest.is_some()).count();
+        assert_eq!((dated, fixture.fetches()), (expected, expected));
+    }
+}
+
+#[tokio::test]
+async fn deleted_records_are_no_lag_and_count_only_if_the_group_has_not_read_them_meanwhile() {
+    for (offset_after_the_deletion, deleted) in [(20, 380), (400, 0)] {
+        let kafka = Kafka {
+            start: 400,
+            next_offsets: Some([("app".into(), offset_after_the_deletion)].into()),
+            ..Kafka::with_group(20, &[(400, minutes_ago(7))])
+        };
+
+        let lag = Fixture::start(kafka).await.lag().await;
+
+        assert_eq!((lag.records, lag.deleted, age_minutes(&lag)), (100, deleted, Some(7)));
+    }
+}
+
+#[tokio::test]
+async fn a_group_waits_for_a_transaction_only_at_its_first_record() {
+    let records = [(10, minutes_ago(9)), (20, minutes_ago(8)), (30, minutes_ago(7))];
+
+    for (offset, age, waits) in [(10, 9, false), (20, 8, true), (30, 7, false)] {
+        let kafka = Kafka {
+            stable: Some(20),
+            ..Kafka::with_group(offset, &records)
+        };
+        let mut fixture = Fixture::start(kafka).await;
+
+        let lag = fixture.lag().await;
+        assert_eq!((age_minutes(&lag), lag.waits_since.is_some()), (Some(age), waits));
+
+        fixture.kafka.lock().unwrap().stable = None;
+        assert_eq!(fixture.lag().await.waits_since, None);
+    }
+}
+
+#[tokio::test]
+async fn an_assigned_partition_without_a_commit_is_unknown_only_if_it_has_records() {
+    const NO_COMMIT: i64 = -1;
+
+    for (offset, start, end, gap) in [
+        (NO_COMMIT, 0, 0, None),
+        (NO_COMMIT, 500, 500, None),
+        (NO_COMMIT, 0, 500, Some(Gap::NoCommit)),
+        (500, 0, 500, Some(Gap::NoCommit)),
+    ] {
+        let kafka = Kafka {
+            offsets: [("live".into(), offset)].into(),
+            start,
+            end,
+            ..Kafka::default()
+        };
+
+        let reading = Fixture::start(kafka).await.read().await;
+
+        assert_eq!(reading.groups["live"].gap, gap, "{offset} in {start}..{end}");
+    }
 }
 
 #[tokio::test]
@@ -91,7 +407,7 @@ async fn end_offsets_are_read_from_the_leaders_and_fail_for_moved_partitions() {
             end_offset(1, ErrorCode::NOT_LEADER_OR_FOLLOWER.0, -1),
         ];
         let topics = ListOffsetsTopicResponse::default()
-            .with_name(topic())
+            .with_name(TopicName(text(TOPIC)))
             .with_partitions(partitions);
         Step::Reply(ListOffsetsResponse::default().with_topics(vec![topics]))
     });

@@ -244,7 +244,11 @@ fn no_response_takes_much_more_memory_than_its_bytes() {
             timeout_ms,
         }),
         read(|| wire::groups::ListGroups),
-        read(|| wire::groups::FetchOffsets { groups: Vec::new() }),
+        read(|| wire::positions::ReadPositions {
+            groups: Vec::new(),
+            partitions: None,
+            is_stable: false,
+        }),
         read(|| wire::registrations::UnregisterBroker { broker_id: 1 }),
     ];
 

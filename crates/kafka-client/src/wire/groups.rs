@@ -1,19 +1,16 @@
-//! `ListGroups`, `OffsetFetch` and `ListOffsets`: the committed offsets of consumer groups, and the end offsets of
-//! partitions.
+//! `ListGroups` and `ListOffsets`: the groups of a coordinator, and the offsets at which logs begin and end.
 
 use std::collections::BTreeMap;
 
 use kafka_protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
-use kafka_protocol::messages::offset_fetch_request::OffsetFetchRequestGroup;
 use kafka_protocol::messages::{
-    BrokerId, GroupId, ListGroupsRequest, ListGroupsResponse, ListOffsetsRequest, ListOffsetsResponse,
-    OffsetFetchRequest, OffsetFetchResponse,
+    BrokerId, ListGroupsRequest, ListGroupsResponse, ListOffsetsRequest, ListOffsetsResponse,
 };
 
 use super::logs::READ_COMMITTED;
-use super::{by_topic, counted, text, topic_name, verdict};
+use super::{by_topic, topic_name, verdict};
 use crate::client::call::{Api, Refusal, Repeat};
-use crate::connection::sizes::{EntryCount, check_names};
+use crate::connection::sizes::check_names;
 use crate::errors::{BrokerError, ProtocolFault};
 use crate::partition::TopicPartition;
 
@@ -73,19 +70,11 @@ impl GroupType {
     }
 }
 
-/// First version of `OffsetFetch` that accepts several groups (KIP-709).
-pub(super) const FIRST_WITH_GROUPS: i16 = 8;
-
 /// First version of `ListOffsets` whose brokers can have tiered storage.
 const FIRST_WITH_LOCAL_START: i16 = 8;
 
 /// Reads the names of the groups that the broker coordinates.
 pub(crate) struct ListGroups;
-
-/// Reads the committed offsets of these groups. The broker must be their coordinator.
-pub(crate) struct FetchOffsets {
-    pub groups: Vec<String>,
-}
 
 /// Reads the end or start offsets of these partitions. The broker must be their leader.
 pub(crate) struct LogOffsets {
@@ -93,9 +82,6 @@ pub(crate) struct LogOffsets {
     pub partitions: Vec<TopicPartition>,
     pub timeout_ms: i32,
 }
-
-/// Committed offsets by group. A group whose coordinator has just moved is missing.
-pub(crate) type GroupOffsets = BTreeMap<String, BTreeMap<TopicPartition, i64>>;
 
 impl Api for ListGroups {
     const NAME: &'static str = "ListGroups";
@@ -121,46 +107,6 @@ impl Api for ListGroups {
             }
         });
         Ok(groups.collect())
-    }
-}
-
-impl Api for FetchOffsets {
-    const NAME: &'static str = "OffsetFetch";
-    const REPEAT: Repeat = Repeat::Safe;
-    type Request = OffsetFetchRequest;
-    type Output = GroupOffsets;
-
-    fn request(&self, version: i16) -> Result<OffsetFetchRequest, ProtocolFault> {
-        if version < FIRST_WITH_GROUPS {
-            return Err(ProtocolFault::Missing("groups of OffsetFetch".to_owned()));
-        }
-
-        let group = |name: &String| {
-            OffsetFetchRequestGroup::default()
-                .with_group_id(GroupId(text(name)))
-                .with_topics(None)
-        };
-        Ok(OffsetFetchRequest::default().with_groups(self.groups.iter().map(group).collect()))
-    }
-
-    fn read(&self, response: OffsetFetchResponse) -> Result<GroupOffsets, Refusal> {
-        let topics = response.groups.iter().flat_map(|group| &group.topics);
-        let names = topics.map(|topic| (&topic.name.0, topic.partitions.len()));
-        EntryCount::default().add(check_names(names)?)?;
-
-        let groups = response.groups.into_iter().filter(|group| group.error_code == 0);
-        let offsets_by_group = groups.map(|group| {
-            let offsets = group.topics.iter().flat_map(|topic| {
-                let known = topic.partitions.iter().filter(|partition| partition.error_code == 0);
-                known.filter_map(|partition| {
-                    let offset = counted(partition.committed_offset)?;
-                    let name = topic.name.to_string();
-                    Some((TopicPartition::new(name, partition.partition_index), offset))
-                })
-            });
-            (group.group_id.to_string(), offsets.collect())
-        });
-        Ok(offsets_by_group.collect())
     }
 }
 

@@ -1,14 +1,17 @@
-//! `ListOffsets` with leader epochs, and `OffsetForLeaderEpoch` (KIP-320). Partitions with an error are left out.
+//! `ListOffsets` with leader epochs, `OffsetForLeaderEpoch` (KIP-320), and the sizes of single logs. Partitions with an
+//! error are left out.
 
 use super::groups::{Edge, LogOffsets, list_offsets};
-use super::{entries_by_topic, topic_name};
+use super::{by_topic, entries_by_topic, topic_name};
 use crate::client::call::{Api, Refusal, Repeat};
 use crate::connection::sizes::check_names;
 use crate::errors::ProtocolFault;
 use crate::partition::{LogEnd, LogEnds, TopicPartition};
+use kafka_protocol::messages::describe_log_dirs_request::DescribableLogDirTopic;
 use kafka_protocol::messages::offset_for_leader_epoch_request::{OffsetForLeaderPartition, OffsetForLeaderTopic};
 use kafka_protocol::messages::{
-    BrokerId, ListOffsetsRequest, ListOffsetsResponse, OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse,
+    BrokerId, DescribeLogDirsRequest, DescribeLogDirsResponse, ListOffsetsRequest, ListOffsetsResponse,
+    OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse,
 };
 use std::collections::{BTreeMap, HashSet};
 
@@ -37,6 +40,9 @@ pub(crate) struct ReplicaOffsets(pub LogOffsets);
 pub(crate) struct EpochEnds {
     pub epochs: BTreeMap<TopicPartition, i32>,
 }
+
+/// Reads how many bytes a broker has of these partitions.
+pub(crate) struct LogSizes(pub Vec<TopicPartition>);
 
 impl Api for ListEnds<'_> {
     const NAME: &'static str = "ListOffsets";
@@ -131,5 +137,35 @@ impl Api for EpochEnds {
             }
         }
         Ok(ends)
+    }
+}
+
+impl Api for LogSizes {
+    const NAME: &'static str = "DescribeLogDirs";
+    const REPEAT: Repeat = Repeat::Safe;
+    type Request = DescribeLogDirsRequest;
+    type Output = BTreeMap<TopicPartition, i64>;
+
+    fn request(&self, _version: i16) -> Result<DescribeLogDirsRequest, ProtocolFault> {
+        let topics = by_topic(&self.0).into_iter().map(|(topic, partitions)| {
+            DescribableLogDirTopic::default()
+                .with_topic(topic_name(topic))
+                .with_partitions(partitions)
+        });
+        Ok(DescribeLogDirsRequest::default().with_topics(Some(topics.collect())))
+    }
+
+    fn read(&self, response: DescribeLogDirsResponse) -> Result<Self::Output, Refusal> {
+        let topics = response.results.iter().flat_map(|dir| &dir.topics);
+        check_names(topics.clone().map(|topic| (&topic.name.0, topic.partitions.len())))?;
+
+        let mut sizes = BTreeMap::new();
+        for topic in topics {
+            for partition in topic.partitions.iter().filter(|partition| !partition.is_future_key) {
+                let id = TopicPartition::new(topic.name.as_str(), partition.partition_index);
+                sizes.insert(id, partition.partition_size);
+            }
+        }
+        Ok(sizes)
     }
 }

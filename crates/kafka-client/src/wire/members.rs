@@ -31,12 +31,12 @@ pub(crate) struct DescribeClassicGroups(pub Vec<String>);
 pub(crate) struct DescribeConsumerGroups(pub Vec<String>);
 pub(crate) struct DescribeShareGroups(pub Vec<String>);
 
-fn ids(names: &[String]) -> Vec<GroupId> {
+pub(super) fn ids(names: &[String]) -> Vec<GroupId> {
     names.iter().map(|name| GroupId(text(name))).collect()
 }
 
 /// Kafka writes an address as Java prints it, after a slash.
-fn host(text: &str) -> String {
+pub(super) fn host(text: &str) -> String {
     text.trim_start_matches('/').to_owned()
 }
 

@@ -12,13 +12,15 @@ use kafka_protocol::messages::{
 };
 use kafka_protocol::protocol::StrBytes;
 
-use super::groups::FIRST_WITH_GROUPS;
 use super::{by_topic, counted, entries_by_topic, epoch, text, topic_name, verdict};
 use crate::client::call::{Api, Refusal, Repeat};
 use crate::connection::sizes::check_names;
 use crate::errors::{BrokerError, ProtocolFault};
 use crate::log::{CommittedOffset, LogPosition, Positions};
 use crate::partition::TopicPartition;
+
+/// First version of `OffsetFetch` that accepts several groups (KIP-709).
+const FIRST_WITH_GROUPS: i16 = 8;
 
 /// Reads the positions of groups. The broker must be their coordinator. Before Kafka 3.0, each group is a page.
 #[derive(Clone)]

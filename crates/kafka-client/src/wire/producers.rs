@@ -1,10 +1,12 @@
-//! `ListTransactions` and `DescribeProducers` (KIP-664): the transactions that haven't ended.
+//! `ListTransactions`, `DescribeTransactions` and `DescribeProducers` (KIP-664): the transactions that haven't ended.
 
 use std::collections::BTreeMap;
 
+use jiff::Timestamp;
 use kafka_protocol::messages::describe_producers_request::TopicRequest;
 use kafka_protocol::messages::{
-    DescribeProducersRequest, DescribeProducersResponse, ListTransactionsRequest, ListTransactionsResponse,
+    DescribeProducersRequest, DescribeProducersResponse, DescribeTransactionsRequest, DescribeTransactionsResponse,
+    ListTransactionsRequest, ListTransactionsResponse, ProducerId, TransactionalId,
 };
 
 use super::{by_topic, counted, text, topic_name, verdict};
@@ -17,6 +19,18 @@ pub(crate) struct ListCommittingProducers;
 
 /// Reads where the open transactions of these partitions begin. The broker must be their leader.
 pub(crate) struct ReadTransactionStarts(pub Vec<TopicPartition>);
+
+/// Reads the transactional ids of those of these producers that the broker coordinates.
+pub(crate) struct ListTransactionsOf(pub Vec<i64>);
+
+/// The broker must be the coordinator of these transactional ids. Those with an error are left out.
+pub(crate) struct DescribeTransactions(pub Vec<String>);
+
+pub(crate) struct TransactionState {
+    pub id: String,
+    pub producer: i64,
+    pub began: Option<Timestamp>,
+}
 
 /// The first offset of each open transaction, by its partition and the id of its producer.
 pub type TransactionStarts = BTreeMap<(TopicPartition, i64), i64>;
@@ -36,6 +50,47 @@ impl Api for ListCommittingProducers {
 
         let transactions = response.transaction_states.iter();
         Ok(transactions.map(|transaction| transaction.producer_id.0).collect())
+    }
+}
+
+impl Api for ListTransactionsOf {
+    const NAME: &'static str = ListCommittingProducers::NAME;
+    const REPEAT: Repeat = Repeat::Safe;
+    type Request = ListTransactionsRequest;
+    type Output = Vec<String>;
+
+    fn request(&self, _version: i16) -> Result<ListTransactionsRequest, ProtocolFault> {
+        let producers = self.0.iter().copied().map(ProducerId);
+        Ok(ListTransactionsRequest::default().with_producer_id_filters(producers.collect()))
+    }
+
+    fn read(&self, response: ListTransactionsResponse) -> Result<Vec<String>, Refusal> {
+        verdict(response.error_code, None)?;
+
+        let transactions = response.transaction_states.iter();
+        Ok(transactions.map(|state| state.transactional_id.to_string()).collect())
+    }
+}
+
+impl Api for DescribeTransactions {
+    const NAME: &'static str = "DescribeTransactions";
+    const REPEAT: Repeat = Repeat::Safe;
+    type Request = DescribeTransactionsRequest;
+    type Output = Vec<TransactionState>;
+
+    fn request(&self, _version: i16) -> Result<DescribeTransactionsRequest, ProtocolFault> {
+        let ids = self.0.iter().map(|id| TransactionalId(text(id)));
+        Ok(DescribeTransactionsRequest::default().with_transactional_ids(ids.collect()))
+    }
+
+    fn read(&self, response: DescribeTransactionsResponse) -> Result<Self::Output, Refusal> {
+        let described = response.transaction_states.iter().filter(|state| state.error_code == 0);
+        let states = described.map(|state| TransactionState {
+            id: state.transactional_id.to_string(),
+            producer: state.producer_id.0,
+            began: counted(state.transaction_start_time_ms).and_then(|time| Timestamp::from_millisecond(time).ok()),
+        });
+        Ok(states.collect())
     }
 }
 

@@ -19,7 +19,8 @@ use crate::connection::sizes::check_names;
 use crate::errors::{BrokerError, ProtocolFault};
 use crate::partition::TopicPartition;
 
-type StartOffsets = BTreeMap<TopicPartition, i64>;
+/// `None` for a partition that Kafka reports an error for.
+type StartOffsets = BTreeMap<TopicPartition, Option<i64>>;
 
 pub(crate) struct ReadShareOffsets(pub Vec<String>);
 
@@ -27,7 +28,7 @@ pub(crate) struct ReadShareOffsets(pub Vec<String>);
 #[derive(Clone)]
 pub(crate) struct SetShareOffsets {
     pub group: String,
-    pub offsets: StartOffsets,
+    pub offsets: BTreeMap<TopicPartition, i64>,
 }
 
 /// A partition that the group has never fetched has no offset.
@@ -37,12 +38,13 @@ fn start_offsets(group: &DescribeShareGroupOffsetsResponseGroup) -> Result<Start
     let mut offsets = StartOffsets::new();
     for topic in &group.topics {
         for partition in &topic.partitions {
-            verdict(partition.error_code, partition.error_message.as_ref())?;
-            if let Some(offset) = counted(partition.start_offset) {
-                offsets.insert(
-                    TopicPartition::new(topic.topic_name.as_str(), partition.partition_index),
-                    offset,
-                );
+            let id = TopicPartition::new(topic.topic_name.as_str(), partition.partition_index);
+
+            // Kafka looks up the end of each partition, so one without a leader has an error. The others still count.
+            if partition.error_code != 0 {
+                offsets.insert(id, None);
+            } else if let Some(offset) = counted(partition.start_offset) {
+                offsets.insert(id, Some(offset));
             }
         }
     }
@@ -109,5 +111,30 @@ impl Api for SetShareOffsets {
             verdict(partition.error_code, partition.error_message.as_ref())?;
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use kafka_protocol::messages::describe_share_group_offsets_response::{
+        DescribeShareGroupOffsetsResponsePartition, DescribeShareGroupOffsetsResponseTopic,
+    };
+
+    #[test]
+    fn a_partition_without_a_leader_hides_no_other() {
+        let partition = |index, offset, error| {
+            DescribeShareGroupOffsetsResponsePartition::default()
+                .with_partition_index(index)
+                .with_start_offset(offset)
+                .with_error_code(error)
+        };
+        let topic = DescribeShareGroupOffsetsResponseTopic::default()
+            .with_topic_name(topic_name("jobs"))
+            .with_partitions(vec![partition(0, 7, 0), partition(1, 0, 5), partition(2, -1, 0)]);
+        let group = DescribeShareGroupOffsetsResponseGroup::default().with_topics(vec![topic]);
+
+        let id = |number| TopicPartition::new("jobs", number);
+        assert_eq!(start_offsets(&group), Ok([(id(0), Some(7)), (id(1), None)].into()));
     }
 }

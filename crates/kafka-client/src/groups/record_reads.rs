@@ -1,0 +1,158 @@
+//! Reads the oldest unread records, within a budget. They may be on a cold disk or in a bucket, so each read is one small
+//! request, on connections that no other request waits on.
+
+use super::search::{Hit, Place, Search};
+use crate::client::{ClientOptions, KafkaClient};
+use crate::errors::KafkaError;
+use crate::log::log_client::Log;
+use crate::log::{FetchedPartition, LogPosition};
+use futures::StreamExt as _;
+use futures::stream::FuturesUnordered;
+use jiff::Timestamp;
+use std::collections::BTreeSet;
+use std::time::Duration;
+use tokio::time::Instant;
+
+const KIB: u16 = 1024;
+/// The sizes of the requests of one search. A broker sends the first batch whole, so the first one is enough unless
+/// markers or aborted records come first.
+const FETCH_KIB: [u16; 4] = [4, 64, 256, 256];
+/// Longer than `remote.fetch.max.wait.ms`, as the operator sets it.
+const TIMEOUT: Duration = Duration::from_secs(7);
+/// No search begins later.
+const MAX_DURATION: Duration = Duration::from_secs(10);
+const MAX_BYTES: usize = 32 * 1024 * 1024;
+const CONCURRENT_SEARCHES: usize = 8;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Tier {
+    Local,
+    Remote,
+}
+
+impl Tier {
+    /// For one measurement. For each remote read, a plugin downloads several megabytes.
+    const fn max_searches(self) -> usize {
+        match self {
+            Self::Local => 2_000,
+            Self::Remote => 2,
+        }
+    }
+}
+
+pub(super) struct Wanted<'a> {
+    pub place: Place,
+    pub log: &'a Log,
+    /// Where an earlier search has stopped.
+    pub from: i64,
+}
+
+impl KafkaClient {
+    /// Searches in this order until the budget is spent. A search that fails is left out.
+    pub(super) async fn search_all(&self, wanted: Vec<Wanted<'_>>, tier: Tier, now: Timestamp) -> Vec<(Place, Search)> {
+        let reader = self.sibling(ClientOptions {
+            attempt_timeout: TIMEOUT,
+            call_timeout: TIMEOUT + Duration::from_secs(1),
+            dial_timeout: TIMEOUT,
+            retries: 0,
+            ..ClientOptions::default()
+        });
+        let deadline = Instant::now() + MAX_DURATION;
+
+        let mut waiting = wanted.into_iter();
+        let mut running = FuturesUnordered::new();
+        let mut silent_leaders = BTreeSet::new();
+        let mut started = 0;
+        let mut bytes = 0;
+        let mut searches = Vec::new();
+
+        loop {
+            let has_budget = started < tier.max_searches() && bytes < MAX_BYTES && Instant::now() < deadline;
+            if has_budget
+                && running.len() < CONCURRENT_SEARCHES
+                && let Some(next) = waiting.find(|next| !silent_leaders.contains(&next.log.leader.id))
+            {
+                started += 1;
+                running.push(reader.search_for(next, tier, now));
+                continue;
+            }
+
+            match running.next().await {
+                Some((done, Ok((search, size)))) => {
+                    bytes += size;
+                    searches.push((done.place, search));
+                }
+                Some((done, Err(error))) => {
+                    tracing::debug!(partition = %done.log.partition, %error, "can't read the oldest unread record");
+                    if error.code().is_none() {
+                        silent_leaders.insert(done.log.leader.id);
+                    }
+                }
+                None => return searches,
+            }
+        }
+    }
+
+    async fn search_for<'a>(
+        &self,
+        wanted: Wanted<'a>,
+        tier: Tier,
+        now: Timestamp,
+    ) -> (Wanted<'a>, Result<(Search, usize), KafkaError>) {
+        let outcome = self.search(wanted.log, wanted.from, tier, now).await;
+        (wanted, outcome)
+    }
+
+    /// Also returns the number of bytes that it has handled.
+    pub(super) async fn search(
+        &self,
+        log: &Log,
+        from: i64,
+        tier: Tier,
+        now: Timestamp,
+    ) -> Result<(Search, usize), KafkaError> {
+        let mut search = Search::at(from);
+        let mut bytes = 0;
+        // To list the aborted transactions, Kafka may download the indexes of many remote segments.
+        let mut skips_aborted = tier == Tier::Local;
+
+        for kib in FETCH_KIB {
+            let offset = search.next;
+            let part = match self.fetch_part(log, offset, kib, skips_aborted).await {
+                Ok(part) => part,
+                Err(error) if error.oversized_fetch().is_some() => {
+                    search.hit = Hit::Record;
+                    search.read_at = now;
+                    return Ok((search, MAX_BYTES / CONCURRENT_SEARCHES));
+                }
+                Err(error) => return Err(error),
+            };
+
+            bytes += search.scan(&part, now);
+            if search.hit != Hit::Nothing || search.next >= part.end || part.withholds(offset) {
+                break;
+            }
+            // From an open transaction on, a broker only answers reads of uncommitted records.
+            skips_aborted &= search.next < part.stable;
+        }
+        Ok((search, bytes))
+    }
+
+    async fn fetch_part(
+        &self,
+        log: &Log,
+        offset: i64,
+        kib: u16,
+        skips_aborted: bool,
+    ) -> Result<FetchedPartition, KafkaError> {
+        if skips_aborted {
+            return self.fetch_one(log, offset, usize::from(kib) * usize::from(KIB)).await;
+        }
+
+        let from = vec![log.from(LogPosition::at(offset))];
+        let most = i32::from(kib) * i32::from(KIB);
+        let part = self.fetch_uncommitted(log.leader.id, from, most).await?.pop();
+        let (_, part) = part.ok_or_else(|| KafkaError::missing("Fetch", &log.partition))?;
+        part.map_err(|error| KafkaError::rejected("Fetch", log.leader.id, error))
+    }
+}

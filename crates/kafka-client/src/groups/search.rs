@@ -1,0 +1,203 @@
+//! The search for the first record that a consumer gets from an offset on, and what the next measurement can reuse of it.
+//! This module does no I/O.
+
+use super::lag::Finding;
+use crate::connection::sizes::LARGEST;
+use crate::log::FetchedPartition;
+use crate::records::CommittedBatches;
+use crate::topics::topic_id::TopicId;
+use jiff::{SignedDuration, Timestamp};
+use std::collections::BTreeMap;
+use std::ops::ControlFlow;
+
+/// Producers set timestamps. One before September 2001 is a mistake, such as 0, or seconds instead of milliseconds.
+const EARLIEST_MILLIS: i64 = 1_000_000_000_000;
+/// So is one that is further ahead than this.
+const MAX_MILLIS_AHEAD: i64 = 60_000;
+/// A small batch can be huge when it is decompressed.
+const MAX_SCANNED_BYTES: usize = 2 * LARGEST;
+const LONGEST_REUSE: SignedDuration = SignedDuration::from_hours(1);
+
+/// An offset in a log. A topic that is created again has another id.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Place {
+    pub topic: TopicId,
+    pub partition: i32,
+    pub offset: i64,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Hit {
+    Nothing,
+    Record,
+    /// The first record of the oldest open transaction.
+    OpenTransaction,
+    /// A later record, which only a consumer with `read_uncommitted` gets to.
+    Uncommitted,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Search {
+    /// The offset of the hit. Without one, the offset before which there are only markers and aborted records.
+    pub next: i64,
+    pub hit: Hit,
+    /// Of the hit, or of the next record with a credible one.
+    pub time: Option<Timestamp>,
+    pub read_at: Timestamp,
+}
+
+/// What one measurement leaves to the next. With it, a group that doesn't move causes no more reads of records.
+#[derive(Clone, Debug, Default)]
+pub struct LagMemory {
+    pub(crate) read_at: Timestamp,
+    /// By topic and partition.
+    pub(crate) ends: BTreeMap<(TopicId, i32), i64>,
+    pub(crate) searches: BTreeMap<Place, Search>,
+}
+
+impl LagMemory {
+    /// The time of the last measurement, if the log didn't have this offset then.
+    pub(crate) fn written_after(&self, place: Place) -> Option<Timestamp> {
+        let end = self.ends.get(&(place.topic, place.partition))?;
+        (place.offset >= *end).then_some(self.read_at)
+    }
+}
+
+impl Search {
+    pub fn at(offset: i64) -> Self {
+        Self {
+            next: offset,
+            hit: Hit::Nothing,
+            time: None,
+            read_at: Timestamp::UNIX_EPOCH,
+        }
+    }
+
+    /// Continues in a part of the log that begins at `next`. Returns the number of bytes that it has handled.
+    pub fn scan(&mut self, part: &FetchedPartition, now: Timestamp) -> usize {
+        let mut bytes = part.records.len();
+        let mut first = None;
+        self.read_at = now;
+
+        for batch in CommittedBatches::of(part) {
+            let outcome = batch.and_then(|batch| {
+                let mut flow = ControlFlow::Continue(());
+                if batch.is_visible {
+                    flow = batch.each_record(0, LARGEST, |record| {
+                        bytes += record.content.len();
+                        if record.offset >= self.next {
+                            first.get_or_insert(record.offset);
+                            self.time = credible(record.time, now);
+                        }
+                        if self.time.is_some() || bytes > MAX_SCANNED_BYTES {
+                            return ControlFlow::Break(());
+                        }
+                        ControlFlow::Continue(())
+                    })?;
+                }
+                Ok(flow.is_continue().then_some(batch.end().offset))
+            });
+
+            // What can't be read counts as a record without a time, so that it isn't fetched again.
+            let Ok(Some(end)) = outcome else {
+                first.get_or_insert(self.next);
+                break;
+            };
+            self.next = self.next.max(end);
+        }
+
+        if let Some(offset) = first {
+            self.next = offset;
+            self.hit = match offset.cmp(&part.stable) {
+                std::cmp::Ordering::Less => Hit::Record,
+                std::cmp::Ordering::Equal => Hit::OpenTransaction,
+                std::cmp::Ordering::Greater => Hit::Uncommitted,
+            };
+        }
+        bytes
+    }
+
+    /// Whether the log must be read, now that it ends at `end`.
+    pub fn is_due(&self, end: i64, compacts: bool, now: Timestamp) -> bool {
+        match self.hit {
+            Hit::Nothing => self.next < end,
+            // The transaction may have ended.
+            Hit::OpenTransaction | Hit::Uncommitted => true,
+            // Compaction may have removed the record. An old one is on a cold disk, and is read less often.
+            Hit::Record => {
+                let reuse = self.time.map_or(LONGEST_REUSE, |time| now.duration_since(time) / 10);
+                compacts && now.duration_since(self.read_at) > reuse.min(LONGEST_REUSE)
+            }
+        }
+    }
+
+    /// The timestamp of the oldest record, in a log that ends at `end`.
+    pub fn oldest(&self, end: i64) -> Finding<Timestamp> {
+        match self.time {
+            Some(time) => Finding::Found(time),
+            None if self.hit == Hit::Nothing && self.next >= end => Finding::Absent,
+            None => Finding::Unknown,
+        }
+    }
+
+    /// The offsets that were deleted unread, in a log that begins at `start`.
+    pub fn deleted(&self, start: i64) -> i64 {
+        // A consumer that has read everything of a transaction often commits the offset of its marker.
+        match start.saturating_sub(self.next) {
+            1 if self.hit == Hit::Nothing => 0,
+            offsets => offsets.max(0),
+        }
+    }
+}
+
+fn credible(millis: i64, now: Timestamp) -> Option<Timestamp> {
+    let range = EARLIEST_MILLIS..=now.as_millisecond() + MAX_MILLIS_AHEAD;
+    Timestamp::from_millisecond(millis)
+        .ok()
+        .filter(|_| range.contains(&millis))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn at(second: i64) -> Timestamp {
+        Timestamp::from_second(1_700_000_000 + second).unwrap()
+    }
+
+    fn found(hit: Hit, read_at: i64) -> Search {
+        Search {
+            next: 20,
+            hit,
+            time: (hit != Hit::Nothing).then_some(at(0)),
+            read_at: at(read_at),
+        }
+    }
+
+    #[test]
+    fn a_record_is_read_again_only_if_it_may_have_changed() {
+        for (hit, end, compacts, read_at, is_due) in [
+            (Hit::Record, 90, false, 10, false),
+            (Hit::Record, 90, true, 950, false),
+            (Hit::Record, 90, true, 850, true),
+            (Hit::OpenTransaction, 90, false, 999, true),
+            (Hit::Nothing, 20, false, 10, false),
+            (Hit::Nothing, 21, false, 999, true),
+        ] {
+            let search = found(hit, read_at);
+            assert_eq!(search.is_due(end, compacts, at(1000)), is_due, "{search:?}");
+        }
+    }
+
+    #[test]
+    fn a_single_deleted_offset_counts_only_if_it_was_seen_to_be_a_record() {
+        for (hit, start, deleted) in [
+            (Hit::Nothing, 500, 480),
+            (Hit::Nothing, 21, 0),
+            (Hit::Record, 21, 1),
+            (Hit::Record, 5, 0),
+        ] {
+            assert_eq!(found(hit, 0).deleted(start), deleted);
+        }
+    }
+}
