@@ -3,6 +3,8 @@
 use super::cluster_facts::{ClusterFacts, due_rollout};
 use super::probe_verdicts;
 use super::table::{self, Row, unix_time, unsigned};
+use crate::controller::cluster::snapshot::consumer_lag::Measure;
+use jiff::Timestamp;
 use productionkafka_api::{ConditionStatus, ConditionType, NodeStatus, ProductionKafkaStatus, Writes, conditions};
 use productionkafka_decisions::planner::capacity::Supply;
 use productionkafka_decisions::planner::cluster::snapshot::watched_certificate::WatchedCertificate;
@@ -255,7 +257,7 @@ struct LabelledRow {
     read: fn(&ClusterFacts) -> Option<BTreeMap<&str, i64>>,
 }
 
-static LABELLED_GAUGES: [LabelledRow; 5] = [
+static LABELLED_GAUGES: [LabelledRow; 10] = [
     LabelledRow {
         name: "cluster_cause",
         help: "1 for the cause of status.nextAction",
@@ -266,21 +268,43 @@ static LABELLED_GAUGES: [LabelledRow; 5] = [
         name: "consumer_group_lag_records",
         help: "Records that a consumer group is behind, of the 100 furthest behind",
         label_names: ["namespace", "name", "group"],
-        read: |cluster| {
-            let groups = cluster.observations()?.monitors.consumer_lag.groups.iter();
-            groups
-                .map(|(group, lag)| Some((group.as_str(), unsigned(*lag)?)))
-                .collect()
-        },
+        read: |cluster| by_group(cluster, Measure::Records),
     },
     LabelledRow {
         name: "consumer_group_lag_unknown",
-        help: "1 for a group that consumes, but has committed no offsets that can be read",
+        help: "1 for a group without an offset for an assigned partition with records, or whose lag can't be read",
         label_names: ["namespace", "name", "group"],
-        read: |cluster| {
-            let groups = cluster.observations()?.monitors.consumer_lag.unknown.iter();
-            Some(groups.map(|group| (group.as_str(), 1)).collect())
-        },
+        read: |cluster| by_group(cluster, Measure::Unknown),
+    },
+    LabelledRow {
+        name: "consumer_group_lag_seconds",
+        help: "Age of the oldest unread record of a group, of the 100 oldest",
+        label_names: ["namespace", "name", "group"],
+        read: |cluster| by_group(cluster, Measure::Age),
+    },
+    LabelledRow {
+        name: "consumer_group_retention_left_seconds",
+        help: "Time until retention may delete an unread record of a group, of the 100 shortest",
+        label_names: ["namespace", "name", "group"],
+        read: |cluster| by_group(cluster, Measure::TimeLeft),
+    },
+    LabelledRow {
+        name: "consumer_group_retention_used_percent",
+        help: "How much of retention.ms or retention.bytes a group's unread records have used up, of the 100 highest",
+        label_names: ["namespace", "name", "group"],
+        read: |cluster| by_group(cluster, Measure::RetentionUsed),
+    },
+    LabelledRow {
+        name: "consumer_group_deleted_unread_records",
+        help: "Records after a group's committed offsets that Kafka has deleted, of the 100 groups with the most",
+        label_names: ["namespace", "name", "group"],
+        read: |cluster| by_group(cluster, Measure::Deleted),
+    },
+    LabelledRow {
+        name: "consumer_group_transaction_wait_seconds",
+        help: "Age of the first record of an open transaction that a group waits for, of the 100 oldest",
+        label_names: ["namespace", "name", "group"],
+        read: |cluster| by_group(cluster, Measure::TransactionWait),
     },
     LabelledRow {
         name: "certificate_expiry_timestamp_seconds",
@@ -318,6 +342,11 @@ pub(super) fn families(clusters: &[ClusterFacts]) -> Vec<GaugeFamily> {
 
     all.extend(probe_verdicts::families(clusters));
     all
+}
+
+fn by_group(cluster: &ClusterFacts, measure: Measure) -> Option<BTreeMap<&str, i64>> {
+    let lag = &cluster.observations()?.monitors.consumer_lag;
+    Some(lag.worst(measure, Timestamp::now()))
 }
 
 /// A number of the certificate of each Secret that expires first.

@@ -54,7 +54,7 @@ impl Monitors {
         input: &BaseInput<'_>,
         kafka: &KafkaReading,
         pods: &PodReading,
-    ) -> (Measurements, Option<LogEnds>) {
+    ) -> (Measurements, Option<Arc<LogEnds>>) {
         self.broker_load.follow_pods(input);
         self.observe_disks(input, kafka, pods).await;
         let usage = self.disk_usage.usage().cloned();
@@ -80,7 +80,7 @@ impl Monitors {
             broker_load: self.broker_load.brokers.clone(),
             tiered_storage: self.tiered_storage.observe(input, kafka).await,
         };
-        (measurements, high_watermarks)
+        (measurements, high_watermarks.map(Arc::new))
     }
 
     /// Takes the readings for the next status. They can take seconds, so nothing is decided after them.
@@ -88,15 +88,15 @@ impl Monitors {
         &mut self,
         context: &Context,
         input: &ClusterInput,
-        admin: Option<&dyn KafkaAdmin>,
-        high_watermarks: Option<&LogEnds>,
+        admin: Option<&Arc<dyn KafkaAdmin>>,
+        high_watermarks: Option<&Arc<LogEnds>>,
     ) {
         if let (Some(admin), Some(kafka), Some(ends)) = (admin, input.kafka(), high_watermarks) {
-            self.consumer_lag.observe(admin, kafka, ends).await;
+            self.consumer_lag.start_reading(admin, kafka, ends);
         }
         self.broker_load.refresh(context, &input.base()).await;
         if let Some(admin) = admin {
-            Box::pin(self.tiered_storage.check_brokers(context, admin, input)).await;
+            Box::pin(self.tiered_storage.check_brokers(context, admin.as_ref(), input)).await;
         }
     }
 

@@ -11,6 +11,7 @@ use futures::future::BoxFuture;
 use productionkafka_decisions::model::settings::retention::RETENTION_SETTINGS;
 use productionkafka_decisions::model::version::METADATA;
 use productionkafka_decisions::planner::users::credentials::scram::GUARD;
+use productionkafka_kafka_client::groups::lag_query::{LagQuery, LagReading};
 use productionkafka_kafka_client::log::metadata_log::ElectionPage;
 use productionkafka_kafka_client::log::{Leader, ReadFrom};
 use productionkafka_kafka_client::tiered_storage::tiered_topics::{RemoteRead, TieredLog};
@@ -759,8 +760,12 @@ impl KafkaAdmin for Admin {
         })
     }
 
-    fn group_lags<'a>(&'a self, _: i32, _: &'a LogEnds) -> AdminFuture<'a, BTreeMap<String, Option<u64>>> {
-        self.ask(Target::Brokers, |kafka| kafka.state().group_lags.clone())
+    fn group_lags(&self, _: LagQuery) -> AdminFuture<'_, LagReading> {
+        self.ask(Target::Brokers, |kafka| LagReading {
+            at: clock::now(),
+            groups: kafka.state().group_lags.clone(),
+            ..LagReading::default()
+        })
     }
 
     fn high_watermarks(&self, leader: i32, partitions: Vec<TopicPartition>) -> AdminFuture<'_, LogEnds> {

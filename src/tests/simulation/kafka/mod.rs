@@ -19,6 +19,7 @@ use super::request::Key;
 use super::secrets::Credentials;
 use productionkafka_decisions::planner::users::acl::AclDocument;
 use productionkafka_decisions::render::labels;
+use productionkafka_kafka_client::groups::lag::GroupLag;
 use productionkafka_kafka_client::log::metadata_log::{LeaderChange, Leadership};
 use productionkafka_kafka_client::{
     AclBinding, BrokerError, ErrorCode, QuotaEntity, QuotaValues, Reassignment, ScramMechanism, ScramUpsert, TopicId,
@@ -125,8 +126,8 @@ pub struct KafkaState {
     pub access_looks: usize,
     /// How often all partitions were requested.
     pub looks: usize,
-    /// The lag of each consumer group, in records.
-    pub group_lags: BTreeMap<String, Option<u64>>,
+    /// By consumer group.
+    pub group_lags: BTreeMap<String, GroupLag>,
     /// Brokers whose replicas don't get in sync.
     pub lagging: BTreeSet<i32>,
     /// `OffsetForLeaderEpoch` has an error for each partition, as shortly after an election.

@@ -126,11 +126,7 @@ pub fn shell_and_groups(plugin: &Plugin<'_>) -> Result<()> {
         groups.items.first().and_then(|group| group.lag) == Some(100),
         "{groups:?}"
     );
-    plugin.eventually(
-        "status",
-        3,
-        &["(ConsumerLag): consumer group billing is more than 50 records behind"],
-    )?;
+    plugin.eventually("status", 0, &["billing: more than 50 records"])?;
 
     plugin.expect(&format!("shell orders --admin -- sh -c '{reset} --to-latest'"), 0, &[])?;
     ensure!(
