@@ -16,3 +16,4 @@ mod session;
 pub mod shell;
 pub mod switch;
 pub mod topic;
+mod transactions;

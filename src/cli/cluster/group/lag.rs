@@ -1,101 +1,117 @@
-//! How far a group is behind in each of its partitions.
+//! Measures the lag of groups, and puts it into words.
 
-use productionkafka_kafka_client::groups::group_descriptions::{GroupDescription, GroupType, Member};
-use productionkafka_kafka_client::log::log_client::{LogRange, by_leader};
-use productionkafka_kafka_client::{KafkaClient, KafkaError, TopicPartition};
-use std::collections::{BTreeMap, BTreeSet};
+use crate::cli::output;
+use crate::cli::output::terminal::{Cell, plain};
+use crate::overview::text::{count, duration};
+use jiff::Timestamp;
+use productionkafka_kafka_client::groups::group_descriptions::GroupDescription;
+use productionkafka_kafka_client::groups::lag::{GroupLag, PartitionLag, PartitionsByGroup};
+use productionkafka_kafka_client::groups::search::LagMemory;
+use productionkafka_kafka_client::{KafkaClient, KafkaError};
+use serde::Serialize;
 
-#[derive(Default)]
-pub struct Ranges {
-    /// A partition is missing if it doesn't exist, or its leader doesn't answer.
-    logs: BTreeMap<TopicPartition, LogRange>,
-    /// By share group. It finishes records in any order, so its offset doesn't tell its lag.
-    share_lags: BTreeMap<String, BTreeMap<TopicPartition, i64>>,
+pub struct MeasuredGroup {
+    pub group: GroupDescription,
+    pub partitions: Vec<PartitionLag>,
+    pub lag: GroupLag,
+    pub at: Timestamp,
 }
 
-pub struct PartitionLag<'a> {
-    pub id: &'a TopicPartition,
-    pub offset: Option<i64>,
-    pub range: Option<LogRange>,
-    pub members: Vec<&'a Member>,
-    reported_lag: Option<i64>,
+/// The lag as time, of a group or of one of its partitions.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Times {
+    /// Of the oldest unread record, or 0 if there is none.
+    age_seconds: Option<i64>,
+    /// False if the age of a partition is unknown, so that a record may be older.
+    age_complete: bool,
+    /// Until retention may delete an unread record.
+    seconds_left: Option<i64>,
+    /// If this is true, and `secondsLeft` is null, no retention applies.
+    seconds_left_complete: bool,
+    deleted_unread: i64,
 }
 
-impl PartitionLag<'_> {
-    /// Without an offset, it depends on the consumer's `auto.offset.reset`, which Kafka doesn't know.
-    pub fn lag(&self) -> Option<i64> {
-        if self.reported_lag.is_some() {
-            return self.reported_lag;
-        }
-
-        let range = self.range?;
-        match self.offset {
-            Some(offset) => Some(range.end.saturating_sub(offset).max(0)),
-            None if range.start == range.end => Some(0),
-            None => None,
-        }
-    }
-
-    pub fn is_out_of_range(&self) -> bool {
-        let known = self.offset.zip(self.range);
-        known.is_some_and(|(offset, range)| !(range.start..=range.end).contains(&offset))
-    }
-}
-
-/// The partitions that the group has an offset for, or that a member reads.
-pub fn partitions<'a>(group: &'a GroupDescription, ranges: &Ranges) -> Vec<PartitionLag<'a>> {
-    let mut members: BTreeMap<&TopicPartition, Vec<&Member>> =
-        group.offsets.keys().map(|id| (id, Vec::new())).collect();
-    for member in group.members.iter().flatten() {
-        for id in &member.partitions {
-            members.entry(id).or_default().push(member);
+impl Times {
+    pub fn of(lag: &GroupLag, now: Timestamp) -> Self {
+        Self {
+            age_seconds: lag.age_seconds(now),
+            age_complete: !lag.lacks_age,
+            seconds_left: lag.seconds_left(now),
+            seconds_left_complete: !lag.lacks_expiry,
+            deleted_unread: lag.deleted,
         }
     }
 
-    let lags = members.into_iter().map(|(id, members)| PartitionLag {
-        id,
-        offset: group.offsets.get(id).copied(),
-        range: ranges.logs.get(id).copied(),
-        reported_lag: ranges
-            .share_lags
-            .get(&group.name)
-            .and_then(|lags| lags.get(id))
-            .copied(),
-        members,
+    pub fn age(&self) -> Cell {
+        bounded(self.age_seconds, self.age_complete, "at least")
+    }
+
+    pub fn time_left(&self) -> Cell {
+        bounded(self.seconds_left, self.seconds_left_complete, "at most")
+    }
+}
+
+fn bounded(seconds: Option<i64>, is_complete: bool, bound: &str) -> Cell {
+    match seconds {
+        Some(seconds) if is_complete => plain(duration(seconds)),
+        Some(seconds) => plain(format_args!("{bound} {}", duration(seconds))),
+        None if is_complete => plain("-"),
+        None => plain("unknown"),
+    }
+}
+
+impl MeasuredGroup {
+    pub fn times_of(&self, partition: &PartitionLag) -> Times {
+        Times::of(&GroupLag::default().with([partition], self.at), self.at)
+    }
+
+    pub fn out_of_range(&self) -> impl Iterator<Item = &PartitionLag> {
+        self.partitions.iter().filter(|partition| partition.is_out_of_range())
+    }
+
+    pub fn waiting_for_transactions(&self) -> impl Iterator<Item = &PartitionLag> {
+        let all = self.partitions.iter();
+        all.filter(|partition| partition.waits_for_transaction(self.at))
+    }
+
+    /// Says what a table has no column for.
+    pub fn print_notes(&self) {
+        let note = |text: String| output::note(plain(format_args!("group {}: {text}", self.group.name)));
+
+        if self.lag.deleted > 0 {
+            let records = count(self.lag.deleted, "record");
+            note(format!(
+                "Kafka has deleted {records} unread, so auto.offset.reset applies"
+            ));
+        } else if let Some(partition) = self.out_of_range().next() {
+            note(format!(
+                "its offset in {} is out of range, so auto.offset.reset applies",
+                partition.id
+            ));
+        }
+        if let Err(error) = &self.group.members {
+            note(format!("its members are unknown: {error}"));
+        }
+    }
+}
+
+pub async fn measure(kafka: &KafkaClient, groups: Vec<GroupDescription>) -> Result<Vec<MeasuredGroup>, KafkaError> {
+    let by_group = groups.iter().map(|group| (group.name.clone(), group.partitions()));
+    let mut by_group: PartitionsByGroup = by_group.collect();
+    let at = Timestamp::now();
+    kafka.measure_lags(&mut by_group, &LagMemory::default()).await?;
+
+    let measured = groups.into_iter().map(|group| {
+        let partitions = by_group.remove(&group.name).unwrap_or_default();
+        MeasuredGroup {
+            lag: group.initial_lag().with(&partitions, at),
+            group,
+            partitions,
+            at,
+        }
     });
-    lags.collect()
-}
-
-/// `None` if the lag of a partition is unknown, or the partitions themselves.
-pub fn total(group: &GroupDescription, partitions: &[PartitionLag<'_>]) -> Option<i64> {
-    // During a rebalance, Kafka lists the members without their partitions.
-    let reads_topics = group.has_members && group.kind != GroupType::Other;
-    if partitions.is_empty() && (reads_topics || group.members.is_none()) {
-        return None;
-    }
-    partitions.iter().map(PartitionLag::lag).sum()
-}
-
-pub async fn ranges(kafka: &KafkaClient, groups: &[GroupDescription]) -> Result<Ranges, KafkaError> {
-    let no_ranges = Ranges::default();
-    let all = groups.iter().flat_map(|group| partitions(group, &no_ranges));
-    let ids: BTreeSet<&TopicPartition> = all.map(|partition| partition.id).collect();
-    let topics: BTreeSet<String> = ids.iter().map(|id| id.topic.clone()).collect();
-
-    // Before the ends of the logs, so that a lag never counts records beyond the end that is shown beside it.
-    let mut share_lags = BTreeMap::new();
-    for group in groups.iter().filter(|group| group.kind == GroupType::Share) {
-        share_lags.insert(group.name.clone(), kafka.share_lags(&group.name).await?);
-    }
-
-    let metadata = kafka.layout(Some(topics.into_iter().collect())).await?;
-    let logs: Vec<_> = ids.into_iter().filter_map(|id| metadata.log(id)).collect();
-    let ranges = kafka.log_ranges(&by_leader(&logs)).await.into_iter();
-
-    Ok(Ranges {
-        logs: ranges.filter_map(|(id, range)| Some((id, range.ok()?))).collect(),
-        share_lags,
-    })
+    Ok(measured.collect())
 }
 
 #[cfg(test)]
@@ -103,44 +119,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_group_that_rebalances_before_its_first_commit_has_no_known_lag() {
-        for (kind, lag) in [(GroupType::Classic, None), (GroupType::Other, Some(0))] {
-            let group = GroupDescription {
-                name: "shop".into(),
-                kind,
-                state: "PreparingRebalance".into(),
-                has_members: true,
-                members: Some(Vec::new()),
-                offsets: BTreeMap::new(),
-            };
-            assert_eq!(total(&group, &[]), lag);
-        }
-    }
-
-    #[test]
-    fn a_partition_without_a_commit_has_no_known_lag_unless_it_is_empty() {
-        let id = &TopicPartition::new("a", 0);
-        for (offset, start, lag, is_out_of_range) in [
-            (Some(10), 900, Some(990), true),
-            (Some(900), 900, Some(100), false),
-            (Some(1000), 900, Some(0), false),
-            (Some(1001), 900, Some(0), true),
-            (None, 900, None, false),
-            (None, 1000, Some(0), false),
+    fn a_time_that_covers_only_some_partitions_is_shown_as_a_bound() {
+        for (seconds, is_complete, text) in [
+            (Some(3300), true, "55 min"),
+            (Some(3300), false, "at least 55 min"),
+            (None, true, "-"),
+            (None, false, "unknown"),
         ] {
-            let range = Some(LogRange { start, end: 1000 });
-            let partition = PartitionLag {
-                id,
-                offset,
-                range,
-                reported_lag: None,
-                members: Vec::new(),
-            };
-            assert_eq!(
-                (partition.lag(), partition.is_out_of_range()),
-                (lag, is_out_of_range),
-                "{offset:?}"
-            );
+            assert_eq!(bounded(seconds, is_complete, "at least").to_string(), text);
         }
     }
 }

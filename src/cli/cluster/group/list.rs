@@ -1,12 +1,13 @@
 //! `groups`: how far each consumer group is behind.
 
-use super::lag::{self, Ranges};
+use super::lag::{self, MeasuredGroup, Times};
 use crate::cli::cluster::session::{Session, SessionArgs};
 use crate::cli::error::{CommandResult, exit_code};
 use crate::cli::output;
 use crate::cli::output::terminal::{Progress, known, plain, table};
 use crate::overview::text::number;
-use productionkafka_kafka_client::groups::group_descriptions::{GroupDescription, GroupType};
+use productionkafka_kafka_client::groups::group_descriptions::GroupType;
+use productionkafka_kafka_client::groups::lag::PartitionLag;
 use productionkafka_kafka_client::{KafkaClient, KafkaError};
 use serde::Serialize;
 
@@ -30,26 +31,31 @@ struct Group {
     kind: GroupType,
     state: String,
     members: Option<usize>,
-    /// Records after its committed offsets. `None` if a partition has none, or its end is unknown.
+    /// Records after its committed offsets that Kafka still has. `None` if a partition has none, or its end is unknown.
     lag: Option<i64>,
+    #[serde(flatten)]
+    times: Times,
     partitions: usize,
     worst_partition: Option<String>,
     worst_lag: Option<i64>,
     /// Partitions whose log doesn't have the committed offset, so that `auto.offset.reset` applies.
     out_of_range: Vec<String>,
+    /// Partitions in which its next record is the first one of an open transaction.
+    waits_for_transaction: Vec<String>,
 }
 
 pub async fn run(args: Args) -> CommandResult {
     let progress = Progress::start("asking Kafka");
     let mut gaps = Vec::new();
     let session = Session::open(&args.session).await?;
-    let mut all = read_groups(&session.kafka, &mut gaps).await?;
+    let mut measured = read_groups(&session.kafka, &mut gaps).await?;
     drop(progress);
 
     if args.lagging {
-        all.retain(|group| group.lag != Some(0));
+        measured.retain(|group| group.lag.total() != Some(0) || group.lag.deleted > 0);
     }
-    all.sort_by_key(|group| group.lag.map(std::cmp::Reverse));
+    measured.sort_by_key(|group| group.lag.total().map(std::cmp::Reverse));
+    let all: Vec<Group> = measured.iter().map(group_summary).collect();
 
     if args.session.cluster.output.is_json() {
         output::json(&serde_json::json!({"items": all}));
@@ -65,6 +71,8 @@ pub async fn run(args: Args) -> CommandResult {
             [
                 plain(&group.name),
                 known(group.lag.map(number)),
+                group.times.age(),
+                group.times.time_left(),
                 plain(group.partitions),
                 plain(group.kind),
                 plain(&group.state),
@@ -76,6 +84,8 @@ pub async fn run(args: Args) -> CommandResult {
             Some([
                 "GROUP",
                 "LAG",
+                "AGE",
+                "TIME-LEFT",
                 "PARTITIONS",
                 "TYPE",
                 "STATE",
@@ -86,11 +96,12 @@ pub async fn run(args: Args) -> CommandResult {
         ));
     }
 
-    for group in &all {
-        if let Some(partition) = group.out_of_range.first() {
+    for group in &measured {
+        group.print_notes();
+        if let Some(partition) = group.waiting_for_transactions().next() {
             output::note(plain(format_args!(
-                "group {}: its offset in {partition} is out of range, so auto.offset.reset applies",
-                group.name
+                "group {}: it waits for an open transaction in {}, which `group describe` names",
+                group.group.name, partition.id
             )));
         }
     }
@@ -100,7 +111,7 @@ pub async fn run(args: Args) -> CommandResult {
     Ok(exit_code(is_incomplete))
 }
 
-async fn read_groups(kafka: &KafkaClient, gaps: &mut Vec<String>) -> Result<Vec<Group>, KafkaError> {
+async fn read_groups(kafka: &KafkaClient, gaps: &mut Vec<String>) -> Result<Vec<MeasuredGroup>, KafkaError> {
     // The coordinator of a group is the leader of its partition of this topic. Most users can't describe it.
     let metadata = kafka.layout(Some(vec![OFFSETS_TOPIC.to_owned()])).await?;
     let mut partitions = metadata.topics.values().flat_map(|topic| topic.partitions.values());
@@ -127,26 +138,28 @@ async fn read_groups(kafka: &KafkaClient, gaps: &mut Vec<String>) -> Result<Vec<
     }
 
     groups.sort_by(|left, right| left.name.cmp(&right.name));
-    let ranges = lag::ranges(kafka, &groups).await?;
-    Ok(groups.iter().map(|group| group_summary(group, &ranges)).collect())
+    lag::measure(kafka, groups).await
 }
 
-fn group_summary(group: &GroupDescription, ranges: &Ranges) -> Group {
-    let partitions = lag::partitions(group, ranges);
-    let out_of_range = partitions.iter().filter(|partition| partition.is_out_of_range());
-    let lags = partitions
+fn group_summary(measured: &MeasuredGroup) -> Group {
+    let group = &measured.group;
+    let name = |partition: &PartitionLag| partition.id.to_string();
+    let lags = measured
+        .partitions
         .iter()
-        .filter_map(|partition| Some((partition.lag()?, partition.id)));
+        .filter_map(|partition| Some((partition.records().ok()?, &partition.id)));
     let worst = lags.max().filter(|(lag, _)| *lag > 0);
 
     Group {
         name: group.name.clone(),
         kind: group.kind,
         state: group.state.clone(),
-        members: group.members.as_ref().map(Vec::len),
-        lag: lag::total(group, &partitions),
-        partitions: partitions.len(),
-        out_of_range: out_of_range.map(|partition| partition.id.to_string()).collect(),
+        members: group.members.as_ref().map(Vec::len).ok(),
+        lag: measured.lag.total(),
+        times: Times::of(&measured.lag, measured.at),
+        partitions: measured.partitions.len(),
+        out_of_range: measured.out_of_range().map(name).collect(),
+        waits_for_transaction: measured.waiting_for_transactions().map(name).collect(),
         worst_partition: worst.map(|(_, id)| id.to_string()),
         worst_lag: worst.map(|(lag, _)| lag),
     }

@@ -1,11 +1,14 @@
-//! `topic describe`: the partitions and the settings of one topic.
+//! `topic describe`: the partitions, the open transactions and the settings of one topic.
 
 use crate::cli::cluster::session::{Needs, Session, SessionArgs};
+use crate::cli::cluster::transactions;
 use crate::cli::error::{CommandError, CommandResult, exit_code};
 use crate::cli::output;
 use crate::cli::output::terminal::{known, plain, table};
 use productionkafka_kafka_client::log::log_client::ByLeader;
-use productionkafka_kafka_client::{AclOperation, ConfigResource, ConfigSource, KafkaAdmin as _, KafkaError};
+use productionkafka_kafka_client::{
+    AclOperation, ConfigResource, ConfigSource, KafkaAdmin as _, KafkaError, TopicPartition,
+};
 use productionkafka_runtime::telemetry::with_causes;
 use serde::Serialize;
 
@@ -64,10 +67,21 @@ pub async fn run(mut args: Args) -> CommandResult {
     let partitions = describe_partitions(&session, &topic).await?;
     let settings = describe_settings(&session, &topic, &args).await;
 
+    let ids = partitions
+        .iter()
+        .map(|partition| TopicPartition::new(&topic, partition.index));
+    let open = transactions::open_in(&session.kafka, &ids.collect::<Vec<_>>()).await?;
+
     if args.session.cluster.output.is_json() {
-        output::json(&serde_json::json!({"name": topic, "partitions": partitions, "settings": settings.as_ref().ok()}));
+        output::json(&serde_json::json!({
+            "name": topic,
+            "partitions": partitions,
+            "openTransactions": open,
+            "settings": settings.as_ref().ok(),
+        }));
     } else {
         output::styled(partition_table(&partitions));
+        output::styled(transactions::section(&open));
         if let Ok(settings) = &settings {
             output::styled(format_args!("\n{}", settings_table(settings)));
         }
