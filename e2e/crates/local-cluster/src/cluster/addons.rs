@@ -1,4 +1,4 @@
-//! Objects that every cluster gets at its start: cluster DNS and three storage classes.
+//! Objects that every cluster gets at its start: cluster DNS and four storage classes.
 
 use super::spec::{DOMAIN, Spec};
 

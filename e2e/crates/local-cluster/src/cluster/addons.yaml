@@ -1,4 +1,4 @@
-# Installed in every local cluster: DNS and three storage classes.
+# Installed in every local cluster: DNS and four storage classes.
 apiVersion: storage.k8s.io/v1
 kind: StorageClass
 metadata:
@@ -29,6 +29,15 @@ parameters: {bounded: "true"}
 volumeBindingMode: WaitForFirstConsumer
 reclaimPolicy: Delete
 allowVolumeExpansion: true
+---
+# Each volume is a file system of its own, so that a test can freeze it or make it read-only.
+apiVersion: storage.k8s.io/v1
+kind: StorageClass
+metadata: {name: ext4}
+provisioner: productionkafka.dev/directory
+parameters: {fileSystem: ext4}
+volumeBindingMode: WaitForFirstConsumer
+reclaimPolicy: Delete
 ---
 # Cluster DNS runs next to the control plane, so that it isn't affected when a Kubernetes node is drained or lost.
 apiVersion: v1

@@ -29,7 +29,8 @@ pub fn prepare(spec: &Spec) -> Result<()> {
     Ok(())
 }
 
-fn mount_file_system(folder: &Path, bytes: u64) -> Result<()> {
+/// Mounts a new file system on the folder. It is in a sparse file beside the folder, which is gone once it is unmounted.
+pub(super) fn mount_file_system(folder: &Path, bytes: u64) -> Result<()> {
     let file = folder.with_extension("ext4");
     File::create(&file)?.set_len(bytes)?;
     exec::quietly(
@@ -43,5 +44,6 @@ fn mount_file_system(folder: &Path, bytes: u64) -> Result<()> {
             .arg("-oloop,discard,nobarrier,noinit_itable")
             .arg(&file)
             .arg(folder),
-    )
+    )?;
+    fs::remove_file(&file).with_context(|| format!("remove {}", file.display()))
 }

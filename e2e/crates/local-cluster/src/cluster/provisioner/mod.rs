@@ -1,5 +1,6 @@
 //! Provisions the volumes of the local cluster: one directory for each PersistentVolume, in a folder that all nodes
 //! share. A volume's size is only a number, unless its StorageClass is `bounded`. Such a volume is a tmpfs of that size.
+//! With the StorageClass `ext4`, it is a file system on a loop device.
 //!
 //! It calls kubectl, because a Kubernetes client library would add minutes of compiling to the first start.
 
@@ -19,9 +20,10 @@ use serde_json::{Value, json};
 
 use super::kubeconfig::kubectl_as;
 use super::spec::Spec;
+use super::volumes;
 use crate::{build, exec};
 use objects::Object;
-use plan::{Action, Directory};
+use plan::{Action, Backing, Directory};
 
 const RETRY_INTERVAL: Duration = Duration::from_secs(2);
 
@@ -124,15 +126,23 @@ fn patch(spec: &Spec, object: &[&str], patch: &Value) -> Result<()> {
     exec::quietly(kubectl(spec)?.arg("patch").args(object).args(flags))
 }
 
-/// Creates the directory if it is missing, and gives a bounded one its size.
+/// Creates the directory if it is missing, and gives one with a file system of its own its size.
 fn prepare(directory: &Directory<'_>) -> Result<()> {
     let path = &directory.path;
     fs::create_dir_all(path).with_context(|| format!("create {}", path.display()))?;
-    if !directory.is_bounded {
+    if directory.backing == Backing::Shared {
         return Ok(());
     }
 
     let bytes = plan::bytes(directory.size).with_context(|| format!("{} is not a size", directory.size))?;
+    if directory.backing == Backing::Ext4 {
+        return if is_mounted(path) {
+            Ok(())
+        } else {
+            volumes::mount_file_system(path, bytes)
+        };
+    }
+
     let remount = if is_mounted(path) { "remount," } else { "" };
     let options = format!("{remount}size={bytes}");
     exec::quietly(

@@ -38,7 +38,29 @@ pub struct Directory<'a> {
     pub path: PathBuf,
     /// A Kubernetes quantity.
     pub size: &'a str,
-    pub is_bounded: bool,
+    pub backing: Backing,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Backing {
+    /// The file system that all such volumes share.
+    Shared,
+    Tmpfs,
+    Ext4,
+}
+
+impl Backing {
+    fn of(class: &Class) -> Self {
+        let has = |key: &str, wanted: &str| class.parameters.get(key).is_some_and(|value| value == wanted);
+
+        if has("bounded", "true") {
+            Self::Tmpfs
+        } else if has("fileSystem", "ext4") {
+            Self::Ext4
+        } else {
+            Self::Shared
+        }
+    }
 }
 
 /// `objects` are all PVCs, PersistentVolumes and StorageClasses. `folder` contains the directories.
@@ -70,16 +92,17 @@ fn creation<'a>(claim: &'a Claim, objects: &[Object], folder: &Path) -> Option<A
     let directory = Directory {
         path: folder.join(&name),
         size: claim.spec.resources.requests.storage.as_deref()?,
-        is_bounded: class.parameters.get("bounded").is_some_and(|value| value == "true"),
+        backing: Backing::of(class),
     };
 
+    let is_bounded = directory.backing == Backing::Tmpfs;
     let on_node = json!({"key": "kubernetes.io/hostname", "operator": "In", "values": [node]});
     let volume = json!({
         "apiVersion": "v1",
         "kind": "PersistentVolume",
         "metadata": {
             "name": name,
-            "annotations": {PROVISIONED_BY: PROVISIONER, BOUNDED: directory.is_bounded.to_string()},
+            "annotations": {PROVISIONED_BY: PROVISIONER, BOUNDED: is_bounded.to_string()},
         },
         "spec": {
             "storageClassName": class_name,
@@ -109,11 +132,13 @@ fn expansion<'a>(claim: &'a Claim, volume: &'a Volume, folder: &Path) -> Option<
         return None;
     }
 
+    // The StorageClass with ext4 allows no expansion.
+    let is_bounded = volume.metadata.annotation(BOUNDED) == Some("true");
     Some(Action::Expand {
         directory: Directory {
             path: provisioned_path(volume, folder)?,
             size: requested,
-            is_bounded: volume.metadata.annotation(BOUNDED) == Some("true"),
+            backing: if is_bounded { Backing::Tmpfs } else { Backing::Shared },
         },
         volume: &volume.metadata.name,
         namespace: claim.metadata.namespace.as_deref()?,
