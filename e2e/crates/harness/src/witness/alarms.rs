@@ -1,6 +1,7 @@
 //! When the status may differ from the witness's experience: for a danger that is near, and if a test expects it. Pure.
 //!
-//! An alarm is the reason of a `Critical` headline, or the name of an alert that pages.
+//! An alarm is the reason of a `Critical` headline, or the name of an alert that pages. The operator's probe speaks for
+//! clients, so its warnings are alarms, too.
 
 use super::timeline::{Health, View};
 
@@ -30,6 +31,22 @@ const NEAR_DANGERS: &[&str] = &[
     "KafkaVolumeBeingDeleted",
 ];
 
+/// Reasons and alerts with which the operator's probe says that clients fail.
+const PROBE_FAILURES: &[&str] = &[
+    "BrokerHangs",
+    "DnsFailing",
+    "LeaderIsolated",
+    "ListenerFailing",
+    "ProbeCutOff",
+    "KafkaDnsFailing",
+    "KafkaListenerFailing",
+    "KafkaProbeCutOff",
+    "KafkaWritesFailing",
+];
+
+/// Those with which it says that they wait.
+const PROBE_DELAYS: &[&str] = &["BrokerSlow", "KafkaBrokerSlow"];
+
 /// A headline with this runbook is about a full volume, whatever its reason is.
 const FULL_VOLUME_RUNBOOK: &str = "disk-full";
 
@@ -44,6 +61,8 @@ pub enum Expected {
     OtherPartitionsUnavailable,
     /// Records of other topics are lost.
     OtherRecordsLost,
+    /// DNS fails for others, but not for the witness.
+    DnsDown,
 }
 
 impl Expected {
@@ -59,6 +78,7 @@ impl Expected {
                 "KafkaPartitionsRefuseWrites",
             ],
             Self::OtherRecordsLost => &["DataLost", "KafkaDataLost"],
+            Self::DnsDown => &["DnsFailing", "KafkaDnsFailing"],
         };
         allowed.contains(&alarm)
     }
@@ -68,13 +88,29 @@ impl Expected {
         match self {
             Self::Outage => true,
             Self::OperatorDown => view.headline.health == Health::Unknown,
-            Self::OtherPartitionsUnavailable | Self::OtherRecordsLost => false,
+            Self::OtherPartitionsUnavailable | Self::OtherRecordsLost | Self::DnsDown => false,
         }
     }
 }
 
 pub fn has_alarm(view: &View) -> bool {
     view.headline.health == Health::Critical || view.alerts.iter().any(|alert| alert.pages)
+}
+
+/// Whether a reason or an alert comes from the operator's probe.
+pub fn is_of_probe(alarm: &str) -> bool {
+    PROBE_FAILURES.contains(&alarm) || is_about_delay(alarm)
+}
+
+pub fn is_about_delay(alarm: &str) -> bool {
+    PROBE_DELAYS.contains(&alarm)
+}
+
+/// The headline's reason and the firing alerts, as far as they come from the operator's probe.
+pub fn probe_alarms(view: &View) -> Vec<&str> {
+    let firing = view.alerts.iter().filter(|alert| alert.is_firing);
+    let names = std::iter::once(&view.headline.reason).chain(firing.map(|alert| &alert.name));
+    names.map(String::as_str).filter(|name| is_of_probe(name)).collect()
 }
 
 /// The alarms of a view that name no near danger.
@@ -85,7 +121,8 @@ pub fn without_danger(view: &View) -> Vec<&str> {
 
     let pages = view.alerts.iter().filter(|alert| alert.pages);
     let alarms = reason.into_iter().chain(pages.map(|alert| alert.name.as_str()));
-    alarms.filter(|alarm| !NEAR_DANGERS.contains(alarm)).collect()
+    let others = alarms.filter(|alarm| !NEAR_DANGERS.contains(alarm) && !is_of_probe(alarm));
+    others.chain(probe_alarms(view)).collect()
 }
 
 #[cfg(test)]
@@ -93,11 +130,23 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_alert_that_names_a_near_danger_is_one_of_the_chart() {
+    fn each_listed_alert_is_one_of_the_chart() {
         let rules = std::fs::read_to_string(local_cluster::paths::alert_rules()).unwrap();
+        let alarms = [NEAR_DANGERS, PROBE_FAILURES, PROBE_DELAYS].concat();
 
-        for alert in NEAR_DANGERS.iter().filter(|alarm| alarm.starts_with("Kafka")) {
+        for alert in alarms.iter().filter(|alarm| alarm.starts_with("Kafka")) {
             assert!(rules.contains(&format!("alert: {alert}\n")), "{alert}");
+        }
+    }
+
+    #[test]
+    fn each_reason_of_the_probe_is_in_the_manual() {
+        let manual =
+            std::fs::read_to_string(local_cluster::paths::repository().join("docs/runbooks/probe.md")).unwrap();
+        let alarms = [PROBE_FAILURES, PROBE_DELAYS].concat();
+
+        for reason in alarms.iter().filter(|alarm| !alarm.starts_with("Kafka")) {
+            assert!(manual.contains(&format!("`{reason}`")), "{reason}");
         }
     }
 }

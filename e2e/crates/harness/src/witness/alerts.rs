@@ -55,9 +55,12 @@ impl Series {
     }
 
     fn alert(&self) -> Alert {
+        let is_firing = self.label("alertstate") == "firing";
+
         Alert {
             name: self.label("alertname").to_owned(),
-            pages: self.label("alertstate") == "firing" && self.label("severity") == "critical",
+            is_firing,
+            pages: is_firing && self.label("severity") == "critical",
         }
     }
 }

@@ -1,6 +1,6 @@
 //! The witness's pod, with its topic and a user for each listener. It knows nothing but the users' Secrets.
 
-use super::timeline::{self, Outcome, Probe};
+use super::timeline::{self, Outcome, Probe, Second};
 use crate::ledger::JAVA;
 use crate::objects::Cluster;
 use crate::{Context, resources};
@@ -93,9 +93,30 @@ impl<'a> Client<'a> {
 
     /// The most seconds for which a listener hasn't worked since then.
     pub fn longest_outage_since(&self, since: jiff::Timestamp) -> Result<u32> {
+        let outages = self.outages_since(since)?.into_iter().flatten();
+        Ok(outages.max().unwrap_or(0).try_into()?)
+    }
+
+    /// The sum of the outages since then, through the listener that was hit most.
+    pub fn bad_seconds_since(&self, since: jiff::Timestamp) -> Result<u32> {
+        let by_listener = self.outages_since(since)?;
+        let sums = by_listener.iter().map(|outages| outages.iter().sum::<Second>());
+        Ok(sums.max().unwrap_or(0).try_into()?)
+    }
+
+    /// When the first probe since then has begun that has failed.
+    pub fn first_failure_since(&self, since: jiff::Timestamp) -> Result<Option<jiff::Timestamp>> {
+        let is_wanted = |probe: &Probe| probe.begun >= since.as_second() && matches!(probe.outcome, Outcome::Failed(_));
+        let first = self.probes()?.into_iter().find(is_wanted);
+        Ok(first
+            .map(|probe| jiff::Timestamp::from_second(probe.begun))
+            .transpose()?)
+    }
+
+    fn outages_since(&self, since: jiff::Timestamp) -> Result<Vec<Vec<Second>>> {
         let probes = self.probes()?;
-        let of_listener = |listener: &String| timeline::longest_outage(&probes, listener, since.as_second());
-        Ok(self.listeners.iter().map(of_listener).max().unwrap_or(0).try_into()?)
+        let of_listener = |listener: &String| timeline::outages(&probes, listener, since.as_second());
+        Ok(self.listeners.iter().map(of_listener).collect())
     }
 
     /// Waits until a probe that begins from now on has worked, through each listener.

@@ -5,6 +5,8 @@
 //! | failed through a listener | too good | the health is `Healthy`, or no alert is pending or firing |
 //! | failed through all listeners | too good | the health isn't `Critical` |
 //! | worked through all, and lost no record | too bad | it is `Critical` or an alert pages, and names no near danger |
+//! | worked through all, and lost no record | too bad | the operator's probe reports a failure |
+//! | worked through all without waiting | too bad | the operator's probe reports a slow broker |
 
 use super::alarms::{self, Expected};
 use super::timeline::{Health, Outcome, Probe, Second, Timeline, View};
@@ -20,6 +22,9 @@ const MEASURING_DELAY: i64 = 15;
 
 /// Seconds after which a probe or a view says nothing about the present. A probe can run into three timeouts of 10 s.
 const MAX_AGE: i64 = 40;
+
+/// Probes begin once a second. If two are this many seconds apart, the first has waited for Kafka.
+const WAIT: i64 = 2;
 
 /// The time in which a test expects a disagreement.
 #[derive(Debug)]
@@ -107,6 +112,8 @@ impl Streak<'_> {
 struct Experience<'a> {
     by_listener: BTreeMap<&'a str, Streak<'a>>,
     has_lost_records: bool,
+    /// When the last probe that has waited for Kafka ended.
+    last_wait: Option<Second>,
 }
 
 impl<'a> Experience<'a> {
@@ -116,9 +123,14 @@ impl<'a> Experience<'a> {
             latest: probe,
         };
 
+        let previous = self.by_listener.get(probe.listener.as_str());
+        if previous.is_some_and(|streak| probe.begun - streak.latest.begun >= WAIT) {
+            self.last_wait = Some(probe.begun);
+        }
+
         if probe.outcome == Outcome::Lost {
             self.has_lost_records = true;
-        } else if let Some(streak) = self.by_listener.get(probe.listener.as_str())
+        } else if let Some(streak) = previous
             && streak.error().is_some() == next.error().is_some()
             && probe.begun - streak.latest.begun <= MAX_AGE
         {
@@ -138,6 +150,10 @@ impl<'a> Experience<'a> {
 
     fn has_worked_for_long(&self, now: Second) -> bool {
         !self.is_failing() && self.by_listener.values().all(|streak| streak.is_long(now))
+    }
+
+    fn has_waited_recently(&self, now: Second) -> bool {
+        self.last_wait.is_some_and(|ended| now - ended < TIME_TO_NOTICE)
     }
 
     /// A loss justifies alarms until somebody has acknowledged it. Later alarms need a reason of their own.
@@ -187,7 +203,11 @@ fn too_good(experience: &Experience<'_>, now: Second, view: &View, excuses: &[&E
 }
 
 fn too_bad(experience: &Experience<'_>, now: Second, view: &View, excuses: &[&Excuse]) -> Option<Finding> {
-    let alarms = alarms::without_danger(view);
+    let mut alarms = alarms::without_danger(view);
+    if experience.has_waited_recently(now) {
+        alarms.retain(|alarm| !alarms::is_about_delay(alarm));
+    }
+
     if alarms.is_empty() || experience.has_lost_records || !experience.has_worked_for_long(now) {
         return None;
     }

@@ -23,7 +23,7 @@ mod timeline;
 mod verdict;
 mod watches;
 
-pub use alarms::Expected;
+pub use alarms::{Expected, is_of_probe, probe_alarms};
 pub use client::Client;
-pub use timeline::Outcome;
+pub use timeline::{Alert, Health, Outcome, View};
 pub use watches::{Expectation, Witness};

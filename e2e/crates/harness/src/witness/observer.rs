@@ -1,21 +1,21 @@
-//! A thread that notes what people see of one cluster, every five seconds.
+//! A thread that notes what people see of one cluster, again and again.
 
 use super::alerts::Alerts;
 use super::status::Status;
-use super::timeline::{self, View};
+use super::timeline::{self, Second, View};
 use crate::Context;
 use anyhow::{Result, anyhow};
 use std::sync::mpsc::{self, RecvTimeoutError, Sender};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
-
-const INTERVAL: Duration = Duration::from_secs(5);
 
 /// The thread ends soon after this is dropped.
 pub struct Observer {
     /// Nothing is sent. The thread notices when the channel closes.
     running: Sender<()>,
-    thread: JoinHandle<Notes>,
+    thread: JoinHandle<()>,
+    notes: Arc<Mutex<Notes>>,
 }
 
 #[derive(Default)]
@@ -34,7 +34,7 @@ struct Sources {
 }
 
 impl Observer {
-    pub fn start(context: &Context, namespace: &str, cluster: &str) -> Result<Self> {
+    pub fn start(context: &Context, namespace: &str, cluster: &str, interval: Duration) -> Result<Self> {
         let mut sources = Sources {
             context: Context::new(context.target().clone(), false, Vec::new())?,
             namespace: namespace.to_owned(),
@@ -43,24 +43,38 @@ impl Observer {
             alerts: Alerts::start(context)?,
         };
 
+        let notes: Arc<Mutex<Notes>> = Arc::default();
+        let shared = Arc::clone(&notes);
         let (running, closed) = mpsc::channel();
         let thread = thread::spawn(move || {
-            let mut notes = Notes::default();
-            while closed.recv_timeout(INTERVAL) == Err(RecvTimeoutError::Timeout) {
+            while closed.recv_timeout(interval) == Err(RecvTimeoutError::Timeout) {
                 match sources.view() {
-                    Ok(view) => notes.views.push(view),
-                    Err(error) => notes.last_error = Some(error),
+                    Ok(view) => lock(&shared).views.push(view),
+                    Err(error) => lock(&shared).last_error = Some(error),
                 }
             }
-            notes
         });
-        Ok(Self { running, thread })
+        Ok(Self { running, thread, notes })
+    }
+
+    pub fn views_since(&self, since: Second) -> Vec<View> {
+        let notes = lock(&self.notes);
+        notes.views.iter().filter(|view| view.time >= since).cloned().collect()
     }
 
     pub fn finish(self) -> Result<Notes> {
         drop(self.running);
-        self.thread.join().map_err(|_| anyhow!("observing the status crashed"))
+        self.thread
+            .join()
+            .map_err(|_| anyhow!("observing the status crashed"))?;
+
+        let notes = std::mem::take(&mut *lock(&self.notes));
+        Ok(notes)
     }
+}
+
+fn lock(notes: &Mutex<Notes>) -> MutexGuard<'_, Notes> {
+    notes.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Sources {

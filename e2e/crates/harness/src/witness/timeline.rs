@@ -62,11 +62,11 @@ impl Probe {
     }
 }
 
-/// The most seconds without a write and a read through the listener, among the outages that have ended after `since`.
+/// The seconds without a write and a read through the listener, for each outage that has ended after `since`.
 ///
 /// A probe that waits for Kafka ends when the next one begins. So an outage lasts from the end of one success to the end of
 /// the next, less the second between two probes.
-pub fn longest_outage(probes: &[Probe], listener: &str, since: Second) -> Second {
+pub fn outages(probes: &[Probe], listener: &str, since: Second) -> Vec<Second> {
     let own = || probes.iter().filter(|probe| probe.listener == listener);
     let successes = own()
         .zip(own().skip(1))
@@ -74,7 +74,8 @@ pub fn longest_outage(probes: &[Probe], listener: &str, since: Second) -> Second
     let ends: Vec<Second> = successes.map(|(_, next)| next.begun).collect();
 
     let pairs = ends.iter().zip(ends.iter().skip(1)).filter(|(_, end)| **end > since);
-    pairs.map(|(earlier, end)| end - earlier - 1).fold(0, Second::max)
+    let lengths = pairs.map(|(earlier, end)| end - earlier - 1);
+    lengths.filter(|seconds| *seconds > 0).collect()
 }
 
 /// What people see of the cluster at one time.
@@ -129,13 +130,21 @@ pub enum Health {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Alert {
     pub name: String,
+    pub is_firing: bool,
     /// Whether it is firing, and its severity is critical.
     pub pages: bool,
 }
 
 impl fmt::Display for Alert {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "{}{}", self.name, if self.pages { " (pages)" } else { "" })
+        let state = if self.pages {
+            " (pages)"
+        } else if self.is_firing {
+            " (fires)"
+        } else {
+            ""
+        };
+        write!(formatter, "{}{state}", self.name)
     }
 }
 
@@ -171,9 +180,9 @@ mod tests {
         ];
         let probes = lines.map(|line| Probe::parse(line).unwrap());
 
-        assert_eq!(longest_outage(&probes, "a", 0), 12);
-        assert_eq!(longest_outage(&probes, "a", 15), 4);
-        assert_eq!(longest_outage(&probes, "b", 0), 0);
+        assert_eq!(outages(&probes, "a", 0), [12, 4]);
+        assert_eq!(outages(&probes, "a", 15), [4]);
+        assert!(outages(&probes, "b", 0).is_empty());
     }
 
     #[test]

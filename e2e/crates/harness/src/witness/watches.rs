@@ -4,17 +4,22 @@ use super::alarms::Expected;
 use super::client::Client;
 use super::judge::{self, Excuse};
 use super::observer::Observer;
-use super::timeline::{self, Second, Timeline};
+use super::timeline::{self, Second, Timeline, View};
 use crate::{Context, Report};
 use anyhow::{Context as _, Result, ensure};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 const TEST: &str = "the status agrees with the witness";
+
+/// Time between two views, unless a suite needs them more often.
+const VIEW_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Clones share their notes.
 #[derive(Clone)]
 pub struct Witness<'a> {
     context: &'a Context,
+    view_interval: Duration,
     state: Arc<Mutex<State<'a>>>,
 }
 
@@ -45,8 +50,13 @@ pub struct Expectation<'a> {
 impl<'a> Witness<'a> {
     /// A witness that watches nothing yet.
     pub fn new(context: &'a Context) -> Self {
+        Self::observing_every(context, VIEW_INTERVAL)
+    }
+
+    pub fn observing_every(context: &'a Context, view_interval: Duration) -> Self {
         Self {
             context,
+            view_interval,
             state: Arc::default(),
         }
     }
@@ -58,7 +68,8 @@ impl<'a> Witness<'a> {
             return Ok(());
         }
 
-        let observer = Observer::start(self.context, namespace, cluster).context("observe the status")?;
+        let observer =
+            Observer::start(self.context, namespace, cluster, self.view_interval).context("observe the status")?;
         let client = Client::start(self.context, namespace, cluster).context("start the witness")?;
 
         self.state().watches.push(Watch {
@@ -72,10 +83,19 @@ impl<'a> Witness<'a> {
     }
 
     pub fn client(&self, namespace: &str) -> Result<Client<'a>> {
+        self.read_watch(namespace, |watch| watch.client.clone())
+    }
+
+    /// What people have seen of the namespace's cluster since then.
+    pub fn views_since(&self, namespace: &str, since: jiff::Timestamp) -> Result<Vec<View>> {
+        self.read_watch(namespace, |watch| watch.observer.views_since(since.as_second()))
+    }
+
+    fn read_watch<T>(&self, namespace: &str, read: impl FnOnce(&Watch<'a>) -> T) -> Result<T> {
         let state = self.state();
         let watch = state.watches.iter().find(|watch| watch.namespace == namespace);
         watch
-            .map(|watch| watch.client.clone())
+            .map(read)
             .with_context(|| format!("namespace {namespace} has no witness"))
     }
 

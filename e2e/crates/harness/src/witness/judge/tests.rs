@@ -4,8 +4,8 @@ use crate::witness::timeline::{Alert, Headline};
 /// Each letter of a listener's text, and each word of the views, stands for this many seconds.
 const STEP: i64 = 10;
 
-/// In `listeners`, `+` works, `-` fails, `L` begins with a loss, and a space has no probes. The last view lasts until the
-/// end.
+/// In `listeners`, `+` works, `w` works after waiting, `-` fails, `L` begins with a loss, and a space has no probes. The
+/// last view lasts until the end.
 fn timeline(listeners: &[&str], views: &[&str]) -> Timeline {
     let ended = STEP * i64::try_from(listeners[0].len()).unwrap();
     let step = |second: Second| usize::try_from(second / STEP).unwrap();
@@ -15,6 +15,7 @@ fn timeline(listeners: &[&str], views: &[&str]) -> Timeline {
         for begun in 0..ended {
             let outcome = match letters.as_bytes()[step(begun)] {
                 b' ' => continue,
+                b'w' if begun % 2 == 1 => continue,
                 b'-' => Outcome::Failed("TimeoutException".to_owned()),
                 b'L' if begun % STEP == 0 => Outcome::Lost,
                 _ => Outcome::Worked,
@@ -37,7 +38,7 @@ fn timeline(listeners: &[&str], views: &[&str]) -> Timeline {
     }
 }
 
-/// `text` has the health, the reason, and alerts. Those that page end with `!`.
+/// `text` has the health, the reason, and alerts. Those that page end with `!`, and other firing ones with `*`.
 fn view(time: Second, text: &str) -> View {
     let mut words = text.split(' ');
     let headline = Headline {
@@ -48,7 +49,8 @@ fn view(time: Second, text: &str) -> View {
     };
 
     let alert = |word: &str| Alert {
-        name: word.trim_end_matches('!').to_owned(),
+        name: word.trim_end_matches(['!', '*']).to_owned(),
+        is_firing: word.ends_with(['!', '*']),
         pages: word.ends_with('!'),
     };
     View {
@@ -101,6 +103,15 @@ fn a_lasting_state_is_judged_by_the_table() {
         (&[WORKS, WORKS], "Healthy Ready KafkaDataLost!", TOO_BAD),
         (&[WORKS], "Critical VolumeFull KafkaDiskFull!", AGREES),
         (&[WORKS], "Critical VolumeFull KafkaDataLost!", TOO_BAD),
+        (&[FAILS], "Critical ListenerFailing KafkaListenerFailing", AGREES),
+        (&[WORKS], "Critical ListenerFailing", TOO_BAD),
+        (&[WORKS], "Warning ProbeCutOff", TOO_BAD),
+        (&[WORKS], "Healthy Ready KafkaDnsFailing*", TOO_BAD),
+        (&[WORKS], "Healthy Ready KafkaDnsFailing KafkaDiskFilling*", AGREES),
+        (&[WORKS], "Warning BrokerSlow", TOO_BAD),
+        (&["wwwwwwwwww"], "Warning BrokerSlow KafkaBrokerSlow*", AGREES),
+        (&["wwwwwwwwww"], "Critical BrokerHangs", TOO_BAD),
+        (&["w+++++++++"], "Warning BrokerSlow", &["TooBad 70..=99"]),
     ];
 
     for (listeners, shown, expected) in table {
@@ -154,7 +165,7 @@ fn a_blocked_start_is_a_near_danger_if_the_volume_is_full() {
 
 #[test]
 fn an_expectation_covers_only_what_it_names() {
-    use Expected::{OperatorDown, OtherPartitionsUnavailable, OtherRecordsLost, Outage};
+    use Expected::{DnsDown, OperatorDown, OtherPartitionsUnavailable, OtherRecordsLost, Outage};
 
     let both = "Critical PartitionsOffline KafkaDataLost!";
     let table: &[(&str, &str, &[Expected], &[&str])] = &[
@@ -163,6 +174,13 @@ fn an_expectation_covers_only_what_it_names() {
         (FAILS, HEALTHY, &[OperatorDown, OtherRecordsLost], TOO_GOOD),
         (WORKS, LOST, &[OtherRecordsLost], AGREES),
         (WORKS, LOST, &[Outage, OtherPartitionsUnavailable], TOO_BAD),
+        (WORKS, "Warning DnsFailing KafkaDnsFailing*", &[DnsDown], AGREES),
+        (
+            WORKS,
+            "Warning ProbeCutOff",
+            &[DnsDown, OtherPartitionsUnavailable],
+            TOO_BAD,
+        ),
         (WORKS, both, &[OtherRecordsLost], TOO_BAD),
         (WORKS, both, &[OtherRecordsLost, OtherPartitionsUnavailable], AGREES),
     ];
