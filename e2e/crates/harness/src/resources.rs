@@ -48,6 +48,16 @@ pub fn wait_ready(context: &Context, namespace: &str, object: &str, timeout: Dur
     })
 }
 
+/// Fails unless a request was rejected with these words. Any other error would prove nothing.
+pub fn ensure_rejected<T>(answer: Result<T>, words: &str) -> Result<()> {
+    let Some(error) = answer.err() else {
+        bail!("the request was accepted, instead of rejected with {words:?}");
+    };
+    let said = format!("{error:#}");
+    ensure!(said.contains(words), "{said}");
+    Ok(())
+}
+
 /// A value of a Secret.
 pub fn secret_text(context: &Context, namespace: &str, secret: &str, key: &str) -> Result<String> {
     let template = format!("go-template={{{{index .data {key:?} | base64decode}}}}");

@@ -7,7 +7,7 @@ mod fixture;
 mod odd_folders;
 mod random_edits;
 
-use anyhow::{Result, bail, ensure};
+use anyhow::{Result, ensure};
 use e2e_harness::kafka_tools::Admin;
 use e2e_harness::objects::kind_of;
 use e2e_harness::plugin::Plugin;
@@ -121,14 +121,6 @@ fn edit(plugin: &Plugin<'_>, object: &str, spec: &Value) -> Result<String> {
     )
 }
 
-fn ensure_rejected(answer: Result<String>, words: &str) -> Result<()> {
-    let Err(error) = answer else {
-        bail!("the API server should say: {words}")
-    };
-    ensure!(format!("{error:#}").contains(words), "{error:#}");
-    Ok(())
-}
-
 fn plan(plugin: &Plugin<'_>) -> Result<()> {
     write_input(plugin, &[dev("hello")?, dev("app")?, dev("kafka")?])?;
     plugin.expect(
@@ -217,7 +209,7 @@ fn reverts(plugin: &Plugin<'_>) -> Result<()> {
     let context = plugin.context;
     edit(plugin, "pkt/hello", &json!({"replicationFactor": 5}))?;
     resources::wait_message(context, NAMESPACE, "pkt/hello", &["TooFewBrokers"])?;
-    ensure_rejected(
+    resources::ensure_rejected(
         edit(plugin, "pkt/hello", &json!({"cluster": "other"})),
         "can't be changed",
     )?;
@@ -255,7 +247,7 @@ fn reverts(plugin: &Plugin<'_>) -> Result<()> {
             "with another name",
         ),
     ] {
-        ensure_rejected(edit(plugin, object, &spec), words)?;
+        resources::ensure_rejected(edit(plugin, object, &spec), words)?;
     }
     Ok(())
 }
@@ -303,7 +295,7 @@ fn protected_namespace(plugin: &Plugin<'_>) -> Result<()> {
     plugin.context.allow_namespace_deletion(NAMESPACE)?;
     protect(true)?;
     let rejected = plugin.context.wait_until("the deletion is rejected", TIMEOUT, || {
-        ensure_rejected(delete(), "is protected").map(Some)
+        resources::ensure_rejected(delete(), "is protected").map(Some)
     });
 
     protect(false)?;

@@ -1,6 +1,6 @@
 //! Records go only when somebody has asked for that: not with a removed line, and not with a routine deletion.
 
-use anyhow::{Context as _, Result, bail, ensure};
+use anyhow::{Context as _, Result, ensure};
 use e2e_harness::client_pod::{BIN, Client};
 use e2e_harness::objects::Resource;
 use e2e_harness::plugin::Plugin;
@@ -188,16 +188,6 @@ fn removed_from_cluster(context: &Context, client: &Client<'_>) -> Result<()> {
     resources::wait_ready(context, NAMESPACE, &cluster, TIMEOUT).map(drop)
 }
 
-fn expect_rejection(outcome: Result<String>, cause: &str) -> Result<()> {
-    match outcome {
-        Ok(printed) => bail!("it isn't rejected: {printed}"),
-        Err(error) => {
-            ensure!(format!("{error:#}").contains(cause), "{error:#}");
-            Ok(())
-        }
-    }
-}
-
 fn claim_uids(context: &Context) -> Result<String> {
     let format = "jsonpath={range .items[*]}{.metadata.uid}{.metadata.deletionTimestamp} {end}";
     context.kubectl(&["-n", NAMESPACE, "get", "pvc", "-o", format])
@@ -207,7 +197,7 @@ fn deleted_claims(plugin: &Plugin<'_>, client: &Client<'_>) -> Result<()> {
     let context = plugin.context;
     let before = claim_uids(context)?;
     let deletion = context.kubectl(&["-n", NAMESPACE, "delete", "pvc", "--all", "--wait=false"]);
-    expect_rejection(deletion, "has data of ProductionKafka orders")?;
+    resources::ensure_rejected(deletion, "has data of ProductionKafka orders")?;
     ensure!(claim_uids(context)? == before, "a PVC is being deleted");
 
     let last = before.split_whitespace().last().context("a PVC")?;
@@ -240,14 +230,14 @@ fn deleted_file(context: &Context, client: &Client<'_>) -> Result<()> {
     let file = tempfile::NamedTempFile::new()?;
     std::fs::write(&file, format!("{namespace}\n{cluster}\n{namespace}\n"))?;
     let path = file.path().to_str().context("a path")?;
-    expect_rejection(
+    resources::ensure_rejected(
         context.kubectl(&["delete", "-f", path]),
         "has the volumes of Kafka cluster orders",
     )?;
 
     context.apply(&cluster.to_string())?;
     let deletion = context.kubectl(&["-n", NAMESPACE, "delete", "pk,pvc", "--all", "--wait=false"]);
-    expect_rejection(deletion, "has data of ProductionKafka orders")?;
+    resources::ensure_rejected(deletion, "has data of ProductionKafka orders")?;
 
     // Without this, the last node would wait five minutes for the quorum that has gone.
     let pods = format!("productionkafka.dev/cluster={CLUSTER}");
@@ -265,7 +255,7 @@ fn deleted_file(context: &Context, client: &Client<'_>) -> Result<()> {
         Ok(context.kubectl(&delete)?.contains("No resources found").then_some(()))
     })?;
     let deletion = context.kubectl(&["delete", "namespace", NAMESPACE, "--wait=false"]);
-    expect_rejection(deletion, "allow-deletion=orders")?;
+    resources::ensure_rejected(deletion, "allow-deletion=orders")?;
     ensure!(claim_uids(context)? == before, "a PVC is being deleted");
 
     context.apply(&cluster.to_string())?;

@@ -3,7 +3,7 @@
 use super::fixture::{
     Librdkafka, OWNER, TIME_LIMIT, apply, create, input, java_pod, kubectl, tool, topic, user, write,
 };
-use anyhow::{Context as _, Result, bail, ensure};
+use anyhow::{Context as _, Result, ensure};
 use e2e_harness::client_pod::Client;
 use e2e_harness::setups::manual_manifests::{NAMESPACE, TARGET as CLUSTER};
 use e2e_harness::{Context, install, resources};
@@ -165,12 +165,9 @@ pub fn invalid_rule(context: &Context) -> Result<()> {
     })
 }
 
-fn is_rejected(result: Result<()>, key: &str) -> Result<()> {
-    match result {
-        Ok(()) => bail!("{key} was accepted"),
-        Err(error) if format!("{error:#}").contains(&format!("spec.config[{key}]: has a password")) => Ok(()),
-        Err(error) => Err(error),
-    }
+/// The words with which a password in this setting is rejected.
+fn has_password(key: &str) -> String {
+    format!("spec.config[{key}]: has a password")
 }
 
 fn with_config(resource: &Value, config: &Value) -> Value {
@@ -183,7 +180,7 @@ fn with_config(resource: &Value, config: &Value) -> Value {
 pub fn passwords(context: &Context) -> Result<()> {
     let [workers, connector] = input("passwords-for-viewers.yaml")?;
     apply(context, &workers)?;
-    is_rejected(apply(context, &connector), "database.password")?;
+    resources::ensure_rejected(apply(context, &connector), &has_password("database.password"))?;
 
     for (key, value) in [
         ("database.password", json!(1234)),
@@ -197,7 +194,10 @@ pub fn passwords(context: &Context) -> Result<()> {
         ),
     ] {
         for resource in [&workers, &connector] {
-            is_rejected(apply(context, &with_config(resource, &json!({key: value}))), key)?;
+            resources::ensure_rejected(
+                apply(context, &with_config(resource, &json!({key: value}))),
+                &has_password(key),
+            )?;
         }
     }
 
@@ -249,7 +249,7 @@ fn stored_password(context: &Context, connector: &Value) -> Result<()> {
             &json!({"config": {"database.password": "another"}}),
             &["--dry-run=server"],
         );
-        is_rejected(changed, "database.password").map(Some)
+        resources::ensure_rejected(changed, &has_password("database.password")).map(Some)
     })?;
     patch(&json!({"state": "Paused", "config": {"database.user": "shop"}}), &[])?;
     kubectl(context, &["delete", "pkcr/trial", "pkc/trial", "--timeout=1m"]).map(drop)

@@ -1,7 +1,7 @@
 //! The admission policy lets the operator replace the pod of a mirror or a worker on a lost Kubernetes node.
 
 use super::fixture::TIMEOUT;
-use anyhow::{Context as _, Result, bail, ensure};
+use anyhow::{Context as _, Result};
 use e2e_harness::client_pod::Client;
 use e2e_harness::{Context, TestCluster, install, resources};
 use local_cluster::exec;
@@ -26,12 +26,12 @@ fn dry_runs(cluster: TestCluster<'_>) -> Result<()> {
 
     let delete = format!("-n {namespace} delete pod {POD} --dry-run=server --wait=false");
     as_operator(context, &of_leader, &delete).context("the leader's deletion")?;
-    is_rejected(as_operator(context, &json!({}), &delete), "this operator doesn't lead")?;
+    resources::ensure_rejected(as_operator(context, &json!({}), &delete), "this operator doesn't lead")?;
 
     let eviction = json!({"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": POD}});
     let path = format!("/api/v1/namespaces/{namespace}/pods/{POD}/eviction?dryRun=All");
     let evict = format!("create --raw '{path}' -f /dev/fd/3 3<<'END'\n{eviction}\nEND");
-    is_rejected(
+    resources::ensure_rejected(
         as_operator(context, &of_leader, &evict),
         "may evict pods of Kafka nodes only",
     )
@@ -46,15 +46,4 @@ fn as_operator(context: &Context, extra: &Value, arguments: &str) -> Result<Stri
 
     let line = format!("kubectl --kubeconfig=/dev/stdin {arguments}");
     exec::output_with_input(&mut context.command(&["sh", "-c", &line])?, &config.to_string())
-}
-
-fn is_rejected(outcome: Result<String>, reason: &str) -> Result<()> {
-    match outcome {
-        Ok(printed) => bail!("it went through: {}", printed.trim()),
-        Err(error) => {
-            let said = format!("{error:#}");
-            ensure!(said.contains(reason), "{said}");
-            Ok(())
-        }
-    }
 }
