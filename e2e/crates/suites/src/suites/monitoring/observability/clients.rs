@@ -84,6 +84,15 @@ pub fn behind(context: &Context) -> Result<u64> {
     Ok(lags.sum())
 }
 
+/// The group's lag in the operator's metrics.
+pub fn reported_lag(context: &Context) -> Result<Option<u64>> {
+    let metrics = install::metrics(context)?;
+    let is_lag = |line: &&str| line.starts_with("productionkafka_consumer_group_lag_records{");
+
+    let mut series = metrics.lines().filter(is_lag);
+    Ok(series.find_map(|line| line.split_once(r#"group="readers"}"#)?.1.trim().parse().ok()))
+}
+
 /// Compares the group's total lag in Kafka's own tool and in the operator's metrics.
 fn lag(context: &Context) -> Result<()> {
     let expected = behind(context)?;
@@ -92,7 +101,7 @@ fn lag(context: &Context) -> Result<()> {
         &format!("the operator says that the group is {expected} behind"),
         TOLD,
         || {
-            let seen = install::metric(context, r#"group="readers"}"#)?;
+            let seen = reported_lag(context)?;
             ensure!(seen == Some(expected), "it says {seen:?}");
             Ok(Some(()))
         },

@@ -1,7 +1,7 @@
 //! Tests the runbooks for consumer lag and for a missing operator, which no other suite covers. Their diagnostic
 //! commands must show the problem, and their steps must end the alert.
 
-use super::clients::{behind, group};
+use super::clients::{behind, group, reported_lag};
 use super::fixture::{CLUSTER, NAMESPACE, TOPIC, USER, client};
 use anyhow::{Result, ensure};
 use e2e_harness::client_pod::{BIN, numbered};
@@ -55,7 +55,7 @@ fn lag(context: &Context, prometheus: &Prometheus<'_>) -> Result<()> {
     client.run(120, &consume)?;
 
     context.wait_until("nothing is unread", TOLD, || {
-        let seen = install::metric(context, r#"group="readers"}"#)?;
+        let seen = reported_lag(context)?;
         ensure!(seen == Some(0), "the operator says {seen:?}");
         ensure!(prometheus.query(alert)?.is_empty(), "the alert is still there");
         Ok(Some(()))
