@@ -15,3 +15,4 @@ pub mod readme;
 pub mod six_nodes;
 pub mod stand_ins;
 pub mod strimzi;
+pub mod three_nodes;

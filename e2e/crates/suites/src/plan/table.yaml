@@ -82,6 +82,15 @@ suites:
     sources: [src/controller/cluster/execute, crates/decisions/src/planner/cluster/plan.rs,
       crates/decisions/src/planner/cluster/state, crates/decisions/src/planner/rolling_update]
 
+  clients:
+    minutes: 10
+    estimated: true
+    code: [monitoring/clients]
+    harness: [setups/three_nodes.rs]
+    sources: [crates/api/src/status/applications.rs, crates/decisions/src/planner/users/applications,
+      crates/kafka-client/src/groups, src/cli/cluster/group, src/controller/gauges, src/controller/users/applications,
+      src/overview/applications.rs, src/overview/consumers.rs]
+
   connect:
     minutes: 16
     code: [copies/connect]
@@ -149,6 +158,14 @@ suites:
     harness: [setups/backup.rs, setups/manual_manifests.rs, setups/readme.rs, setups/stand_ins.rs]
     sources: [crates/api/src/immutable.rs, src/cli/kubernetes/field_managers.rs, src/controller/backup/finished_restores.rs,
       examples/gitops, e2e/inputs/gitops, e2e/programs/go/gitops]
+
+  grey-failures:
+    minutes: 18
+    estimated: true
+    code: [operations/grey_failures]
+    harness: [setups/three_nodes.rs, witness]
+    sources: [crates/decisions/src/planner/cluster/probe, crates/decisions/src/planner/topics/probe_topic.rs,
+      crates/kafka-client/src/probe, src/agent/probe, src/controller/probe, charts/productionkafka/rules]
 
   hardening:
     minutes: 19
@@ -300,7 +317,7 @@ suites:
     minutes: 20
     code: [environments/platforms, basics/tour]
     harness: [setups/backup.rs, setups/certificates, setups/debezium.rs, setups/own_cluster.rs, setups/six_nodes]
-    sources: [src/controller/cluster/snapshot/rolling_update/dns_cache.rs, src/controller/users/acl_job_state.rs,
+    sources: [src/controller/cluster/snapshot/rolling_update/dns_cache.rs, src/controller/users/acl_job/state.rs,
       crates/decisions/src/planner/cluster/shared_nodes.rs, crates/decisions/src/planner/rolling_update/dns_caches.rs,
       crates/decisions/src/render/pods/affinity.rs, crates/runtime/src/dns.rs, e2e/programs/go/webhook]
 

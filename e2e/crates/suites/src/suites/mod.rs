@@ -18,8 +18,8 @@ use e2e_harness::suite::Suite;
 use environments::{applications, neighbours, networks, platforms, scale};
 use installation::{defaults, gitops, install, kafka_settings, manifests, release};
 use migration::{bitnami, hardening, strimzi};
-use monitoring::{observability, plugin, traffic};
-use operations::{balance, capacity, chaos, incidents, quorum, rolling_updates, tiered_storage};
+use monitoring::{clients, observability, plugin, traffic};
+use operations::{balance, capacity, chaos, grey_failures, incidents, quorum, rolling_updates, tiered_storage};
 use protection::{access, certificates, operator_rbac, own_certificates, safe_defaults, security, teams};
 
 pub use installation::readme;
@@ -80,6 +80,7 @@ pub const ALL: &[Suite] = &[
     security::SUITE,
     safe_defaults::SUITE,
     observability::SUITE,
+    clients::SUITE,
     traffic::SUITE,
     rolling_updates::SUITE,
     quorum::SUITE,
@@ -88,6 +89,7 @@ pub const ALL: &[Suite] = &[
     incidents::BROKERS,
     incidents::ONE_BROKER,
     incidents::ADVICE,
+    grey_failures::SUITE,
     capacity::SUITE,
     capacity::protection::SUITE,
     tiered_storage::SUITE,

@@ -3,6 +3,7 @@
 pub mod balance;
 pub mod capacity;
 pub mod chaos;
+pub mod grey_failures;
 pub mod incidents;
 pub mod quorum;
 pub mod rolling_updates;

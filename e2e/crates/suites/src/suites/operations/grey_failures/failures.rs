@@ -1,0 +1,179 @@
+//! One test for each failure, and one for a rolling restart, which is none. A test ends its fault and waits for the
+//! recovery before it complains, so that the next one finds a healthy cluster.
+
+use super::faults::{self, Fault};
+use super::fixture::{Fixture, NAMESPACE, TIMEOUT};
+use super::observation::{self, NAMING_SECONDS, Observation, Subject};
+use anyhow::{Result, ensure};
+use e2e_harness::objects::Pod;
+use e2e_harness::say;
+use e2e_harness::setups::three_nodes::{self, CLUSTER};
+use e2e_harness::test_cluster::ROLLED;
+use e2e_harness::witness::{self, Expected, Health, Outcome, View};
+use jiff::Timestamp;
+use std::time::Duration;
+
+/// Time in which the operator would give a restarted broker its partitions back.
+const LEADERS_RETURN: Duration = Duration::from_secs(45);
+
+type Cause = fn(&Fixture<'_>, i32) -> Result<Fault>;
+
+pub fn dead_listener(fixture: &Fixture<'_>) -> Result<()> {
+    is_noticed(fixture, faults::silence_listener, Subject::ListenerOf)
+}
+
+pub fn isolated_leader(fixture: &Fixture<'_>) -> Result<()> {
+    is_noticed(fixture, faults::isolate_from_followers, Subject::FailingLeader)
+}
+
+pub fn packet_loss(fixture: &Fixture<'_>) -> Result<()> {
+    is_noticed(fixture, faults::lose_packets, Subject::Broker)
+}
+
+pub fn starved_broker(fixture: &Fixture<'_>) -> Result<()> {
+    is_noticed(fixture, faults::starve, Subject::Broker)
+}
+
+pub fn hanging_disk(fixture: &Fixture<'_>) -> Result<()> {
+    is_noticed(fixture, faults::freeze_volume, Subject::FailingLeader)
+}
+
+fn is_noticed(fixture: &Fixture<'_>, cause: Cause, subject: fn(i32) -> Subject) -> Result<()> {
+    let broker = fixture.prepare()?;
+
+    let fault = cause(fixture, broker)?;
+    let begun = Timestamp::now();
+    let observation = fixture.observe(subject(broker), begun, Observation::is_named_and_alerted)?;
+    drop(fault);
+
+    conclude(fixture, begun, observation.complaints())
+}
+
+pub fn read_only_disk(fixture: &Fixture<'_>) -> Result<()> {
+    let broker = fixture.prepare()?;
+
+    let begun = Timestamp::now();
+    let fault = faults::make_volume_read_only(fixture, broker)?;
+    let observation = fixture.observe(Subject::Broker(broker), begun, Observation::is_named_and_alerted)?;
+    drop(fault);
+
+    // By now the kubelet waits for over a minute between two starts of the container.
+    fixture.kubectl(&["delete", "pod", &three_nodes::pod(broker), "--grace-period=1"])?;
+    conclude(fixture, begun, observation.complaints())
+}
+
+pub fn dns_down(fixture: &Fixture<'_>) -> Result<()> {
+    fixture.prepare()?;
+    let _expected = fixture.witness.expect(Expected::DnsDown, "only the witness has DNS");
+    let ready_since = || -> Result<Vec<_>> { Ok(fixture.pods()?.iter().map(Pod::ready_since).collect()) };
+    let before = ready_since()?;
+
+    let faults = faults::cut_dns(fixture)?;
+    let begun = Timestamp::now();
+    let observation = fixture.observe(Subject::Dns, begun, Observation::is_named_and_alerted)?;
+    drop(faults);
+
+    let mut complaints = observation.complaints();
+    let mut views = observation.views.iter();
+    if let Some(view) = views.find(|view| !observation::blamed_brokers(view).is_empty()) {
+        complaints.push(format!("a broker was blamed: {}", view.headline));
+    }
+    if ready_since()? != before {
+        complaints.push("a broker has turned unready".to_owned());
+    }
+    conclude(fixture, begun, complaints)
+}
+
+/// The restart moves the leaders away. The new process can still fetch, so it catches up and may get them back.
+pub fn forced_restart(fixture: &Fixture<'_>) -> Result<()> {
+    let broker = fixture.prepare()?;
+    let subject = Subject::FailingLeader(broker);
+
+    let fault = faults::isolate_from_followers(fixture, broker)?;
+    let begun = Timestamp::now();
+    fixture.observe(subject, begun, |seen| {
+        seen.is_named() || seen.seconds() > NAMING_SECONDS
+    })?;
+
+    let returned = restart_by_force(fixture, broker).and_then(|()| returning_outage(fixture, subject));
+    drop(fault);
+
+    let complaint = returned.err().map(|error| format!("{error:#}"));
+    conclude(fixture, begun, complaint.into_iter().collect())
+}
+
+fn restart_by_force(fixture: &Fixture<'_>, broker: i32) -> Result<()> {
+    let uid = fixture.pod(broker)?.metadata.uid;
+
+    // With the exit code 3 it is requested, too.
+    let restart = format!("kubectl productionkafka -n {NAMESPACE} restart {CLUSTER} --node {broker} --force");
+    fixture.plugin.sh(&format!("{restart} || [ $? -eq 3 ]"))?;
+
+    fixture.context.wait_until("the broker has restarted", TIMEOUT, || {
+        let pod = fixture.pod(broker)?;
+        ensure!(
+            pod.metadata.uid != uid && pod.is_ready(),
+            "{}",
+            fixture.status("nextAction")?
+        );
+        Ok(Some(()))
+    })
+}
+
+/// Fails if the witness's outage comes back and lasts, and the first line doesn't name its cause.
+fn returning_outage(fixture: &Fixture<'_>, subject: Subject) -> Result<()> {
+    let client = fixture.client()?;
+    let restarted = Timestamp::now();
+
+    let failure = || client.first_failure_since(restarted);
+    let Ok(returned) = fixture.context.wait_until("the witness fails", LEADERS_RETURN, failure) else {
+        say("the outage hasn't come back");
+        return Ok(());
+    };
+    say(&format!(
+        "the outage is back {} s after the restart",
+        returned.duration_since(restarted).as_secs()
+    ));
+
+    let observation = fixture.observe(subject, returned, Observation::is_named)?;
+    let has_ended = client.outcomes_since(returned)?.last() == Some(&Outcome::Worked);
+    ensure!(
+        observation.is_named() || has_ended,
+        "the first line hasn't named the leader again"
+    );
+    Ok(())
+}
+
+pub fn rolling_restart(fixture: &Fixture<'_>) -> Result<()> {
+    fixture.prepare()?;
+    let mut complaints = Vec::new();
+    if fixture.status("probe.checkedListeners")?.is_empty() {
+        complaints.push("no probe runs".to_owned());
+    }
+
+    let begun = Timestamp::now();
+    let pods = fixture.pod_uids()?;
+    let generation = fixture.request_restart()?;
+    fixture.context.wait_until("all nodes have restarted", ROLLED, || {
+        Ok(fixture.has_replaced_all(&pods, generation)?.then_some(()))
+    })?;
+
+    let views = fixture.views_since(begun)?;
+    ensure!(!views.is_empty(), "the witness has no views");
+    let is_alarming =
+        |view: &&View| view.headline.health == Health::Critical || !witness::probe_alarms(view).is_empty();
+    complaints.extend(
+        views
+            .iter()
+            .find(is_alarming)
+            .map(|view| format!("a false alarm: {view}")),
+    );
+    conclude(fixture, begun, complaints)
+}
+
+/// Waits for the recovery, and fails with all that was wrong.
+fn conclude(fixture: &Fixture<'_>, begun: Timestamp, mut complaints: Vec<String>) -> Result<()> {
+    complaints.extend(fixture.recover(begun).err().map(|error| format!("{error:#}")));
+    ensure!(complaints.is_empty(), "{}", complaints.join("; "));
+    Ok(())
+}

@@ -1,0 +1,89 @@
+//! Failures that leave Kafka's processes running: the first line of the status must name the cause, and an alert must
+//! fire. The suite knows the product only through kubectl, the plugin and the metrics.
+
+mod availability;
+mod bench;
+mod failures;
+mod faults;
+mod fixture;
+mod observation;
+
+use anyhow::Result;
+use availability::BadSeconds;
+use e2e_harness::suite::Suite;
+use e2e_harness::witness::Witness;
+use e2e_harness::{Context, Report, resources};
+use fixture::{Fixture, NAMESPACE};
+use local_cluster::versions::DEFAULT_KAFKA;
+use std::time::Duration;
+
+pub const SUITE: Suite = Suite {
+    name: "grey-failures",
+    about: "the status and the alerts name a broker that runs, but doesn't serve",
+    nodes: 3,
+    kafka: &[DEFAULT_KAFKA],
+    operator: true,
+    namespaces: &[NAMESPACE],
+    run,
+    bench: Some(bench::run),
+};
+
+/// The measured seconds can be too high by this much.
+const VIEW_INTERVAL: Duration = Duration::from_secs(2);
+
+type Test = fn(&Fixture<'_>) -> Result<()>;
+
+/// Tests that restart a broker come last, because the next test must wait until its process isn't new any more.
+const TESTS: [(&str, Test); 9] = [
+    ("a dead listener is named", failures::dead_listener),
+    (
+        "a leader that its followers can't reach is named",
+        failures::isolated_leader,
+    ),
+    ("a broker that loses packets is named", failures::packet_loss),
+    ("no broker is blamed while DNS is down", failures::dns_down),
+    ("a broker without CPU time is named", failures::starved_broker),
+    ("a broker with a hanging disk is named", failures::hanging_disk),
+    (
+        "an outage that returns after a forced restart is named",
+        failures::forced_restart,
+    ),
+    ("a broker with a read-only disk is named", failures::read_only_disk),
+    (
+        "a rolling restart raises no alarm of the probe",
+        failures::rolling_restart,
+    ),
+];
+
+fn run(context: &Context) -> Result<Report> {
+    let mut report = Report::of(context);
+    if !context.is_local() {
+        report.skip(
+            "grey failures",
+            "the faults need the Kubernetes nodes of a local cluster",
+        );
+        return Ok(report);
+    }
+
+    let witness = Witness::observing_every(context, VIEW_INTERVAL);
+    let mut started = None;
+    report.setup("three nodes are Ready, and have a witness", || {
+        started = Some(Fixture::start(context, &witness)?);
+        Ok(())
+    });
+
+    if let Some(fixture) = started {
+        let bad_seconds = BadSeconds::from_now(&fixture);
+        for (name, test) in TESTS {
+            report.test(name, || {
+                let result = test(&fixture);
+                bad_seconds.print();
+                result
+            });
+        }
+        report.test("the probe counts the witness's bad seconds", || bad_seconds.agree());
+    }
+
+    witness.judge(&mut report);
+    resources::end(context, NAMESPACE, report)
+}
