@@ -98,7 +98,7 @@ fn start_node(kafka: &Clusters, namespace: &str, pod: &Value, files: &[File]) ->
         }
     }
 
-    Ok(kafka.start(node))
+    Ok(kafka.start(node)?)
 }
 
 fn running_status(pod: &Value, address: IpAddr) -> Value {

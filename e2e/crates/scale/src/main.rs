@@ -32,6 +32,9 @@ struct Arguments {
     /// screenshots beside the audit log.
     #[arg(long)]
     browser: Option<PathBuf>,
+    /// Ends after the figures of the idle operator.
+    #[arg(long)]
+    only_idle: bool,
     #[command(flatten)]
     size: resources::Size,
 }
@@ -42,12 +45,22 @@ async fn main() -> Result<()> {
     let _ = tokio_rustls::rustls::crypto::aws_lc_rs::default_provider().install_default();
 
     let api = api::ApiServer(kube::Client::try_default().await?);
-    let kafka = Arc::new(kafka::state::Clusters::with_topics(arguments.size.existing_topics));
-    let operator = operator::Operator::start(&arguments.operator, &arguments.audit_log, &arguments.memory_limit)?;
+    let hosts = arguments.audit_log.with_file_name("hosts");
+    let kafka = Arc::new(kafka::state::Clusters::new(&arguments.size, &hosts)?);
+    let operator = operator::Operator::start(
+        &arguments.operator,
+        &arguments.audit_log,
+        &arguments.memory_limit,
+        &hosts,
+    )?;
     let run = measure::Run::new(&api, &kafka, &operator, &arguments.size);
 
     let steps = async {
-        run.all().await?;
+        run.until_idle().await?;
+        if !arguments.only_idle {
+            run.changes().await?;
+        }
+        run.finish().await?;
 
         match (&arguments.browser, arguments.audit_log.parent()) {
             (Some(script), Some(folder)) => page::visit(&arguments.operator, script, folder, &arguments.size).await,

@@ -10,8 +10,8 @@ use serde_json::{Value, json};
 use tokio::time::{sleep, timeout};
 
 use crate::api::{ApiServer, CLUSTER, Kind, POD, SERVICE, TOPIC, USER, items, text};
-use crate::kafka::state::Clusters;
-use crate::operator::{self, Operator};
+use crate::kafka::state::{Activity, Clusters};
+use crate::operator::{Metrics, Operator};
 use crate::resources::{NAME, Size, namespace};
 
 /// A run fails if nothing has happened for this time.
@@ -20,10 +20,25 @@ const PROGRESS_TIMEOUT: Duration = Duration::from_mins(10);
 const SETTLE_TIME: Duration = Duration::from_secs(10);
 /// The operator repeats each of its checks within this time.
 const IDLE_TIME: Duration = Duration::from_mins(1);
+/// The status has the lag of groups by the reconciliation after its reading.
+const LAG_DELAY: Duration = Duration::from_secs(30);
+/// Time for the probe and the lag to reach the metrics.
+const WATCHING_TIMEOUT: Duration = Duration::from_mins(2);
+/// Groups of a cluster that the metrics have at most.
+const MAX_REPORTED_GROUPS: u32 = 100;
 const SAMPLES: u32 = 5;
 const SAMPLE_INTERVAL: Duration = Duration::from_millis(500);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 const MAX_CONCURRENT_CREATIONS: usize = 8;
+
+/// By the name of their figure.
+const ACTIVITIES: [(&str, Activity); 5] = [
+    ("idle_probe_writes", Activity::ProbeWrite),
+    ("idle_listener_checks", Activity::ListenerCheck),
+    ("idle_group_readings", Activity::GroupReading),
+    ("idle_record_readings", Activity::RecordReading),
+    ("idle_login_readings", Activity::LoginReading),
+];
 
 pub struct Run<'a> {
     api: &'a ApiServer,
@@ -42,11 +57,14 @@ impl<'a> Run<'a> {
         }
     }
 
-    pub async fn all(&self) -> Result<()> {
+    pub async fn until_idle(&self) -> Result<()> {
         self.create().await?;
+        self.until_watched().await?;
         self.settle().await?;
-        self.idle().await?;
+        self.idle().await
+    }
 
+    pub async fn changes(&self) -> Result<()> {
         sampled("edit_to_effect", async |sample| self.edit(sample).await).await?;
         sampled("deleted_service_back", async |sample| self.repair(sample).await).await?;
 
@@ -61,9 +79,12 @@ impl<'a> Run<'a> {
             })
             .await?;
         }
+        Ok(())
+    }
 
+    pub async fn finish(&self) -> Result<()> {
         print("memory_peak", self.operator.memory("VmHWM")?, "MiB");
-        let abandoned = operator::abandoned_reconciliations().await?;
+        let abandoned = Metrics::read().await?.sum("_total", "\"abandoned\"");
         ensure!(abandoned == 0.0, "{abandoned} reconciliations took too long");
         Ok(())
     }
@@ -113,6 +134,43 @@ impl<'a> Run<'a> {
         Ok(())
     }
 
+    /// Waits until the metrics show that the probe works at every broker, and how long groups are behind.
+    async fn until_watched(&self) -> Result<()> {
+        let Size {
+            clusters,
+            brokers,
+            groups,
+            ..
+        } = *self.size;
+        let expected = [
+            ("brokers_written_to", "probe_write_duration_seconds_count", brokers),
+            ("listeners_checked", "probe_listener_duration_seconds_count", brokers),
+            (
+                "groups_with_lag_as_time",
+                "consumer_group_lag_seconds",
+                groups.min(MAX_REPORTED_GROUPS),
+            ),
+        ];
+
+        let begun = Instant::now();
+        for (figure, metric, of_cluster) in expected {
+            let wanted = clusters * of_cluster;
+            let mut found = Metrics::read().await?.series_above_zero(metric);
+            while found < wanted && begun.elapsed() < WATCHING_TIMEOUT {
+                sleep(SAMPLE_INTERVAL * 4).await;
+                found = Metrics::read().await?.series_above_zero(metric);
+            }
+
+            print(figure, found.into(), "series");
+            ensure!(found == wanted, "{metric} has {found} of {wanted} series");
+        }
+
+        if groups > 0 {
+            sleep(LAG_DELAY.saturating_sub(SETTLE_TIME)).await;
+        }
+        Ok(())
+    }
+
     /// After `Ready`, each StatefulSet loses its initial voters. With many clusters, that waits in the queue for a
     /// while.
     async fn settle(&self) -> Result<()> {
@@ -133,6 +191,7 @@ impl<'a> Run<'a> {
     async fn idle(&self) -> Result<()> {
         let position = self.operator.audit_position()?;
         let cpu_before = self.operator.cpu()?;
+        let counts_before = ACTIVITIES.map(|(_, activity)| self.kafka.count_of(activity));
         sleep(IDLE_TIME).await;
 
         let requests = self.operator.requests_since(position)?;
@@ -143,6 +202,16 @@ impl<'a> Run<'a> {
         print("idle_memory", self.operator.memory("VmRSS")?, "MiB");
         print("idle_memory_without_program", self.operator.memory("RssAnon")?, "MiB");
 
+        for ((figure, activity), before) in ACTIVITIES.into_iter().zip(counts_before) {
+            print(figure, (self.kafka.count_of(activity) - before).into(), "1/min");
+        }
+        let bad_seconds = Metrics::read().await?.sum("probe_seconds_total", "\"bad\"");
+        print("probe_unavailable", bad_seconds, "s");
+
+        ensure!(
+            self.kafka.count_of(Activity::LoginReading) > 0,
+            "no broker was asked for failed logins"
+        );
         ensure!(requests.writes == 0, "idle clusters have caused writes");
         Ok(())
     }

@@ -34,10 +34,13 @@ pub struct Requests {
 }
 
 impl Operator {
-    /// The process ends when the value is dropped.
-    pub fn start(program: &Path, audit_log: &Path, memory_limit: &str) -> Result<Self> {
+    /// The process ends when the value is dropped. There is no cluster DNS, so it gets `hosts` as its `/etc/hosts`, in
+    /// a mount namespace of its own.
+    pub fn start(program: &Path, audit_log: &Path, memory_limit: &str, hosts: &Path) -> Result<Self> {
         let log = File::create(audit_log.with_file_name("operator.log"))?;
-        let process = Command::new(program)
+        let process = Command::new("unshare")
+            .args(["--mount", "sh", "-c", r#"mount --bind "$0" /etc/hosts && exec "$@""#])
+            .args([hosts, program])
             .args(["run", "--http-address", METRICS_ADDRESS])
             .env("MEMORY_LIMIT", memory_limit)
             .envs(ALLOCATOR)
@@ -100,20 +103,36 @@ impl Operator {
     }
 }
 
-/// Number of reconciliations that were cancelled because they took too long.
-pub async fn abandoned_reconciliations() -> Result<f64> {
-    let mut connection = TcpStream::connect(METRICS_ADDRESS).await?;
-    connection.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").await?;
-    let mut metrics = String::new();
-    connection.read_to_string(&mut metrics).await?;
-    anyhow::ensure!(
-        metrics.contains("\"completed\""),
-        "the operator reports no reconciliations"
-    );
+/// One scrape of the operator.
+pub struct Metrics(String);
 
-    let counts = metrics
-        .lines()
-        .filter(|line| line.contains("_total{") && line.contains("\"abandoned\""))
-        .filter_map(|line| line.rsplit(' ').next()?.parse::<f64>().ok());
-    Ok(counts.fold(0.0, |sum, count| sum + count))
+impl Metrics {
+    pub async fn read() -> Result<Self> {
+        let mut connection = TcpStream::connect(METRICS_ADDRESS).await?;
+        connection.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").await?;
+        let mut metrics = String::new();
+        connection.read_to_string(&mut metrics).await?;
+        anyhow::ensure!(
+            metrics.contains("\"completed\""),
+            "the operator reports no reconciliations"
+        );
+        Ok(Self(metrics))
+    }
+
+    /// The values of the series whose names end like this, and that have this text among their labels.
+    fn values(&self, name: &str, label: &str) -> impl Iterator<Item = f64> {
+        self.0.lines().filter_map(move |line| {
+            let (series, value) = line.rsplit_once(' ')?;
+            let (full_name, labels) = series.split_once('{')?;
+            (full_name.ends_with(name) && labels.contains(label)).then(|| value.parse().ok())?
+        })
+    }
+
+    pub fn sum(&self, name: &str, label: &str) -> f64 {
+        self.values(name, label).fold(0.0, |sum, value| sum + value)
+    }
+
+    pub fn series_above_zero(&self, name: &str) -> u32 {
+        self.values(name, "").map(|value| u32::from(value > 0.0)).sum()
+    }
 }

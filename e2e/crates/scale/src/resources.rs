@@ -26,6 +26,9 @@ pub struct Size {
     /// Topics with ten partitions each that Kafka has without a resource.
     #[arg(long, default_value_t = 0)]
     pub existing_topics: u32,
+    /// Consumer groups of each cluster. Each is behind in one of the existing topics.
+    #[arg(long, default_value_t = 0, requires = "existing_topics")]
+    pub groups: u32,
     #[arg(long, default_value = "EcdsaP256")]
     pub key_algorithm: String,
 }

@@ -1,5 +1,6 @@
 //! Responses about nodes, the quorum and partitions.
 
+use kafka_protocol::ResponseError;
 use kafka_protocol::messages::api_versions_response::{ApiVersion, FinalizedFeatureKey, SupportedFeatureKey};
 use kafka_protocol::messages::describe_cluster_response::DescribeClusterBroker;
 use kafka_protocol::messages::describe_log_dirs_response::{
@@ -13,8 +14,9 @@ use kafka_protocol::messages::metadata_response::{MetadataResponsePartition, Met
 use kafka_protocol::messages::{
     ApiKey, ApiVersionsResponse, BrokerId, DescribeClusterRequest, DescribeClusterResponse, DescribeLogDirsRequest,
     DescribeLogDirsResponse, DescribeQuorumResponse, DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse,
-    MetadataResponse, TopicName,
+    MetadataRequest, MetadataResponse, TopicName,
 };
+use kafka_protocol::protocol::StrBytes;
 use uuid::Uuid;
 
 use super::state::{Cluster, Topic};
@@ -62,7 +64,7 @@ impl Topic {
 
     /// Up to three brokers in a row. The first one leads.
     fn replicas(self, partition: i32, brokers: &[BrokerId]) -> impl Iterator<Item = BrokerId> {
-        let first = self.number + partition.unsigned_abs() as usize;
+        let first = self.first_leader + partition.unsigned_abs() as usize;
         let replication_factor = brokers.len().min(REPLICATION_FACTOR);
         (first..first + replication_factor).filter_map(move |position| brokers.get(position % brokers.len()).copied())
     }
@@ -70,7 +72,7 @@ impl Topic {
     /// Whether [`Self::replicas`] has the broker at this position of the list. All brokers search all partitions in
     /// one process, and with that iterator, 200 of them would miss the operator's timeout.
     const fn has_replica_at(self, partition: i32, position: usize, broker_count: usize) -> bool {
-        let first = (self.number + partition.unsigned_abs() as usize) % broker_count;
+        let first = (self.first_leader + partition.unsigned_abs() as usize) % broker_count;
         (position + broker_count - first) % broker_count < REPLICATION_FACTOR
     }
 }
@@ -122,9 +124,20 @@ impl Cluster {
         DescribeQuorumResponse::default().with_topics(vec![topic.with_partitions(vec![log])])
     }
 
-    pub fn metadata(&self) -> MetadataResponse {
+    pub fn metadata(&self, request: MetadataRequest) -> MetadataResponse {
+        let names: Vec<StrBytes> = match request.topics {
+            Some(named) => named.into_iter().filter_map(|topic| Some(topic.name?.0)).collect(),
+            None => self.topics.keys().cloned().collect(),
+        };
+
         let brokers = self.broker_ids();
-        let topics = self.topics.iter().map(|(name, topic)| {
+        let topics = names.into_iter().map(|name| {
+            let topic = self.topics.get(&name);
+            let described = MetadataResponseTopic::default().with_name(Some(name.into()));
+            let Some(topic) = topic else {
+                return described.with_error_code(ResponseError::UnknownTopicOrPartition.code());
+            };
+
             let partitions = (0..topic.partitions).map(|index| {
                 let replicas = || topic.replicas(index, &brokers);
                 MetadataResponsePartition::default()
@@ -133,9 +146,7 @@ impl Cluster {
                     .with_isr_nodes(replicas().collect())
                     .with_replica_nodes(replicas().collect())
             });
-
-            MetadataResponseTopic::default()
-                .with_name(Some(name.clone().into()))
+            described
                 .with_topic_id(topic.id())
                 .with_partitions(partitions.collect())
         });

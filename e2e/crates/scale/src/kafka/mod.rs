@@ -1,5 +1,8 @@
-//! Scripted Kafka clusters. They are always healthy, store what the operator changes, and have no records.
+//! Scripted Kafka clusters. They are always healthy, and store what the operator changes, but no records.
 
+mod exporter;
+mod groups;
+mod logs;
 mod metadata;
 pub mod server;
 mod settings;

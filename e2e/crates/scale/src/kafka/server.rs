@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use anyhow::{Context as _, Result, bail};
 use bytes::{Bytes, BytesMut};
-use kafka_protocol::messages::list_offsets_response::{ListOffsetsPartitionResponse, ListOffsetsTopicResponse};
+use kafka_protocol::ResponseError;
 use kafka_protocol::messages::{
-    AlterPartitionReassignmentsResponse, ApiKey, DescribeClientQuotasResponse, ListGroupsResponse, ListOffsetsRequest,
-    ListOffsetsResponse, ListPartitionReassignmentsResponse, ResponseHeader,
+    AlterPartitionReassignmentsResponse, ApiKey, ApiVersionsResponse, DescribeClientQuotasResponse,
+    ListPartitionReassignmentsResponse, ResponseHeader,
 };
 use kafka_protocol::protocol::{Decodable, Encodable, decode_request_header_from_buffer};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -19,11 +19,14 @@ use tokio_rustls::rustls::pki_types::pem::PemObject as _;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
 
 use super::metadata::api_versions;
-use super::state::{Cluster, Clusters, Node, ResponseKey};
+use super::state::{Activity, Cluster, Clusters, Node, ResponseKey};
+use super::{exporter, logs};
 
 const CONTROLLER_PORT: u16 = 9090;
 const REPLICATION_PORT: u16 = 9091;
 const CLIENT_PORT: u16 = 9094;
+const METRICS_PORT: u16 = 9404;
+const PROBE_CLIENT_ID: &str = "productionkafka-probe";
 
 /// `keystore` has a private key and its certificates.
 pub fn acceptor(keystore: &str) -> Result<TlsAcceptor> {
@@ -38,7 +41,7 @@ pub fn acceptor(keystore: &str) -> Result<TlsAcceptor> {
 
 /// Ends only with an error. It listens on all addresses, so it must run in the network namespace of a local cluster.
 pub async fn serve(clusters: Arc<Clusters>) -> Result<()> {
-    let listeners = [CONTROLLER_PORT, REPLICATION_PORT, CLIENT_PORT].map(|port| listen(&clusters, port));
+    let listeners = [CONTROLLER_PORT, REPLICATION_PORT, CLIENT_PORT, METRICS_PORT].map(|port| listen(&clusters, port));
     futures::future::try_join_all(listeners).await.map(drop)
 }
 
@@ -46,7 +49,13 @@ async fn listen(clusters: &Clusters, port: u16) -> Result<()> {
     let listener = TcpListener::bind((Ipv4Addr::UNSPECIFIED, port)).await?;
     loop {
         let (stream, _) = listener.accept().await?;
-        if let Some(node) = clusters.node_at(stream.local_addr()?.ip()) {
+        let Some(node) = clusters.node_at(stream.local_addr()?.ip()) else {
+            continue;
+        };
+
+        if port == METRICS_PORT {
+            tokio::spawn(exporter::serve_connection(stream, node));
+        } else {
             tokio::spawn(serve_connection(stream, node, port));
         }
     }
@@ -82,6 +91,7 @@ fn respond(node: &Node, mut body: Bytes) -> Result<Vec<u8>> {
         api,
         version: header.request_api_version,
         node: node.id,
+        is_of_probe: header.client_id.is_some_and(|id| id.as_str() == PROBE_CLIENT_ID),
         body,
     };
 
@@ -99,6 +109,7 @@ struct Request {
     api: ApiKey,
     version: i16,
     node: i32,
+    is_of_probe: bool,
     body: Bytes,
 }
 
@@ -126,10 +137,17 @@ impl Request {
 
     fn response(&self, cluster: &mut Cluster) -> Result<Bytes> {
         match self.api {
+            // The probe asks for a version that doesn't exist at a listener with SASL.
+            ApiKey::ApiVersions if self.version > self.api.valid_versions().max => {
+                cluster.count(Activity::ListenerCheck);
+                let rejection =
+                    ApiVersionsResponse::default().with_error_code(ResponseError::UnsupportedVersion.code());
+                encode(&rejection, 0)
+            }
             ApiKey::ApiVersions => self.encode(&api_versions()),
             ApiKey::DescribeCluster => self.encode(&cluster.describe(&self.decode()?)),
             ApiKey::DescribeQuorum => self.encode(&cluster.quorum()),
-            ApiKey::Metadata => self.encode(&cluster.metadata()),
+            ApiKey::Metadata => self.encode(&cluster.metadata(self.decode()?)),
             ApiKey::DescribeTopicPartitions => self.encode(&cluster.partition_page(self.decode()?)),
             ApiKey::DescribeLogDirs => self.encode(&cluster.log_dirs(self.node, &self.decode()?)),
             ApiKey::CreateTopics => self.encode(&cluster.create_topics(self.decode()?)),
@@ -141,11 +159,22 @@ impl Request {
             ApiKey::CreateAcls => self.encode(&cluster.create_acls(self.decode()?)),
             ApiKey::DescribeClientQuotas => self.encode(&DescribeClientQuotasResponse::default()),
             ApiKey::AlterPartitionReassignments => {
-                cluster.is_reassigned = true;
+                cluster.is_reassigned |= !self.is_of_probe;
                 self.encode(&AlterPartitionReassignmentsResponse::default())
             }
-            ApiKey::ListOffsets => self.encode(&empty_logs(self.decode()?)),
-            ApiKey::ListGroups => self.encode(&ListGroupsResponse::default()),
+            ApiKey::Produce => {
+                cluster.count(Activity::ProbeWrite);
+                self.encode(&logs::produce(self.decode()?))
+            }
+            ApiKey::Fetch => {
+                if !self.is_of_probe {
+                    cluster.count(Activity::RecordReading);
+                }
+                self.encode(&logs::fetch(self.decode()?)?)
+            }
+            ApiKey::ListOffsets => self.encode(&cluster.list_offsets(self.decode()?)),
+            ApiKey::ListGroups => self.encode(&cluster.list_groups(self.node)),
+            ApiKey::OffsetFetch => self.encode(&cluster.group_offsets(self.decode()?)),
             ApiKey::ListPartitionReassignments => self.encode(&ListPartitionReassignmentsResponse::default()),
             other => bail!("{other:?} isn't scripted"),
         }
@@ -156,25 +185,12 @@ impl Request {
     }
 
     fn encode(&self, response: &impl Encodable) -> Result<Bytes> {
-        let mut bytes = BytesMut::new();
-        response.encode(&mut bytes, self.version)?;
-        Ok(bytes.freeze())
+        encode(response, self.version)
     }
 }
 
-fn empty_logs(request: ListOffsetsRequest) -> ListOffsetsResponse {
-    let empty = ListOffsetsPartitionResponse::default()
-        .with_offset(0)
-        .with_leader_epoch(0);
-
-    let topics = request.topics.into_iter().map(|topic| {
-        let partitions = topic
-            .partitions
-            .iter()
-            .map(|partition| empty.clone().with_partition_index(partition.partition_index));
-        ListOffsetsTopicResponse::default()
-            .with_partitions(partitions.collect())
-            .with_name(topic.name)
-    });
-    ListOffsetsResponse::default().with_topics(topics.collect())
+fn encode(response: &impl Encodable, version: i16) -> Result<Bytes> {
+    let mut bytes = BytesMut::new();
+    response.encode(&mut bytes, version)?;
+    Ok(bytes.freeze())
 }

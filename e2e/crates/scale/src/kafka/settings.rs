@@ -17,7 +17,7 @@ use kafka_protocol::protocol::StrBytes;
 use super::state::{Cluster, ConfigResource, Settings};
 
 /// Types of resources (`ConfigResource.Type`).
-const TOPIC: i8 = 2;
+pub const TOPIC: i8 = 2;
 const BROKER: i8 = 4;
 /// Sources of values (`DescribeConfigsResponse.ConfigSource`).
 const DYNAMIC_TOPIC_CONFIG: i8 = 1;
@@ -55,6 +55,7 @@ impl Cluster {
     fn layers<'a>(&'a self, resource: &DescribeConfigsResource) -> Vec<Layer<'a>> {
         let key = ConfigResource::new(resource.resource_type, resource.resource_name.clone());
         let own = self.dynamic.get(&key);
+        let broker = resource.resource_name.parse::<i32>().ok();
 
         let layer = |source: i8, settings: Option<&'a Settings>| Layer { source, settings };
         match resource.resource_type {
@@ -65,6 +66,7 @@ impl Cluster {
             BROKER if !resource.resource_name.is_empty() => vec![
                 layer(DYNAMIC_BROKER_CONFIG, own),
                 layer(DYNAMIC_DEFAULT_BROKER_CONFIG, self.defaults()),
+                layer(STATIC_BROKER_CONFIG, broker.and_then(|id| self.own_files.get(&id))),
                 layer(STATIC_BROKER_CONFIG, Some(&self.files)),
             ],
             _ => vec![layer(DYNAMIC_DEFAULT_BROKER_CONFIG, own)],
@@ -129,7 +131,12 @@ impl Cluster {
     pub fn create_topics(&mut self, request: CreateTopicsRequest) -> CreateTopicsResponse {
         let mut response = CreateTopicsResponse::default();
         for topic in request.topics {
-            self.add_topic(topic.name.0.clone(), topic.num_partitions);
+            let added = self.add_topic(topic.name.0.clone(), topic.num_partitions);
+            // Only the probe assigns replicas: each broker leads one partition, and the next ones follow it.
+            if !topic.assignments.is_empty() {
+                added.first_leader = 0;
+                added.partitions = i32::try_from(topic.assignments.len()).unwrap_or_default();
+            }
 
             let key = ConfigResource::new(TOPIC, topic.name.0.clone());
             let settings = self.dynamic.entry(key).or_default();

@@ -27,10 +27,18 @@ pub const SUITE: Suite = Suite {
 };
 
 /// Names of runs, and their arguments.
-const TENTH: [(&str, &str); 3] = [
+const TENTH: [(&str, &str); 5] = [
     ("teams_10", "--clusters=10 --applications=20"),
     ("clusters_100", "--clusters=100 --brokers=1"),
     ("brokers_10", "--brokers=10 --existing-topics=1000"),
+    (
+        "idle_clusters_100",
+        "--clusters=100 --brokers=1 --existing-topics=10 --groups=10 --only-idle",
+    ),
+    (
+        "idle_groups_1000",
+        "--brokers=100 --existing-topics=1000 --groups=1000 --only-idle",
+    ),
 ];
 const LARGE: [(&str, &str); 7] = [
     ("teams_100", "--clusters=100 --applications=20"),
@@ -70,13 +78,18 @@ fn run(context: &Context) -> Report {
     report
 }
 
-/// A run takes minutes, so its figures are printed as they come, and none are returned.
+/// A run takes minutes, so its figures are printed as they come, and none are returned. `SCALE_OPERATOR` can name a
+/// binary, which is then measured instead of that of a release.
 fn bench(context: &Context) -> Result<Vec<Measurement>> {
     if !context.is_local() {
         println!("not measured: many and large clusters, which need a local API server");
         return Ok(Vec::new());
     }
-    let programs = Programs::with(build::operator::binary_for_release()?)?;
+    let operator = match std::env::var_os("SCALE_OPERATOR") {
+        Some(binary) => std::fs::canonicalize(binary).context("find SCALE_OPERATOR")?,
+        None => build::operator::binary_for_release()?,
+    };
+    let programs = Programs::with(operator)?;
     for (name, arguments) in TENTH.iter().chain(LARGE.iter().filter(|_| context.full)) {
         if context.only.is_empty() || context.only.iter().any(|only| only == name) {
             measure(context, &programs, name, arguments)?;
