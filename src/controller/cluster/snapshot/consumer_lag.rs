@@ -119,13 +119,27 @@ impl ConsumerLag {
         self.next.get().unwrap_or(&self.last)
     }
 
-    pub fn lags(&self) -> GroupLags {
+    /// Forgets the groups, which can't be read any more.
+    pub fn clear(&mut self, now: Timestamp) {
+        let empty = Lags {
+            at: now,
+            ..Lags::default()
+        };
+        *self = Self {
+            last: Arc::new(empty),
+            ..Self::default()
+        };
+    }
+
+    /// `None` until this process has a result.
+    pub fn lags(&self) -> Option<GroupLags> {
         let lags = self.latest();
         let groups = lags.groups.iter();
-        GroupLags {
+
+        (lags.at != Timestamp::UNIX_EPOCH || lags.problem.is_some()).then(|| GroupLags {
             groups: groups.map(|(name, group)| (name.clone(), group.lag)).collect(),
             problem: lags.problem.clone(),
-        }
+        })
     }
 
     /// The series of one metric.

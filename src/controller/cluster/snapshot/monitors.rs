@@ -40,7 +40,7 @@ pub struct Measurements {
     pub days_until_full: Option<i32>,
     pub offline_full: BTreeMap<VolumeId, Timestamp>,
     pub rates: Arc<PartitionRates>,
-    pub consumer_lag: GroupLags,
+    pub consumer_lag: Option<GroupLags>,
     pub losses: LossCheck,
     pub broker_load: BTreeMap<i32, BrokerLoad>,
     pub tiered_storage: TieredStorageSnapshot,
@@ -60,7 +60,7 @@ impl Monitors {
         let usage = self.disk_usage.usage().cloned();
 
         if kafka.partitions().is_none() {
-            self.consumer_lag = ConsumerLag::default();
+            self.consumer_lag.clear(input.now);
         }
         let (losses, high_watermarks) = self.observe_losses(input, kafka).await;
 

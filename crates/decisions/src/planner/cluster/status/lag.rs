@@ -18,10 +18,12 @@ pub fn lagging(
     previous: &[LaggingGroup],
     now: Timestamp,
 ) -> Vec<LaggingGroup> {
+    // A restart of the operator changes no status.
+    let Some(lags) = lags else { return previous.to_vec() };
     let limits = [thresholds.consumer_lag_warning, thresholds.consumer_lag_critical];
 
     let mut listed = Vec::new();
-    for (name, lag) in lags.iter().flat_map(|lags| &lags.groups) {
+    for (name, lag) in &lags.groups {
         let more_than = limits.into_iter().filter(|limit| lag.records > *limit).max();
         let expiring = lag.expiry.is_some_and(Expiry::is_near);
         if more_than.is_none() && !expiring && lag.deleted == 0 {
