@@ -1,6 +1,8 @@
 //! No text fails the write of a status, and a status that Kubernetes rejects stops no repair.
 
 use crate::tests::simulation::{CLUSTER, Simulation, clock, on_one_thread};
+use jiff::SignedDuration;
+use productionkafka_kafka_client::groups::lag::GroupLag;
 use serde_json::{Value, json};
 
 /// Control characters, and those that YAML takes for line breaks.
@@ -11,7 +13,12 @@ fn status(simulation: &Simulation) -> Value {
 }
 
 fn set_lagging_group(simulation: &Simulation, group: Option<&str>) {
-    let lags = group.map(|group| (group.to_owned(), Some(20_000)));
+    let lag = GroupLag {
+        records: 20_000,
+        oldest: Some(clock::now() - SignedDuration::from_hours(1)),
+        ..GroupLag::default()
+    };
+    let lags = group.map(|group| (group.to_owned(), lag));
     simulation.kafka.state().group_lags = lags.into_iter().collect();
 }
 
@@ -24,6 +31,19 @@ fn any_name_of_a_consumer_group_reaches_the_status_unchanged() {
 
         let is_listed = |simulation: &Simulation| status(simulation)["laggingGroups"][0]["group"] == TEXT;
         assert!(simulation.until(is_listed).await, "{}", status(&simulation));
+    });
+}
+
+#[test]
+fn an_abandoned_group_whose_age_grows_causes_no_writes() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        set_lagging_group(&simulation, Some("abandoned"));
+
+        let has_age = |simulation: &Simulation| status(simulation)["laggingGroups"][0]["oldestUnreadAt"].is_string();
+        assert!(simulation.until(has_age).await, "{}", status(&simulation));
+
+        simulation.stay_quiet().await.unwrap();
     });
 }
 
