@@ -29,7 +29,7 @@ pub fn prepare(spec: &Spec) -> Result<()> {
     Ok(())
 }
 
-/// Mounts a new file system on the folder. It is in a sparse file beside the folder, which is gone once it is unmounted.
+/// Mounts a new file system on the folder. It is in a sparse file, whose space is free once it is unmounted.
 pub(super) fn mount_file_system(folder: &Path, bytes: u64) -> Result<()> {
     let file = folder.with_extension("ext4");
     File::create(&file)?.set_len(bytes)?;

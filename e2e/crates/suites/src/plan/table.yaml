@@ -88,8 +88,10 @@ suites:
     code: [monitoring/clients]
     harness: [setups/three_nodes.rs]
     sources: [crates/api/src/status/applications.rs, crates/decisions/src/planner/users/applications,
-      crates/kafka-client/src/groups, src/cli/cluster/group, src/controller/gauges, src/controller/users/applications,
-      src/overview/applications.rs, src/overview/consumers.rs]
+      crates/kafka-client/src/groups, crates/kafka-client/src/wire/own_codec, src/cli/cluster/group,
+      src/cli/cluster/transactions.rs, src/controller/cluster/snapshot/consumer_lag.rs, src/controller/gauges,
+      src/controller/users/applications, src/overview/applications.rs, src/overview/consumers.rs, e2e/programs/lag,
+      e2e/crates/local-cluster/src/build/test_programs/streams.rs]
 
   connect:
     minutes: 16

@@ -1,5 +1,5 @@
-//! Measures the CPU time that the probe costs an idle broker. The probe is turned on and off in turns, because a JVM gets
-//! cheaper as it ages.
+//! Measures the CPU time that the probe costs an idle broker. The probe is turned on and off in turns, because a JVM
+//! gets cheaper as it ages.
 
 use super::fixture::NAMESPACE;
 use anyhow::{Context as _, Result, ensure};
