@@ -151,7 +151,7 @@ public final class Groups {
     /** The records take a fifth of the limit. */
     private void burst() throws Exception {
         String topic = "lag-burst";
-        logs.create(topic, 1, Map.of("retention.bytes", "11000000"));
+        logs.create(topic, 1, Map.of("retention.bytes", "11000000", "compression.type", "uncompressed"));
         logs.write(topic, null, Logs.minutesAgo(120), 1);
         logs.write(topic, null, Logs.minutesAgo(3), 20_000);
         standStill(topic, 1);

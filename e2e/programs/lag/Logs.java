@@ -3,6 +3,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -10,6 +11,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
@@ -17,6 +19,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 final class Logs {
     private static final String VALUE = "x".repeat(100);
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
+    private static final long RETRY_PAUSE_MS = 200;
 
     final Admin admin;
     final KafkaProducer<String, String> producer;
@@ -73,7 +76,19 @@ final class Logs {
     void commit(String group, String topic, long offset) throws Exception {
         producer.flush();
         var offsets = Map.of(first(topic), new OffsetAndMetadata(offset));
-        admin.alterConsumerGroupOffsets(group, offsets).all().get();
+
+        // The coordinator may not know a new topic yet.
+        while (true) {
+            try {
+                admin.alterConsumerGroupOffsets(group, offsets).all().get();
+                return;
+            } catch (ExecutionException error) {
+                if (!(error.getCause() instanceof RetriableException)) {
+                    throw error;
+                }
+                Thread.sleep(RETRY_PAUSE_MS);
+            }
+        }
     }
 
     /** The timestamp of the first record that a consumer gets from this offset on. */

@@ -17,7 +17,7 @@ const STEADY: &str = "lag-steady";
 /// The program commits each record of that topic after this time.
 const STEADY_SECONDS: i64 = 20;
 
-type Test = fn(&Groups<'_>) -> Result<()>;
+type Test = fn(&Groups<'_, '_>) -> Result<()>;
 
 const TESTS: [(&str, Test); 7] = [
     (
@@ -68,8 +68,8 @@ struct Transaction {
     age_seconds: Option<i64>,
 }
 
-struct Groups<'a> {
-    fixture: &'a Fixture<'a>,
+struct Groups<'f, 'a> {
+    fixture: &'f Fixture<'a>,
     client: Client<'a>,
     /// The oldest unread record of each group that stands still.
     oldest: BTreeMap<String, Timestamp>,
@@ -90,8 +90,8 @@ pub fn run(fixture: &Fixture<'_>, report: &mut Report) {
     }
 }
 
-impl<'a> Groups<'a> {
-    fn start(fixture: &'a Fixture<'a>) -> Result<Self> {
+impl<'f, 'a> Groups<'f, 'a> {
+    fn start(fixture: &'f Fixture<'a>) -> Result<Self> {
         let jars = streams::jars_of("lag")?;
         let acls = ["Topic", "Group", "TransactionalId"].map(|kind| {
             json!({"resource": {"type": kind, "name": "lag-", "patternType": "Prefixed"}, "operations": ["All"]})
@@ -204,7 +204,7 @@ impl<'a> Groups<'a> {
     }
 }
 
-fn ages(groups: &Groups<'_>) -> Result<()> {
+fn ages(groups: &Groups<'_, '_>) -> Result<()> {
     for group in ["lag-quiet", "lag-burst", "lag-compacted", "lag-transactional", STEADY] {
         groups.expect_age(group)?;
     }
@@ -223,7 +223,7 @@ fn ages(groups: &Groups<'_>) -> Result<()> {
     groups.show(&format!("groups {CLUSTER}"), 3, &["lag-quiet", "TIME-LEFT"])
 }
 
-fn time_left(groups: &Groups<'_>) -> Result<()> {
+fn time_left(groups: &Groups<'_, '_>) -> Result<()> {
     let quiet = groups.describe("lag-quiet")?;
     let retention = quiet.age_seconds.zip(quiet.seconds_left).map(|(age, left)| age + left);
     ensure!(
@@ -249,7 +249,7 @@ fn time_left(groups: &Groups<'_>) -> Result<()> {
     groups.show(&format!("group describe {CLUSTER} lag-quiet"), 0, &["480"])
 }
 
-fn odd_timestamps(groups: &Groups<'_>) -> Result<()> {
+fn odd_timestamps(groups: &Groups<'_, '_>) -> Result<()> {
     groups.expect_age("lag-1970")?;
     groups.expect_metric("retention_used_percent", "lag-1970", |percent| percent == 0)?;
 
@@ -262,7 +262,7 @@ fn odd_timestamps(groups: &Groups<'_>) -> Result<()> {
     Ok(())
 }
 
-fn deleted(groups: &Groups<'_>) -> Result<()> {
+fn deleted(groups: &Groups<'_, '_>) -> Result<()> {
     let group = groups.describe("lag-deleted")?;
     ensure!(group.lag == Some(0) && group.deleted_unread == 480, "{group:?}");
     groups.expect_metric("deleted_unread_records", "lag-deleted", |records| records == 480)?;
@@ -279,7 +279,7 @@ fn deleted(groups: &Groups<'_>) -> Result<()> {
     )
 }
 
-fn open_transaction(groups: &Groups<'_>) -> Result<()> {
+fn open_transaction(groups: &Groups<'_, '_>) -> Result<()> {
     const GROUP: &str = "lag-waiting";
 
     groups.expect_metric("transaction_wait_seconds", GROUP, |seconds| seconds >= 10)?;
@@ -299,7 +299,7 @@ fn open_transaction(groups: &Groups<'_>) -> Result<()> {
     groups.show(&format!("topic describe {CLUSTER} {GROUP}"), 0, &["lag-export"])
 }
 
-fn without_commits(groups: &Groups<'_>) -> Result<()> {
+fn without_commits(groups: &Groups<'_, '_>) -> Result<()> {
     groups.expect_metric("lag_unknown", "lag-stuck", |value| value == 1)?;
     groups.show(&format!("group describe {CLUSTER} lag-stuck"), 3, &["has no offset"])?;
 
@@ -313,7 +313,7 @@ fn without_commits(groups: &Groups<'_>) -> Result<()> {
     Ok(())
 }
 
-fn other_protocols(groups: &Groups<'_>) -> Result<()> {
+fn other_protocols(groups: &Groups<'_, '_>) -> Result<()> {
     // The Streams application also reads the two partitions of its repartition topic.
     for (name, kind, partitions, lag) in [("lag-share", "Share", 1, 10), ("lag-streams", "Streams", 4, 0)] {
         groups.eventually(name, || {
