@@ -215,7 +215,7 @@ impl Lags {
 
 fn explanation(group: &str, gap: Gap) -> String {
     match gap {
-        Gap::NoCommit => format!("group {group:.249} has committed no offset for a partition with records"),
+        Gap::NoCommit => format!("group {group:.249} has committed no offsets for a partition with records"),
         Gap::Unreadable => format!("the offsets of group {group:.249}, or the ends of its partitions, can't be read"),
     }
 }
