@@ -51,7 +51,7 @@ impl KafkaClient {
 
         let mut open: Vec<OpenTransaction> = open.into_values().collect();
         let undated = open.iter_mut().filter(|transaction| transaction.began.is_none());
-        for transaction in Vec::from_iter(undated.take(MAX_READ_RECORDS)) {
+        for transaction in undated.take(MAX_READ_RECORDS) {
             if let Some((id, offset)) = transaction.first_offsets.first_key_value()
                 && let Some(log) = metadata.log(id)
                 && let Ok((search, _)) = self.search(&log, *offset, Tier::Local, Timestamp::now()).await

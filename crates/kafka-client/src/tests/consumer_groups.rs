@@ -260,7 +260,7 @@ async fn a_lag_is_unknown_if_its_group_has_moved_or_its_coordinator_fails() {
         .map(|(name, lag)| (name.as_str(), lag.total()))
         .collect();
     assert_eq!(totals, [("app", Some(3)), ("moved", None)]);
-    assert_eq!(Vec::from_iter(reading.failures.into_keys()), [101]);
+    assert_eq!(reading.failures.into_keys().collect::<Vec<_>>(), [101]);
 }
 
 #[tokio::test]
