@@ -107,8 +107,8 @@ impl Findings {
             user: login.user.clone(),
             since: rfc3339(since),
         });
-        let throttles = self.throttles.lasting().into_iter();
-        let throttled = throttles.map(|(throttle, since)| ThrottledUser {
+        let lasting = self.throttles.lasting().into_iter();
+        let throttled = lasting.map(|(throttle, since)| ThrottledUser {
             user: throttle.user.clone(),
             quota: throttle.quota,
             since: rfc3339(since),

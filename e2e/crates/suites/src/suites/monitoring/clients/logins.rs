@@ -76,9 +76,11 @@ fn throttling(fixture: &Fixture<'_>) -> Result<()> {
     const USER: &str = "logins-noisy";
 
     fixture.create("KafkaTopic", USER, &json!({"partitions": 1}))?;
-    let mut spec = scram();
-    spec["roles"] = json!([{"type": "Producer", "topic": {"name": USER}}]);
-    spec["quotas"] = json!({"producerByteRate": 20_000});
+    let spec = json!({
+        "authentication": {"type": "ScramSha512"},
+        "roles": [{"type": "Producer", "topic": {"name": USER}}],
+        "quotas": {"producerByteRate": 20_000},
+    });
     fixture.create("KafkaUser", USER, &spec)?;
 
     let client = fixture.client(USER)?;
@@ -104,10 +106,9 @@ fn throttling(fixture: &Fixture<'_>) -> Result<()> {
 fn rotation(fixture: &Fixture<'_>) -> Result<()> {
     const USER: &str = "logins-rotated";
 
-    let mut spec = scram();
-    fixture.create("KafkaUser", USER, &spec)?;
+    fixture.create("KafkaUser", USER, &scram())?;
     say(&fixture.kubectl(&["get", "pku", USER])?);
-    spec["authentication"]["rotation"] = json!({"request": "next"});
+    let spec = json!({"authentication": {"type": "ScramSha512", "rotation": {"request": "next"}}});
     fixture.create("KafkaUser", USER, &spec)?;
 
     status_with(fixture, &format!("the old credentials of {USER} end at"))?;
