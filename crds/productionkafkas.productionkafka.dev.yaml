@@ -899,6 +899,7 @@ spec:
               monitoring:
                 default:
                   jmxExporter: true
+                  probe: true
                   thresholds:
                     consumerLagCritical: 100000
                     consumerLagWarning: 10000
@@ -1031,6 +1032,12 @@ spec:
                   jmxExporter:
                     default: true
                     description: Runs the JMX exporter in each node, at port 9404.
+                    type: boolean
+                  probe:
+                    default: true
+                    description: |-
+                      The operator connects to each listener, and writes to each broker, as clients do. The status and the metrics show
+                      the results. Turning it off deletes the topic `__productionkafka-probe`, and restarts no pod.
                     type: boolean
                   thresholds:
                     default:
@@ -3486,6 +3493,83 @@ spec:
               observedGeneration: -1
             nullable: true
             properties:
+              applications:
+                description: >-
+                  Applications that keep failing to log in, or that a quota keeps delaying.
+                  Absent if there is nothing to report.
+                nullable: true
+                properties:
+                  failedLogins:
+                    description: Clients that keep failing to log in. At most 20, the oldest first.
+                    items:
+                      description: A client that keeps failing to log in.
+                      properties:
+                        client:
+                          description: Its workload, such as `Deployment shop/billing`, or else its address.
+                          type: string
+                        reason:
+                          description: Why Kafka rejects it.
+                          enum:
+                          - Credentials
+                          - Mechanism
+                          - NoLogin
+                          - Tls
+                          type: string
+                        since:
+                          description: Time of the first failure (RFC 3339).
+                          format: date-time
+                          type: string
+                        user:
+                          description: >-
+                            The KafkaUser whose Secret the pod has, if it has exactly one. Kafka doesn't
+                            log the name that a client has tried.
+                          nullable: true
+                          type: string
+                      required:
+                      - client
+                      - reason
+                      - since
+                      type: object
+                    type: array
+                  throttled:
+                    description: Users that a quota keeps delaying. At most 20, the oldest first.
+                    items:
+                      description: A user whose requests Kafka keeps delaying.
+                      properties:
+                        quota:
+                          description: The quota that it exceeds on at least one broker.
+                          enum:
+                          - producerByteRate
+                          - consumerByteRate
+                          - requestPercentage
+                          - controllerMutationRate
+                          type: string
+                        since:
+                          description: When that was first observed (RFC 3339).
+                          format: date-time
+                          type: string
+                        user:
+                          description: Its name in Kafka.
+                          type: string
+                      required:
+                      - quota
+                      - since
+                      - user
+                      type: object
+                    type: array
+                  unknownLogins:
+                    description: Brokers that count failed logins, but whose log doesn't say whose.
+                    items:
+                      format: int32
+                      type: integer
+                    type: array
+                  unknownThrottling:
+                    description: Brokers that report throttled users only after their next restart.
+                    items:
+                      format: int32
+                      type: integer
+                    type: array
+                type: object
               brokerLoad:
                 description: >-
                   Ready brokers whose load is above `monitoring.thresholds`, or unknown. Needs
@@ -3499,7 +3583,9 @@ spec:
                       type: integer
                     type: array
                   slowRequests:
-                    description: Ids of the brokers above `requestP99Milliseconds`.
+                    description: >-
+                      Ids of the brokers above `requestP99Milliseconds`. If the probe finds the
+                      broker that they wait for, only that one.
                     items:
                       format: int32
                       type: integer
@@ -3785,18 +3871,40 @@ spec:
                 nullable: true
                 type: string
               laggingGroups:
-                description: >-
-                  Consumer groups whose lag is above `monitoring.thresholds`, at most 10. The
-                  metrics have the exact lag.
+                description: |-
+                  Consumer groups whose lag is above `monitoring.thresholds`, or that lose records to retention, at most 10.
+                  The metrics have the exact lag.
                 items:
                   properties:
+                    deletedUnread:
+                      description: Records after its committed offsets that Kafka has deleted.
+                      format: int64
+                      nullable: true
+                      type: integer
+                    expiresAt:
+                      description: >-
+                        From when `retention.ms` may delete an unread record (RFC 3339). Absent if
+                        `retention.bytes` comes first.
+                      nullable: true
+                      type: string
+                    expiring:
+                      description: Its unread records have used up 80 % of `retention.ms` or `retention.bytes`.
+                      type: boolean
                     group:
                       description: Name of the group, at most 249 characters of it.
                       type: string
                     moreThan:
-                      description: The highest threshold that its lag is above, in records.
+                      description: >-
+                        The highest threshold that its lag is above, in records. 0 if the group is only
+                        listed for its retention.
                       format: int64
                       type: integer
+                    oldestUnreadAt:
+                      description: |-
+                        The timestamp of its oldest unread record (RFC 3339). While the group reads, it is only renewed when the age has
+                        changed by a tenth.
+                      nullable: true
+                      type: string
                   required:
                   - group
                   - moreThan
@@ -3980,6 +4088,68 @@ spec:
                 items:
                   type: string
                 type: array
+              probe:
+                description: >-
+                  What clients see, according to the operator's probe. Absent while the probe is
+                  off, or no broker serves.
+                nullable: true
+                properties:
+                  checkedListeners:
+                    description: Listeners that have answered the probe.
+                    items:
+                      type: string
+                    type: array
+                  checksWrites:
+                    description: The probe has written and read records.
+                    type: boolean
+                  cutOff:
+                    description: >-
+                      No listener of any broker answers while writes work, so the cause may be on the
+                      probe's side.
+                    type: boolean
+                  failures:
+                    description: Checks of running brokers that keep failing.
+                    items:
+                      properties:
+                        brokers:
+                          description: Ids of the brokers.
+                          items:
+                            format: int32
+                            type: integer
+                          type: array
+                        detail:
+                          description: The error of the first broker.
+                          type: string
+                        fault:
+                          description: "`Dns`, `Connection`, `NoAnswer`, `Certificate`, `Login`, `NotReplicated` or `Error`."
+                          type: string
+                        listener:
+                          description: Name of the listener. Absent if writes fail.
+                          nullable: true
+                          type: string
+                      required:
+                      - brokers
+                      - detail
+                      - fault
+                      type: object
+                    type: array
+                  slowBroker:
+                    description: Id of the broker for which writes wait.
+                    format: int32
+                    nullable: true
+                    type: integer
+                  uncheckedListeners:
+                    description: >-
+                      Listeners with an address that has never answered the probe, such as that of a
+                      load balancer.
+                    items:
+                      type: string
+                    type: array
+                  unknown:
+                    description: Why the results are missing or incomplete.
+                    nullable: true
+                    type: string
+                type: object
               quorum:
                 description: The metadata quorum.
                 nullable: true
@@ -4177,6 +4347,13 @@ spec:
                       replica.
                     format: int32
                     type: integer
+                  isolatedLeader:
+                    description: >-
+                      A broker that is the only in-sync replica of its partitions, while their other
+                      replicas follow other leaders.
+                    format: int32
+                    nullable: true
+                    type: integer
                   offline:
                     description: Partitions without a leader.
                     format: int32
@@ -4188,6 +4365,11 @@ spec:
                   preferredLeaderImbalance:
                     description: Partitions whose leader isn't the preferred one.
                     format: int32
+                    type: integer
+                  stalled:
+                    description: Partitions whose leader hangs, according to the probe. They take no writes.
+                    format: int32
+                    nullable: true
                     type: integer
                   underMinIsr:
                     description: >-
@@ -4385,8 +4567,8 @@ spec:
                 type: object
               unusedClaims:
                 description: >-
-                  PVCs that no node uses any more, at most 100. Only these can be deleted while
-                  the cluster exists.
+                  PVCs that no node uses any more, at most 100. Only these can be deleted without
+                  the annotation `allow-deletion`.
                 items:
                   type: string
                 type: array

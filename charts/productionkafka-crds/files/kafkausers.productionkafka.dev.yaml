@@ -30,6 +30,17 @@ spec:
     - jsonPath: .status.conditions[?(@.type=='Ready')].reason
       name: Status
       type: string
+    - jsonPath: .status.rotation.until
+      name: Deadline
+      type: string
+    - jsonPath: .status.throttled[0].quota
+      name: Throttled
+      priority: 1
+      type: string
+    - jsonPath: .status.failedLogins[0].client
+      name: Failing client
+      priority: 1
+      type: string
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
@@ -464,6 +475,38 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              failedLogins:
+                description: Workloads that have the user's Secret, and keep failing to log in.
+                items:
+                  description: A client that keeps failing to log in.
+                  properties:
+                    client:
+                      description: Its workload, such as `Deployment shop/billing`, or else its address.
+                      type: string
+                    reason:
+                      description: Why Kafka rejects it.
+                      enum:
+                      - Credentials
+                      - Mechanism
+                      - NoLogin
+                      - Tls
+                      type: string
+                    since:
+                      description: Time of the first failure (RFC 3339).
+                      format: date-time
+                      type: string
+                    user:
+                      description: >-
+                        The KafkaUser whose Secret the pod has, if it has exactly one. Kafka doesn't
+                        log the name that a client has tried.
+                      nullable: true
+                      type: string
+                  required:
+                  - client
+                  - reason
+                  - since
+                  type: object
+                type: array
               knownRequest:
                 description: |-
                   `spec.authentication.rotation.request` when the operator found a password in Kafka that this resource doesn't know.
@@ -545,6 +588,32 @@ spec:
                 description: Secret with the credentials.
                 nullable: true
                 type: string
+              throttled:
+                description: The quotas for which Kafka keeps delaying the user.
+                items:
+                  description: A user whose requests Kafka keeps delaying.
+                  properties:
+                    quota:
+                      description: The quota that it exceeds on at least one broker.
+                      enum:
+                      - producerByteRate
+                      - consumerByteRate
+                      - requestPercentage
+                      - controllerMutationRate
+                      type: string
+                    since:
+                      description: When that was first observed (RFC 3339).
+                      format: date-time
+                      type: string
+                    user:
+                      description: Its name in Kafka.
+                      type: string
+                  required:
+                  - quota
+                  - since
+                  - user
+                  type: object
+                type: array
             type: object
         required:
         - spec
