@@ -1,7 +1,6 @@
 //! The `KafkaUser` with which workers log in. So they get credentials, ACLs and new addresses like any application.
 
 use crate::controller::context::Context;
-use crate::error::ReconcileError;
 use crate::k8s::request::bounded;
 use kube::api::{Api, Patch, PatchParams};
 use kube::{Resource, ResourceExt};
