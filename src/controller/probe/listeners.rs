@@ -40,6 +40,15 @@ fn forget(state: &mut State, broker: i32, is_gone: impl Fn(&str) -> bool) {
     counters.retain(|(id, name), _| *id != broker || !is_gone(name));
 }
 
+/// A pod's own name is within the operator's reach if the same listener of any broker has answered.
+fn must_answer(state: &State, listener: &AdvertisedListener) -> bool {
+    let mut endpoints = state.targets.endpoints.iter();
+    let brokers = state.results.brokers.values();
+    let mut checks = brokers.filter_map(|checks| checks.listeners.get(&listener.name));
+
+    endpoints.any(|endpoint| endpoint.server_name == listener.host) && checks.any(|check| check.has_ever_worked)
+}
+
 async fn watch(shared: &Shared, broker: i32, listener: AdvertisedListener) {
     let mut watched = WatchedListener {
         broker,
@@ -92,12 +101,13 @@ impl WatchedListener {
     ) -> Duration {
         let listener = &self.check.listener;
         let address = with_port(&listener.host, listener.port.into());
+        let must_answer = must_answer(state, listener);
         let check = state.results.listener(self.broker, &listener.name, &address);
         check.record(result.as_ref().err().map(failure_of), began.at, ended.at);
 
         // DNS caches and load balancers take a while to find a new pod, whose broker then isn't at fault.
-        let counts = check.has_worked || check.has_ever_worked && check.is_lasting;
-        let has_ever_worked = check.has_ever_worked;
+        let is_in_reach = check.has_ever_worked || must_answer;
+        let counts = check.has_worked || is_in_reach && check.is_lasting;
         state.results.at = Some(ended.at);
 
         if counts {
@@ -111,7 +121,7 @@ impl WatchedListener {
 
         match result {
             Ok(_) => INTERVAL,
-            Err(_) if !has_ever_worked => {
+            Err(_) if !is_in_reach => {
                 (ended.elapsed.saturating_sub(self.first_check) / 4).clamp(INTERVAL, LONGEST_INTERVAL)
             }
             // The broker logs each of these as a failed login.

@@ -14,11 +14,16 @@ pub struct Targets {
     /// Also those of brokers that start or stop, which may lead a partition.
     pub endpoints: Vec<Endpoint>,
     pub topic: ProbeTopic,
+    /// `protectDisks` denies the writes of applications, though not those of the probe.
+    pub denies_writes: bool,
 }
 
 impl Targets {
     pub fn of(handle: &ClusterHandle, pods: &[KafkaPod]) -> Self {
-        let mut targets = Self::default();
+        let mut targets = Self {
+            denies_writes: handle.state.observed.writes.denied().is_some(),
+            ..Self::default()
+        };
         targets.topic.replication_factor = usize::try_from(handle.cluster.replication_factor).unwrap_or(1);
 
         for node in handle.cluster.nodes(&handle.state) {

@@ -82,7 +82,8 @@ fn count(state: &mut State, broker: i32, spans: [Span; 2], took: Option<Duration
 
     for span in spans {
         own.seconds.mark(span);
-        state.counters.cluster.mark(span);
+        let is_bad = span.is_bad || state.targets.denies_writes;
+        state.counters.cluster.mark(Span { is_bad, ..span });
     }
 }
 

@@ -26,10 +26,10 @@ const CONNECTION_LIFETIME: Duration = Duration::from_mins(1);
 const MAX_RESPONSE_BYTES: u64 = 64 * 1024;
 const CORRELATION_ID: i32 = 1;
 
-/// The system's resolver blocks a thread, and can't be cancelled. So a listener whose names hang gets only a few
-/// threads, and all listeners together leave most of the runtime's 512.
-const LOOKUPS_PER_LISTENER: usize = 2;
-static ALL_LOOKUPS: Semaphore = Semaphore::const_new(64);
+/// The system's resolver blocks a thread, and can't be cancelled. So a name that hangs gets one thread, a listener a
+/// few, and all listeners together leave most of the runtime's 512.
+const LOOKUPS_PER_LISTENER: usize = 8;
+static ALL_LOOKUPS: Semaphore = Semaphore::const_new(128);
 
 type Resolver = fn(&str, u16) -> io::Result<Vec<SocketAddr>>;
 
@@ -52,17 +52,19 @@ impl ListenerAccess {
         }
     }
 
-    async fn resolve(&self, host: &str, port: u16) -> io::Result<Vec<SocketAddr>> {
+    async fn resolve(&self, host: &str, port: u16, turn: &Arc<Semaphore>) -> io::Result<Vec<SocketAddr>> {
         if let Ok(address) = host.parse::<IpAddr>() {
             return Ok(vec![SocketAddr::new(address, port)]);
         }
 
+        let turn = Arc::clone(turn).acquire_owned().await;
         let own = Arc::clone(&self.lookups).acquire_owned().await;
         let shared = ALL_LOOKUPS.acquire().await;
         let resolver = self.resolver;
         let host = host.to_owned();
         let lookup = tokio::task::spawn_blocking(move || {
             let found = resolver(&host, port);
+            drop(turn);
             drop(own);
             drop(shared);
             found
@@ -106,6 +108,8 @@ impl AdvertisedListener {
 pub struct ListenerCheck {
     pub listener: AdvertisedListener,
     open: Option<OpenConnection>,
+    /// Taken while a lookup of this name runs.
+    lookup: Arc<Semaphore>,
 }
 
 struct OpenConnection {
@@ -114,8 +118,12 @@ struct OpenConnection {
 }
 
 impl ListenerCheck {
-    pub const fn new(listener: AdvertisedListener) -> Self {
-        Self { listener, open: None }
+    pub fn new(listener: AdvertisedListener) -> Self {
+        Self {
+            listener,
+            open: None,
+            lookup: Arc::new(Semaphore::new(1)),
+        }
     }
 
     /// Whether a connection has answered in the last check. Clients that are connected then work, even if new ones fail.
@@ -136,7 +144,7 @@ impl ListenerCheck {
             let answer = bounded(access.limit, ask(&mut open.stream, has_sasl)).await;
             Some((open, answer))
         };
-        let (tcp, asked) = futures::future::join(dial(&self.listener, access), asked).await;
+        let (tcp, asked) = futures::future::join(dial(&self.listener, &self.lookup, access), asked).await;
 
         match asked {
             Some((open, Ok(took))) => {
@@ -168,8 +176,12 @@ fn unanswered(error: &io::Error) -> Fault {
     Fault::of_step(FaultKind::NoAnswer, "a request", error)
 }
 
-async fn dial(listener: &AdvertisedListener, access: &ListenerAccess) -> Result<TcpStream, Fault> {
-    let addresses = bounded(access.limit, access.resolve(&listener.host, listener.port)).await;
+async fn dial(
+    listener: &AdvertisedListener,
+    turn: &Arc<Semaphore>,
+    access: &ListenerAccess,
+) -> Result<TcpStream, Fault> {
+    let addresses = bounded(access.limit, access.resolve(&listener.host, listener.port, turn)).await;
     let addresses = addresses.map_err(|error| Fault::of_step(FaultKind::Dns, "the DNS lookup", &error))?;
 
     let tcp = bounded(access.limit, TcpStream::connect(addresses.as_slice())).await;

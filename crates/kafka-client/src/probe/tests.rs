@@ -120,28 +120,32 @@ async fn a_port_that_is_silent_or_closed_fails_at_its_step() {
 }
 
 #[tokio::test]
-async fn lookups_that_hang_take_two_threads_and_delay_no_other_listener() {
+async fn a_name_that_hangs_takes_one_thread_and_delays_no_other_broker() {
     static LOOKUPS: AtomicUsize = AtomicUsize::new(0);
     static GATE: tokio::sync::RwLock<()> = tokio::sync::RwLock::const_new(());
 
     let ca = TestCa::new();
     let broker = ScriptedBroker::tls(Script::new(), ca.server(&[HOST])).await;
-    let mut hanging = access(&ca.client());
-    hanging.limit = Duration::from_millis(30);
-    hanging.resolver = |_, _| {
+    let mut access = access(&ca.client());
+    let resolver = access.resolver;
+    let limit = access.limit;
+    access.limit = Duration::from_millis(20);
+    access.resolver = |_, _| {
         LOOKUPS.fetch_add(1, Ordering::SeqCst);
         drop(GATE.blocking_read());
         Err(io::Error::other("no answer"))
     };
 
     let closed = GATE.write().await;
-    for _ in 0..5 {
-        let fault = check(broker.port()).run(&hanging).await.unwrap_err();
-        assert_eq!(fault.kind, FaultKind::Dns);
+    let mut hanging = check(broker.port());
+    for _ in 0..10 {
+        assert_eq!(hanging.run(&access).await.unwrap_err().kind, FaultKind::Dns);
     }
-    check(broker.port()).run(&access(&ca.client())).await.unwrap();
+    access.resolver = resolver;
+    access.limit = limit;
+    check(broker.port()).run(&access).await.unwrap();
 
-    assert!(LOOKUPS.load(Ordering::SeqCst) <= 2);
+    assert!(LOOKUPS.load(Ordering::SeqCst) <= 1);
     drop(closed);
 }
 
