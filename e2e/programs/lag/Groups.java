@@ -153,7 +153,7 @@ public final class Groups {
         String topic = "lag-burst";
         logs.create(topic, 1, Map.of("retention.bytes", "11000000", "compression.type", "uncompressed"));
         logs.write(topic, null, Logs.minutesAgo(120), 1);
-        logs.write(topic, null, Logs.minutesAgo(3), 20_000);
+        logs.write(topic, null, Logs.minutesAgo(12), 20_000);
         standStill(topic, 1);
     }
 

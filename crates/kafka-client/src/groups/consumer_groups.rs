@@ -37,7 +37,12 @@ impl KafkaClient {
         for broker in &query.coordinators {
             requests.push(in_time(*broker, "ListGroups", self.list_groups(*broker)));
         }
-        let lists = successful(join_all(requests).await, &mut failures);
+        let mut lists = successful(join_all(requests).await, &mut failures);
+
+        // Mirrors and restores keep their positions in groups, which stay for days after their resource is deleted.
+        for listed in lists.values_mut() {
+            listed.retain(|group| !group.name.starts_with(OPERATOR_PREFIX));
+        }
 
         let share = MAX_MEASURED_PARTITIONS / lists.values().map(Vec::len).sum::<usize>().max(1);
         let mut requests = Vec::new();
@@ -55,9 +60,12 @@ impl KafkaClient {
             behind.insert(group.name, group.behind);
         }
 
-        let memory = self.measure_lags(&mut behind, &query.memory).await?;
+        let mut memory = self.measure_lags(&mut behind, &query.memory).await?;
         for (name, lag) in &mut groups {
             *lag = lag.with(behind.get(name).into_iter().flatten(), memory.read_at);
+            if !lag.lacks_age {
+                memory.groups.insert(name.clone());
+            }
         }
 
         Ok(LagReading {
@@ -75,9 +83,6 @@ impl KafkaClient {
         ends: &LogEnds,
         share: usize,
     ) -> Result<Vec<CountedGroup>, KafkaError> {
-        // Mirrors and restores keep their positions in groups, which stay for days after their resource is deleted.
-        listed.retain(|group| !group.name.starts_with(OPERATOR_PREFIX));
-
         let mut counted = Vec::new();
         while !listed.is_empty() {
             let batch = listed.split_off(listed.len().saturating_sub(GROUPS_PER_BATCH));

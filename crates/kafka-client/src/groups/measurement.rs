@@ -77,9 +77,11 @@ impl KafkaClient {
         let (local, remote) = join(local, remote).await;
         memory.searches.extend(local.into_iter().chain(remote));
 
-        for partition in groups.values_mut().flatten() {
-            if let Some(log) = logs.get(&partition.id) {
-                fill_in(partition, log, &memory, last);
+        for (group, partitions) in groups {
+            for partition in partitions {
+                if let Some(log) = logs.get(&partition.id) {
+                    fill_in(group, partition, log, &memory, last);
+                }
             }
         }
         Ok(memory)
@@ -217,7 +219,11 @@ fn due_searches<'a>(
     now: Timestamp,
 ) -> Vec<Wanted<'a>> {
     let mut due = Vec::new();
-    for (partition, rank) in groups.values().flat_map(|group| group.iter().zip(ranks(group))) {
+    let ranked = groups.iter().flat_map(|(group, partitions)| {
+        let ranked = partitions.iter().zip(ranks(partitions));
+        ranked.map(move |(partition, rank)| (group, partition, rank))
+    });
+    for (group, partition, rank) in ranked {
         let (Some(log), Some(position)) = (logs.get(&partition.id), partition.position()) else {
             continue;
         };
@@ -230,7 +236,7 @@ fn due_searches<'a>(
         if log.local_start.is_some_and(is_in_tier) && search.is_due(log.end, compacts, now) {
             // A group that stands still comes first, because one read serves it for good. One that keeps up comes last.
             let is_waiting = known.is_some_and(|known| known.hit == Hit::Nothing);
-            let keeps_up = last.written_after(place).is_some();
+            let keeps_up = last.written_after(group, place).is_some();
             let lag = log.end.saturating_sub(place.offset);
 
             let wanted = Wanted {
@@ -248,7 +254,7 @@ fn due_searches<'a>(
     all.filter(|wanted| seen.insert(wanted.place)).collect()
 }
 
-fn fill_in(partition: &mut PartitionLag, log: &UnreadLog, memory: &LagMemory, last: &LagMemory) {
+fn fill_in(group: &str, partition: &mut PartitionLag, log: &UnreadLog, memory: &LagMemory, last: &LagMemory) {
     let Some(position) = partition.position() else { return };
     let at_position = memory.searches.get(&log.place(position));
     partition.deleted = at_position.map_or(0, |search| search.deleted(log.start));
@@ -262,7 +268,9 @@ fn fill_in(partition: &mut PartitionLag, log: &UnreadLog, memory: &LagMemory, la
 
     if let Finding::Found(time) = partition.oldest {
         // A group that has read what the log had last time keeps up, however old the timestamps are.
-        let oldest = last.written_after(place).map_or(time, |written| written.max(time));
+        let oldest = last
+            .written_after(group, place)
+            .map_or(time, |written| written.max(time));
         partition.oldest = Finding::Found(oldest);
         partition.expiry = log.expiry(search.next, oldest, memory.read_at);
     }

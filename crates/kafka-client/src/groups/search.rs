@@ -7,7 +7,7 @@ use crate::log::FetchedPartition;
 use crate::records::CommittedBatches;
 use crate::topics::topic_id::TopicId;
 use jiff::{SignedDuration, Timestamp};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 
 /// Producers set timestamps. One before September 2001 is a mistake, such as 0, or seconds instead of milliseconds.
@@ -52,14 +52,19 @@ pub struct LagMemory {
     pub(crate) read_at: Timestamp,
     /// By topic and partition.
     pub(crate) ends: BTreeMap<(TopicId, i32), i64>,
+    /// The groups whose age was known. They had read everything of the logs that aren't in `ends`.
+    pub(crate) groups: BTreeSet<String>,
     pub(crate) searches: BTreeMap<Place, Search>,
 }
 
 impl LagMemory {
     /// The time of the last measurement, if the log didn't have this offset then.
-    pub(crate) fn written_after(&self, place: Place) -> Option<Timestamp> {
-        let end = self.ends.get(&(place.topic, place.partition))?;
-        (place.offset >= *end).then_some(self.read_at)
+    pub(crate) fn written_after(&self, group: &str, place: Place) -> Option<Timestamp> {
+        let is_new = match self.ends.get(&(place.topic, place.partition)) {
+            Some(end) => place.offset >= *end,
+            None => self.groups.contains(group),
+        };
+        is_new.then_some(self.read_at)
     }
 }
 

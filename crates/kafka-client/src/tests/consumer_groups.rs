@@ -297,6 +297,7 @@ async fn a_group_that_is_caught_up_costs_no_request_and_one_that_stands_still_on
     assert!(fixture.broker.asked::<ListOffsetsRequest>().is_empty());
 
     fixture.kafka.lock().unwrap().offsets = [("app".into(), 20), ("twin".into(), 20)].into();
+    fixture.read().await;
     for _ in 0..3 {
         assert_eq!(age_minutes(&fixture.lag().await), Some(55));
     }
@@ -306,14 +307,17 @@ async fn a_group_that_is_caught_up_costs_no_request_and_one_that_stands_still_on
 #[tokio::test]
 async fn a_group_that_keeps_up_with_old_timestamps_is_not_behind() {
     let records = [(499, minutes_ago(600)), (599, minutes_ago(600))];
-    let mut fixture = Fixture::start(Kafka::with_group(499, &records)).await;
-    fixture.read().await;
 
-    fixture.kafka.lock().unwrap().end = 600;
-    fixture.kafka.lock().unwrap().offsets.insert("app".into(), 599);
+    for first_offset in [499, 500] {
+        let mut fixture = Fixture::start(Kafka::with_group(first_offset, &records)).await;
+        fixture.read().await;
 
-    assert_eq!(age_minutes(&fixture.lag().await), Some(0));
-    assert_eq!(age_minutes(&fixture.lag().await), Some(600));
+        fixture.kafka.lock().unwrap().end = 600;
+        fixture.kafka.lock().unwrap().offsets.insert("app".into(), 599);
+
+        assert_eq!(age_minutes(&fixture.lag().await), Some(0));
+        assert_eq!(age_minutes(&fixture.lag().await), Some(600));
+    }
 }
 
 #[tokio::test]

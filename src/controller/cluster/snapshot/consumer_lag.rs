@@ -166,7 +166,11 @@ impl Lags {
             groups: self.groups.clone(),
             memory: Arc::clone(&self.memory),
             has_failed: true,
-            problem: self.has_failed.then(|| format!("the lag can't be read: {cause:.300}")),
+            problem: if self.has_failed {
+                Some(format!("the lag can't be read: {cause:.300}"))
+            } else {
+                self.problem.clone()
+            },
         }
     }
 
@@ -181,12 +185,24 @@ impl Lags {
             groups.clone_from(&self.groups);
         }
 
+        let mut without_commit = None;
         for (name, mut lag) in reading.groups {
-            if let Some(gap) = lag.gap {
-                problem.get_or_insert_with(|| explanation(&name, gap));
+            let last = self.groups.get(&name).map(|group| group.lag);
+            match lag.gap {
+                Some(Gap::Unreadable) => {
+                    problem.get_or_insert_with(|| {
+                        format!("the offsets of group {name:.249}, or the ends of its partitions, can't be read")
+                    });
+                }
+                // A new member takes a few seconds for its first commit.
+                Some(Gap::NoCommit) if last.is_some_and(|last| last.gap == lag.gap) => {
+                    without_commit.get_or_insert_with(|| {
+                        format!("group {name:.249} has committed no offsets for a partition with records")
+                    });
+                }
+                _ => {}
             }
 
-            let last = self.groups.get(&name).map(|group| group.lag);
             if let Some(last) = last.filter(|last| lag.gap == Some(Gap::Unreadable) && last.records >= lag.records) {
                 lag = GroupLag { gap: lag.gap, ..last };
             }
@@ -199,7 +215,7 @@ impl Lags {
             groups,
             memory: Arc::new(reading.memory),
             has_failed: problem.is_some(),
-            problem: problem.filter(|_| self.has_failed),
+            problem: problem.filter(|_| self.has_failed).or(without_commit),
         };
         lags.keep_worst();
         lags
@@ -210,13 +226,6 @@ impl Lags {
         let worst = measures.flat_map(|measure| self.worst(*measure, self.at).into_keys());
         let names: BTreeSet<String> = worst.map(str::to_owned).collect();
         self.groups.retain(|name, _| names.contains(name));
-    }
-}
-
-fn explanation(group: &str, gap: Gap) -> String {
-    match gap {
-        Gap::NoCommit => format!("group {group:.249} has committed no offsets for a partition with records"),
-        Gap::Unreadable => format!("the offsets of group {group:.249}, or the ends of its partitions, can't be read"),
     }
 }
 
@@ -285,6 +294,19 @@ mod tests {
 
         let lags = lags.with_reading(reading([("new", behind(3, 0))]), None);
         assert!(lags.worst(Measure::Unknown, at(1000)).is_empty());
+    }
+
+    #[test]
+    fn a_group_that_never_commits_makes_no_single_failure_visible() {
+        let never = || reading([("registry", GroupLag::unknown(Gap::NoCommit))]);
+        let lags = Lags::default().with_reading(never(), None).with_reading(never(), None);
+
+        assert!(lags.problem.is_some());
+        assert_eq!(lags.with_failure("timeout").problem, lags.problem);
+        assert_eq!(
+            lags.with_reading(never(), Some("no leader".into())).problem,
+            lags.problem
+        );
     }
 
     #[test]

@@ -9,8 +9,10 @@ use productionkafka_kafka_client::groups::expiry::Expiry;
 use std::cmp::Reverse;
 
 const MAX_GROUPS: usize = 10;
-/// A busy group is always a few seconds behind, and would change the status with each reading.
-const MIN_AGE: SignedDuration = SignedDuration::from_mins(1);
+/// The oldest record of a group that reads changes with each reading. From this age on, a tenth of it is a minute.
+const MIN_AGE: SignedDuration = SignedDuration::from_mins(10);
+/// For a group whose age is in the status already.
+const MIN_LISTED_AGE: SignedDuration = SignedDuration::from_mins(9);
 
 pub fn lagging(
     lags: Option<&GroupLags>,
@@ -32,7 +34,9 @@ pub fn lagging(
 
         let group = first_chars(name, 249);
         let before = previous.iter().find(|before| before.group == group);
-        let oldest = lag.oldest.filter(|oldest| now.duration_since(*oldest) >= MIN_AGE);
+        let had_age = before.is_some_and(|before| before.oldest_unread_at.is_some());
+        let min_age = if had_age { MIN_LISTED_AGE } else { MIN_AGE };
+        let oldest = lag.oldest.filter(|oldest| now.duration_since(*oldest) >= min_age);
         // The time for a size depends on the rate of writes, and so moves while nothing happens.
         let expiry = lag.expiry.filter(|expiry| oldest.is_some() && !expiry.is_by_size);
 
@@ -122,6 +126,8 @@ mod tests {
 
         assert_eq!(listed(&[("a", since(0, 58))], &before, 50_000), before);
         assert_eq!(listed(&[("a", since(90, 1))], &before, 1090), before);
+        assert_eq!(listed(&[("a", since(0, 1))], &[], 590)[0].oldest_unread_at, None);
+        assert_eq!(listed(&[("a", since(0, 1))], &before, 590), before);
         assert_ne!(listed(&[("a", since(120, 1))], &before, 1120), before);
     }
 
