@@ -270,8 +270,11 @@ groups:
       summary: "unread records of consumer group {{ $labels.group }} of {{ $labels.namespace }}/{{ $labels.name }} have used up {{ $value }} % of their retention"
       description: "Kafka will delete them unread. kubectl productionkafka group describe shows the time that is left."
       runbook_url: RUNBOOKS/consumer-lag.md
+  # A standby deletes records before it has copied the offsets of the group that has read them.
   - alert: KafkaConsumerRecordsDeleted
-    expr: max by (namespace, name, group) (max_over_time(productionkafka_consumer_group_deleted_unread_records[15m])) > 0
+    expr: >-
+      max by (namespace, name, group) (max_over_time(productionkafka_consumer_group_deleted_unread_records[15m])) > 0
+      unless on (namespace, name) min_over_time(productionkafka_mirror_primary[15m]) == 0
     labels: {severity: warning}
     annotations:
       summary: "Kafka has deleted {{ $value }} records that consumer group {{ $labels.group }} of {{ $labels.namespace }}/{{ $labels.name }} never read"

@@ -949,6 +949,8 @@ tests:
   input_series:
   - {series: 'productionkafka_consumer_group_retention_used_percent{namespace="n", name="bad", group="billing"}', values: '92x60'}
   - {series: 'productionkafka_consumer_group_retention_used_percent{namespace="n", name="good", group="billing"}', values: '79x60'}
+  - {series: 'productionkafka_consumer_group_deleted_unread_records{namespace="n", name="standby", group="billing"}', values: '7x4 stale'}
+  - {series: 'productionkafka_mirror_primary{namespace="n", name="standby", mirror="east"}', values: '0x5 1x54'}
   # The group commits again a moment after the loss.
   - {series: 'productionkafka_consumer_group_deleted_unread_records{namespace="n", name="bad", group="billing"}', values: '_x2 480 stale'}
   - {series: 'productionkafka_consumer_group_deleted_unread_records{namespace="n", name="good", group="billing"}', values: '0x60'}
