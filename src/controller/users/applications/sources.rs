@@ -22,12 +22,18 @@ const MAX_LOOKUPS: usize = 5;
 const TIMEOUT: Duration = Duration::from_secs(3);
 
 #[derive(Default)]
-pub(super) struct Sources(BTreeMap<IpAddr, (Timestamp, Source)>);
+pub(super) struct Sources(BTreeMap<IpAddr, Lookup>);
+
+struct Lookup {
+    /// `None` if Kubernetes hasn't answered.
+    at: Option<Timestamp>,
+    source: Source,
+}
 
 impl Sources {
     /// `None` until the address was looked up.
     pub fn get(&self, address: IpAddr) -> Option<&Source> {
-        self.0.get(&address).map(|(_, source)| source)
+        self.0.get(&address).map(|lookup| &lookup.source)
     }
 
     /// Only the pods in the cluster's `namespace` and in those of its users are named. Whoever may read the cluster's
@@ -40,7 +46,8 @@ impl Sources {
         users: &[Arc<KafkaUser>],
     ) {
         let now = context.now();
-        self.0.retain(|_, (at, _)| is_recent(*at, VALIDITY, now));
+        self.0
+            .retain(|_, lookup| lookup.at.is_some_and(|at| is_recent(at, VALIDITY, now)));
 
         let unknown = logins.iter().filter(|login| !self.0.contains_key(&login.address));
         let latest: BTreeMap<IpAddr, &RejectedLogin> = unknown.map(|login| (login.address, login)).collect();
@@ -55,9 +62,13 @@ impl Sources {
         for login in due.into_iter().take(MAX_LOOKUPS) {
             let listing = tokio::time::timeout(TIMEOUT, pods_with(context, login.address, &namespaces));
             lookups.push(async move {
-                // Without its pod, the client is still reported by its address.
-                let pods = listing.await.ok().and_then(Result::ok).unwrap_or_default();
-                (login.address, (now, Source::of(login.address, login.at, &pods, users)))
+                // Without its pod, the client is still reported by its address. The next reading looks it up again.
+                let pods = listing.await.ok().and_then(Result::ok);
+                let lookup = Lookup {
+                    at: pods.is_some().then_some(now),
+                    source: Source::of(login.address, login.at, &pods.unwrap_or_default(), users),
+                };
+                (login.address, lookup)
             });
         }
         self.0.extend(futures::future::join_all(lookups).await);

@@ -11,6 +11,8 @@ const MIN_OCCASIONS: usize = 3;
 const MIN_SPAN: i64 = 30;
 /// Seconds without a sighting after which a problem has ended at the earliest.
 const MIN_SILENCE: i64 = 90;
+/// The pace of a problem is taken from this many of its last pauses.
+const RECENT_PAUSES: usize = 6;
 /// Seconds after which a sighting is forgotten.
 pub(super) const MEMORY: i64 = 15 * 60;
 /// Problems that are followed at a time. Later ones wait for room.
@@ -85,8 +87,9 @@ impl History {
             self.since = Timestamp::from_second(first).ok();
         }
 
-        let pairs = self.occasions.iter().zip(self.occasions.iter().skip(1));
-        let longest_pause = pairs.map(|(earlier, later)| later - earlier).max().unwrap_or_default();
+        let latest_first = self.occasions.iter().rev();
+        let pairs = latest_first.clone().zip(latest_first.skip(1)).take(RECENT_PAUSES);
+        let longest_pause = pairs.map(|(later, earlier)| later - earlier).max().unwrap_or_default();
         self.since.is_none() || checked_until - last <= MIN_SILENCE.max(3 * longest_pause)
     }
 }

@@ -42,11 +42,13 @@ fn changes(failures: &[i64]) -> Vec<i64> {
 fn a_failure_is_reported_once_while_it_lasts_at_any_pace() {
     let retries: Vec<i64> = (0..=1_200).collect();
     let then_one_more = [retries.as_slice(), &[1_500]].concat();
-    let cases: [(&str, &[i64], &[i64]); 6] = [
+    let after_a_typo: Vec<i64> = (600..=800).chain([0]).collect();
+    let cases: [(&str, &[i64], &[i64]); 7] = [
         ("one start of a tool", &[0, 1, 2, 3, 11], &[]),
         ("two tries", &[0, 1, 200, 201], &[]),
         ("a client that retries", &retries, &[30, 1_300]),
         ("one more after the end", &then_one_more, &[30, 1_300]),
+        ("an earlier single failure", &after_a_typo, &[610, 900]),
         ("a crash loop", &[0, 10, 30, 70, 150, 310, 610, 910], &[30, 1_520]),
         ("a frequent job", &[0, 300, 600, 900, 1_200], &[600, 1_810]),
     ];
