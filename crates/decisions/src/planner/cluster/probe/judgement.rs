@@ -5,6 +5,7 @@ use super::results::{BrokerChecks, Check, ProbeResults};
 use crate::model::ClientListener;
 use crate::model::text::first_chars;
 use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::snapshot::kafka::KafkaSnapshot;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
 use jiff::SignedDuration;
 use productionkafka_api::{ProbeFailure, ProbeFault, ProbeStatus};
@@ -32,8 +33,23 @@ impl<'a> ServingBroker<'a> {
 
 /// By id.
 pub(super) fn serving_brokers(input: &ClusterInput) -> Vec<ServingBroker<'_>> {
-    let unfenced: BTreeSet<i32> = input.kafka().iter().flat_map(|kafka| kafka.all_serving()).collect();
-    let has_started = |pod: &&KafkaPod| pod.running && !pod.terminating && (pod.ready || pod.unready_since.is_some());
+    // Without an active controller, nobody fences a dead broker.
+    let has_controller = |kafka: &&KafkaSnapshot| {
+        !kafka.leaderless && kafka.quorum.as_ref().is_none_or(|quorum| quorum.leader_id.is_some())
+    };
+    let kafka = input.kafka().filter(has_controller);
+    let unfenced: BTreeSet<i32> = kafka.into_iter().flat_map(KafkaSnapshot::all_serving).collect();
+
+    let is_lost = |pod: &KafkaPod| {
+        input
+            .snapshot
+            .delays
+            .get(&pod.name)
+            .is_some_and(|delay| delay.lost.is_some())
+    };
+    let has_started = |pod: &&KafkaPod| {
+        pod.running && !pod.terminating && (pod.ready || pod.unready_since.is_some()) && !is_lost(pod)
+    };
     let results = input.snapshot.probe.as_deref();
 
     let pods = input.snapshot.pods.iter().filter(has_started);
@@ -75,6 +91,7 @@ pub fn status(input: &ClusterInput) -> Option<ProbeStatus> {
     let evidence = Evidence {
         results,
         listeners: &input.cluster.listeners,
+        replication_factor: input.cluster.replication_factor,
         brokers,
         old: old.cloned().unwrap_or_default(),
         is_starting: is_recent(results.started),
@@ -85,6 +102,8 @@ pub fn status(input: &ClusterInput) -> Option<ProbeStatus> {
 struct Evidence<'a> {
     results: &'a ProbeResults,
     listeners: &'a [ClientListener],
+    /// The probe's topic has the cluster's.
+    replication_factor: i32,
     brokers: Vec<ServingBroker<'a>>,
     /// The last status.
     old: ProbeStatus,
@@ -145,7 +164,7 @@ impl Evidence<'_> {
         let hanging = status.failing_leaders(ProbeFault::NoAnswer);
         let ids = self.brokers.iter().map(|broker| broker.id);
         let sound: BTreeSet<i32> = ids.filter(|id| !hanging.contains(id)).collect();
-        let needed = if self.results.brokers.len() > 2 { 2 } else { 1 };
+        let needed = if self.replication_factor > 2 { 2 } else { 1 };
         for failure in unreplicated {
             let checks = failure.brokers.first().and_then(|id| self.results.brokers.get(id));
             let last = checks.and_then(|checks| checks.write.failure.as_ref());

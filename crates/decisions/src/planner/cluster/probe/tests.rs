@@ -301,6 +301,13 @@ fn a_broker_that_is_down_or_new_is_not_judged() {
 }
 
 #[test]
+fn no_broker_hangs_while_no_controller_could_fence_it() {
+    let mut scene = Scene::healthy();
+    Arc::make_mut(scene.input.snapshot.kafka.as_mut().unwrap()).leaderless = true;
+    assert_eq!(scene.play(HANGING_DISK, 60), [""]);
+}
+
+#[test]
 fn an_address_that_has_never_answered_is_only_a_failure_in_the_pod_network() {
     let mut scene = Scene::new();
     let said = scene.play(DEAD_LISTENER, 90);

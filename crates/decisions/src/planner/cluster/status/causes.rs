@@ -122,8 +122,22 @@ pub(super) fn of_health(input: &ClusterInput, status: &ProductionKafkaStatus) ->
         of_partitions(input, status),
         of_stale_broker(input),
     ];
-    let of_probe = notices::notices(status, |node| input.command("restart", &format!("--node {node}")));
+    let of_probe = notices::notices(status, |node| restart_advice(input, node));
     all.into_iter().flatten().chain(others).chain(of_probe).collect()
+}
+
+/// A leader that hangs may be the last in-sync replica, which blocks the restart that was requested.
+fn restart_advice(input: &ClusterInput, node: i32) -> String {
+    let mut pods = input.snapshot.pods.iter();
+    let is_requested = pods.any(|pod| pod.node_id == Some(node) && pod.restart_asked && !pod.restart_forced);
+
+    match &input.report.restarts {
+        Some(restart) if is_requested && restart.cause == Cause::RolloutWaiting => {
+            let force = input.command("restart", &format!("--node {node} --force"));
+            format!("{force}, because its restart is blocked: {}", restart.message)
+        }
+        _ => input.command("restart", &format!("--node {node}")),
+    }
 }
 
 /// A halt comes first in `nextAction`. But if its node runs again, another problem is more urgent, and may block the
