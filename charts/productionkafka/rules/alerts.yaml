@@ -89,7 +89,7 @@ groups:
     annotations:
       summary: "broker {{ $labels.broker }} of {{ $labels.namespace }}/{{ $labels.name }} is slow"
       description: "Writes with acks=all wait for this broker, also those that other brokers lead."
-      runbook_url: RUNBOOKS/probe.md
+      runbook_url: RUNBOOKS/slow-requests.md
   - alert: KafkaProbeCutOff
     expr: max by (namespace, name) (productionkafka_cluster_probe_failing{fault="CutOff"})
     for: 30s

@@ -838,7 +838,7 @@ tests:
       exp_annotations:
         summary: broker 0 of n/bad is slow
         description: Writes with acks=all wait for this broker, also those that other brokers lead.
-        runbook_url: RUNBOOKS/probe.md
+        runbook_url: RUNBOOKS/slow-requests.md
   - eval_time: 90s
     alertname: KafkaDnsFailing
     exp_alerts:
