@@ -20,6 +20,7 @@ use tokio::time::{Instant, timeout, timeout_at};
 /// What one check reads from a broker, and how long it waits for that.
 const FETCH_BYTES: usize = 256 * 1024;
 const FETCH_TIMEOUT: Duration = Duration::from_secs(5);
+const MAX_CONCURRENT_SCANS: usize = 32;
 /// Positions follow MirrorMaker after some seconds, so being behind by less says nothing about MirrorMaker.
 const USUAL_DELAY: SignedDuration = SignedDuration::from_secs(10);
 
@@ -74,8 +75,12 @@ pub async fn verify(clients: &Clients, checks: &mut [Check], is_fenced: bool) {
     }
 
     let deadline = Instant::now() + FETCH_TIMEOUT;
-    for check in checks {
-        check.note_compaction(clients, deadline).await;
+    for chunk in checks.chunks_mut(MAX_CONCURRENT_SCANS) {
+        let mut scans = Vec::new();
+        for check in chunk {
+            scans.push(check.note_compaction(clients, deadline));
+        }
+        join_all(scans).await;
     }
 }
 

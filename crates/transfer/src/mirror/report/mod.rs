@@ -61,6 +61,9 @@ pub struct Report {
     /// The copies lack no tombstone that was written before. Unlike `complete_until`, it is known during a first copy.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub followed_until: Option<Timestamp>,
+    /// The topics that it holds for, while others have just been added to the spec. Those may have copies of any age.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub followed_topics: Option<Vec<Pattern>>,
     /// `effect` knows nothing of records that were written later.
     pub counted_at: Option<Timestamp>,
     pub effect: PromotionEffect,

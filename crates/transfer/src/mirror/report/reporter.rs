@@ -86,6 +86,9 @@ impl Reporter {
 
         let report = &mut self.report;
         report.checked = summary.is_checked;
+        if summary.is_checked {
+            report.followed_topics = None;
+        }
 
         // Until the partitions are known, the last figures count.
         let Some(lag) = summary.lag else { return };
@@ -193,10 +196,13 @@ fn starting_report(last: Option<Report>, settings: &Settings, cluster_id: &str) 
         ..Report::default()
     });
 
-    // The times don't hold for topics that were added to the spec since. They may have copies of any age.
-    let has_new_topics = spec.copies().iter().any(|topic| !report.topics.contains(topic));
-    if has_new_topics && report.complete_until.take().is_some() {
-        report.followed_until = Some(Timestamp::UNIX_EPOCH);
+    // The times don't hold for topics that were added to the spec since.
+    if spec.copies().iter().any(|topic| !report.topics.contains(topic)) {
+        report.followed_until = report.followed_until.or(report.complete_until);
+        report.complete_until = None;
+        if report.followed_until.is_some() && report.followed_topics.is_none() {
+            report.followed_topics = Some(report.topics.clone());
+        }
     }
 
     // The command sets the role together with its consent, so a standby has that consent only if the role was reverted.

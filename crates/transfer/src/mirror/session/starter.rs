@@ -442,7 +442,7 @@ impl Starter {
             partition.storage = Storage::Current;
         }
         if target_range.end > 0 {
-            partition.followed_since = state.known_until.get(&id).copied().unwrap_or(state.was_followed_until);
+            partition.followed_since = state.followed_before_start(&id);
         }
 
         round.uncopied.remove(&id);

@@ -6,6 +6,7 @@ use crate::mirror::report::Report;
 use crate::mirror::report::problems::{Problem, Severity};
 use crate::mirror::topic_config::Lift;
 use jiff::{SignedDuration, Timestamp};
+use productionkafka_api::Pattern;
 use productionkafka_kafka_client::log::log_client::Log;
 use productionkafka_kafka_client::{TopicId, TopicLayout, TopicPartition};
 use productionkafka_runtime::mutex::lock;
@@ -74,6 +75,7 @@ impl SessionContext {
         let state = State {
             was_complete_until: report.complete_until,
             was_followed_until: report.followed_until(),
+            followed_topics: report.followed_topics.clone(),
             is_new: report.is_new,
             last_growth: Timestamp::now(),
             ..State::default()
@@ -207,7 +209,9 @@ pub struct State {
     /// Until when partitions are complete that have no time of their own yet.
     pub known_until: BTreeMap<TopicPartition, Timestamp>,
     pub was_complete_until: Option<Timestamp>,
-    pub was_followed_until: Timestamp,
+    was_followed_until: Timestamp,
+    /// See [`Report::followed_topics`].
+    followed_topics: Option<Vec<Pattern>>,
     pub findings: BTreeMap<Part, Findings>,
     pub followed: Option<GroupProgress>,
     /// When the last complete check of the settings began.
@@ -254,6 +258,16 @@ impl State {
         let of_others = (!has_all).then_some(self.was_followed_until);
         let times = listed().map(|(_, partition)| partition.followed_until());
         times.chain(of_others).min().unwrap_or(self.was_followed_until)
+    }
+
+    /// The same for a copy with records that starts now.
+    pub fn followed_before_start(&self, id: &TopicPartition) -> Timestamp {
+        let is_added = |followed: &Vec<Pattern>| !followed.iter().any(|pattern| pattern.matches(&id.topic));
+        match self.known_until.get(id) {
+            Some(until) => *until,
+            None if self.followed_topics.as_ref().is_some_and(is_added) => Timestamp::UNIX_EPOCH,
+            None => self.was_followed_until,
+        }
     }
 
     /// Whether the settings of this copy were read, and not only those of an earlier topic with its name.

@@ -90,6 +90,18 @@ async fn a_mirror_that_has_never_been_complete_can_miss_a_tombstone_too() {
 }
 
 #[tokio::test]
+async fn only_the_copy_of_a_topic_that_is_added_to_the_spec_again_is_of_unknown_age() {
+    for (earlier_topic, losses) in [("lasting", 1), ("brief", 2)] {
+        let sites = Sites::after_outage().await;
+        sites.edit_report(|report| report.topics = serde_json::from_value(json!([{"name": earlier_topic}])).unwrap());
+        Box::pin(sites.mirror(sites.until_caught_up())).await;
+
+        let lost = last_report(&sites.west.state()).unwrap().lost;
+        assert_eq!(lost.len(), losses, "{lost:?}");
+    }
+}
+
+#[tokio::test]
 async fn a_late_mirror_maker_misses_tombstones_unless_the_source_has_every_record() {
     let sites = Sites::after_outage().await;
     let clients = sites.clients().await;
