@@ -289,12 +289,15 @@ fn unready_broker(input: &ClusterInput, node: &Node<'_>, since: Timestamp) -> St
     )
 }
 
-/// Whether the broker isn't fenced, and has all its replicas in sync.
+/// Whether the broker isn't fenced, has all its replicas in sync, and follows the metadata log. Idle replicas stay in
+/// sync on a volume that hangs, but that log is never idle.
 fn keeps_up(kafka: &KafkaSnapshot, broker: i32) -> bool {
     let Some(view) = &kafka.partitions else { return false };
     let is_behind =
         |partition: &PartitionState| partition.replicas.contains(&broker) && !partition.isr.contains(&broker);
-    kafka.all_serving().any(|id| id == broker) && !view.partitions.iter().any(is_behind)
+    kafka.all_serving().any(|id| id == broker)
+        && !kafka.stale_brokers().contains(&broker)
+        && !view.partitions.iter().any(is_behind)
 }
 
 fn restart_command(input: &ClusterInput, node: &Node<'_>) -> String {
