@@ -4,6 +4,7 @@
 use super::fixture::{CLUSTER, Fixture, NAMESPACE, TIMEOUT};
 use anyhow::{Result, ensure};
 use e2e_harness::client_pod::{BIN, Client};
+use e2e_harness::setups::three_nodes::{BROKERS, pod};
 use e2e_harness::{Report, install, say};
 use serde_json::{Value, json};
 
@@ -22,6 +23,7 @@ pub fn run(fixture: &Fixture<'_>, report: &mut Report) {
 fn wrong_password(fixture: &Fixture<'_>) -> Result<()> {
     const USER: &str = "logins-wrong";
 
+    tolerate_slow_requests(fixture)?;
     fixture.create("KafkaUser", USER, &scram())?;
     let address = fixture.status(r#"listeners[?(@.name=="scram")].bootstrapServers"#)?;
     let check = Client::start(fixture.context, NAMESPACE, "logins-check", &[])?;
@@ -75,6 +77,7 @@ fn expect_failed_logins(fixture: &Fixture<'_>) -> Result<()> {
 fn throttling(fixture: &Fixture<'_>) -> Result<()> {
     const USER: &str = "logins-noisy";
 
+    tolerate_slow_requests(fixture)?;
     fixture.create("KafkaTopic", USER, &json!({"partitions": 1}))?;
     let spec = json!({
         "authentication": {"type": "ScramSha512"},
@@ -94,6 +97,7 @@ fn throttling(fixture: &Fixture<'_>) -> Result<()> {
 
     let result = status_with(fixture, &format!("user {USER} exceeds its producerByteRate"))
         .and_then(|_| expect_metric(fixture, &format!(r#"user="{USER}",quota="producerByteRate"}} 1"#)))
+        .and_then(|()| expect_delay_outside_of_latency(fixture, USER))
         .and_then(|()| fixture.kubectl(&["get", "pku", USER, "-o", "wide"]));
     client.delete()?;
 
@@ -119,6 +123,39 @@ fn rotation(fixture: &Fixture<'_>) -> Result<()> {
 
     expect_event(fixture, USER, "RotationDeadline")?;
     fixture.kubectl(&["delete", "pku", USER, "--wait=false"]).map(drop)
+}
+
+/// The brokers share their cores with the JVMs that these tests start.
+fn tolerate_slow_requests(fixture: &Fixture<'_>) -> Result<()> {
+    fixture.patch(&json!({"monitoring": {"thresholds": {"requestP99Milliseconds": 5_000}}}))
+}
+
+/// If a quota's delay counted as time of the request, one throttled user would make its broker look slow.
+fn expect_delay_outside_of_latency(fixture: &Fixture<'_>, user: &str) -> Result<()> {
+    let delay = format!(r#"kafka_server_quota_throttle_time_ms{{quota="Produce",user="{user}"}} "#);
+    let latency = r#"kafka_network_requestmetrics_totaltimems{quantile="0.99",request="Produce"} "#;
+
+    fixture
+        .context
+        .wait_until("the latency is below the delay", TIMEOUT, || {
+            for broker in BROKERS {
+                let path = format!("/api/v1/namespaces/{NAMESPACE}/pods/{}:9404/proxy/metrics", pod(broker));
+                let metrics = fixture.context.kubectl(&["get", "--raw", &path])?;
+                let value = |series: &str| {
+                    metrics
+                        .lines()
+                        .find_map(|line| line.strip_prefix(series)?.parse::<f64>().ok())
+                };
+
+                if let Some((delay, latency)) = value(&delay).zip(value(latency)) {
+                    let figures = format!("broker {broker}: a delay of {delay:.0} ms, and a p99 of {latency:.0} ms");
+                    ensure!(latency < delay, "{figures}");
+                    say(&figures);
+                    return Ok(Some(()));
+                }
+            }
+            Ok(None)
+        })
 }
 
 fn scram() -> Value {
