@@ -13,7 +13,7 @@ use std::time::Duration;
 /// A write also costs the followers a few fetches, so more writes would show in the CPU time of idle brokers.
 const INTERVAL: Duration = Duration::from_secs(3);
 const FIRST_RETRY: Duration = Duration::from_millis(100);
-/// The seconds of a record that isn't written and read within this time, retries included, are bad.
+/// A record that is written and read within this time, retries included, causes no bad second.
 const PATIENCE: Duration = Duration::from_secs(1);
 
 pub async fn run(shared: Arc<Shared>, broker: i32) {
@@ -38,18 +38,17 @@ pub async fn run(shared: Arc<Shared>, broker: i32) {
         let took = attempt
             .as_ref()
             .and_then(|attempt| attempt.result.as_ref().ok().copied());
-        let since = waiting_since.filter(|_| took.is_none()).unwrap_or(began.elapsed);
+        let since = waiting_since.unwrap_or(began.elapsed);
         waiting_since = took.is_none().then_some(since);
         let waited = ended.elapsed.saturating_sub(since);
-        let span = Span {
+
+        let wait = Span {
             from: since,
             to: ended.elapsed,
-            is_bad: waited > PATIENCE,
+            is_bad: took.is_none(),
         };
-
-        if took.is_some() || span.is_bad {
-            count(&mut shared.state(), broker, attempts.add(span), took);
-        }
+        let spans = spans_of(&mut attempts, wait, began.elapsed);
+        count(&mut shared.state(), broker, &spans, took);
         record(&mut shared.state(), &partition, attempt, began, ended);
 
         if took.is_none() || partition.leader != Some(broker) {
@@ -59,6 +58,30 @@ pub async fn run(shared: Arc<Shared>, broker: i32) {
         let retry = (waited / 4).clamp(FIRST_RETRY, INTERVAL);
         tokio::time::sleep(if took.is_some() { INTERVAL } else { retry }).await;
     }
+}
+
+/// `wait`: from the record's first attempt to the end of this one, and bad if that has failed.
+fn spans_of(attempts: &mut Attempts, wait: Span, began: Duration) -> Vec<Span> {
+    let overdue = wait.from + PATIENCE;
+    if wait.is_bad {
+        // A retry that succeeds in time, as after a change of the leader, costs nothing.
+        return if wait.to > overdue {
+            attempts.add(wait).into()
+        } else {
+            Vec::new()
+        };
+    }
+
+    // A slow success says nothing against the seconds between the attempts, so only its own delay counts.
+    let mut spans = Vec::from(attempts.add(Span { from: began, ..wait }));
+    if wait.to > began + PATIENCE {
+        spans.push(Span {
+            from: overdue,
+            to: wait.to,
+            is_bad: true,
+        });
+    }
+    spans
 }
 
 fn partition_of(shared: &Shared, broker: i32) -> Option<PartitionState> {
@@ -74,13 +97,13 @@ fn partition_of(shared: &Shared, broker: i32) -> Option<PartitionState> {
     own
 }
 
-fn count(state: &mut State, broker: i32, spans: [Span; 2], took: Option<Duration>) {
+fn count(state: &mut State, broker: i32, spans: &[Span], took: Option<Duration>) {
     let own = state.counters.writes.entry(broker).or_default();
     if let Some(took) = took {
         own.latencies.observe(took);
     }
 
-    for span in spans {
+    for &span in spans {
         own.seconds.mark(span);
         let is_bad = span.is_bad || state.targets.denies_writes;
         state.counters.cluster.mark(Span { is_bad, ..span });
@@ -132,4 +155,36 @@ fn with_followers(fault: &Fault, partition: &PartitionState, late: &BTreeSet<i32
     }
     failure.followers.retain(|id| !partition.offline.contains(id));
     failure
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Each attempt has the milliseconds of the record's first attempt, of its own start and end, and whether it failed.
+    fn bad_milliseconds(all: &[([u64; 3], bool)]) -> Vec<[u128; 2]> {
+        let mut attempts = Attempts::default();
+        let mut spans = Vec::new();
+        for &(times, is_bad) in all {
+            let [from, began, to] = times.map(Duration::from_millis);
+            spans.extend(spans_of(&mut attempts, Span { from, to, is_bad }, began));
+        }
+
+        let bad = spans.iter().filter(|span| span.is_bad);
+        bad.map(|span| [span.from.as_millis(), span.to.as_millis()]).collect()
+    }
+
+    #[test]
+    fn a_failure_counts_from_the_middle_of_the_gap_and_a_slow_success_only_with_its_delay() {
+        let first = ([0, 0, 0], false);
+
+        let moved = [first, ([3000, 3000, 3010], true), ([3000, 3200, 3210], false)];
+        assert!(bad_milliseconds(&moved).is_empty());
+
+        let slow = [first, ([3000, 3000, 4500], false), ([7500, 7500, 7510], false)];
+        assert_eq!(bad_milliseconds(&slow), [[4000, 4500]]);
+
+        let failed = [first, ([3000, 3000, 7000], true), ([3000, 8000, 8010], false)];
+        assert_eq!(bad_milliseconds(&failed), [[1500, 7000], [7000, 7500]]);
+    }
 }
