@@ -38,6 +38,8 @@ pub struct ProbeResults {
     pub brokers: BTreeMap<i32, BrokerChecks>,
     /// The broker for which writes wait.
     pub slow_broker: Option<i32>,
+    /// When a broker last was slow, failed writes for long, or got a new process.
+    pub last_incident: Option<Timestamp>,
     delays: Vec<Delay>,
     /// When a lasting failure of writes last ended. Its delays alone make no broker slow.
     recovered: Timestamp,
@@ -142,6 +144,7 @@ impl ProbeResults {
 
         self.delays.retain(|delay| !delay.involves(broker));
         self.slow_broker.take_if(|slow| *slow == broker);
+        self.last_incident = Some(now);
     }
 
     /// The check of a listener of a broker. It starts over if its address has changed.
@@ -185,6 +188,10 @@ impl ProbeResults {
                 .any(|delay| delay.involves(*broker))
         };
         self.slow_broker = self.common_broker().or(self.slow_broker).filter(still_delays);
+
+        if was_lasting || self.slow_broker.is_some() {
+            self.last_incident = Some(now);
+        }
     }
 
     fn record_delays(&mut self, leader: i32, write: &Write, at: Timestamp) {

@@ -258,6 +258,9 @@ fn each_grey_failure_is_named_once_within_half_a_minute_and_ends() {
 
         assert_eq!(scene.play(HEALTHY, 18), [said[1].as_str(), ""]);
         assert_eq!(scene.probe(), healthy, "{cause:?}");
+
+        let has_delayed_writes = matches!(cause, Cause::BrokerHangs | Cause::LeaderIsolated | Cause::BrokerSlow);
+        assert_eq!(scene.results.last_incident.is_some(), has_delayed_writes, "{cause:?}");
     }
 }
 

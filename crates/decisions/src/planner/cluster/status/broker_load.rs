@@ -2,10 +2,15 @@
 
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::snapshot::LoadSample;
+use jiff::Timestamp;
 use productionkafka_api::{BrokerLoadStatus, ProbeFault, ProbeStatus};
 
 /// Kafka keeps the percentile of earlier requests until new ones replace them, so that of an idle broker says nothing.
 const MIN_REQUESTS: f64 = 100.0;
+/// Kafka computes the percentile from a sample of this many requests, in which a request loses 1.5 % of its weight each
+/// second (Yammer's `ExponentiallyDecayingSample`). After this many seconds, less than 1 % of the weight is left.
+const SAMPLE_REQUESTS: f64 = 1028.0;
+const DECAY_SECONDS: f64 = 310.0;
 
 pub fn status(input: &ClusterInput, probe: Option<&ProbeStatus>) -> Option<BrokerLoadStatus> {
     let thresholds = &input.resource.spec.monitoring.thresholds;
@@ -13,6 +18,9 @@ pub fn status(input: &ClusterInput, probe: Option<&ProbeStatus>) -> Option<Broke
         .status()
         .and_then(|status| status.broker_load.clone())
         .unwrap_or_default();
+
+    let awaited = probe.map(awaited_brokers).unwrap_or_default();
+    let past_incident = last_incident(input).filter(|_| awaited.is_empty());
 
     let mut status = BrokerLoadStatus::default();
     for (id, load) in input.snapshot.broker_loads() {
@@ -23,7 +31,8 @@ pub fn status(input: &ClusterInput, probe: Option<&ProbeStatus>) -> Option<Broke
 
         let (slow, busy) = match load.previous.zip(load.last) {
             Some((previous, last)) => (
-                is_slow(previous, last, thresholds.request_p99_milliseconds),
+                is_slow(previous, last, thresholds.request_p99_milliseconds)
+                    && !past_incident.is_some_and(|at| still_shows(at, previous, last)),
                 input
                     .cluster
                     .broker_limits
@@ -42,12 +51,25 @@ pub fn status(input: &ClusterInput, probe: Option<&ProbeStatus>) -> Option<Broke
     }
 
     // The time of a request includes the wait for followers, so healthy leaders look slow, too.
-    let awaited = probe.map(awaited_brokers).unwrap_or_default();
     if !status.slow_requests.is_empty() && !awaited.is_empty() {
         status.slow_requests = awaited;
     }
 
     (status != BrokerLoadStatus::default()).then_some(status)
+}
+
+/// The last start or failure of a node. `None` without the probe, because nothing else would notice a slow broker while
+/// the percentiles are ignored.
+fn last_incident(input: &ClusterInput) -> Option<Timestamp> {
+    let found = input.snapshot.probe.as_ref()?.last_incident;
+    let starts = input.snapshot.pods.iter().filter_map(|pod| pod.created);
+    starts.chain(found).max()
+}
+
+/// Whether the percentile still has the requests of that time, and so says nothing about the present.
+fn still_shows(incident: Timestamp, previous: LoadSample, last: LoadSample) -> bool {
+    let rate = (last.produce_requests - previous.produce_requests) / last.at.duration_since(previous.at).as_secs_f64();
+    last.at.duration_since(incident).as_secs_f64() < DECAY_SECONDS + SAMPLE_REQUESTS / rate
 }
 
 fn awaited_brokers(probe: &ProbeStatus) -> Vec<i32> {
@@ -101,9 +123,28 @@ mod tests {
     }
 
     #[test]
+    fn the_percentile_shows_an_incident_for_longer_if_there_are_few_requests() {
+        let sample = |second, produce_requests| LoadSample {
+            at: Timestamp::from_second(second).unwrap(),
+            produce_requests,
+            ..LoadSample::default()
+        };
+        for (since, requests, expected) in [
+            (-60, 1e6, true),
+            (300, 1e6, true),
+            (320, 1e6, false),
+            (1_300, 120.0, true),
+            (1_400, 120.0, false),
+        ] {
+            let shows = still_shows(Timestamp::UNIX_EPOCH, sample(since - 120, 0.0), sample(since, requests));
+            assert_eq!(shows, expected, "{since} {requests}");
+        }
+    }
+
+    #[test]
     fn each_direction_of_the_network_has_the_whole_limit() {
         let sample = |second, received, sent| LoadSample {
-            at: jiff::Timestamp::from_second(second).unwrap(),
+            at: Timestamp::from_second(second).unwrap(),
             bytes_in: Some(received),
             bytes_out: Some(sent),
             ..LoadSample::default()
