@@ -305,6 +305,7 @@ groups:
       description: "Kafka delays the user's requests. Raise the quota, or lower the application's traffic."
       runbook_url: RUNBOOKS/topics-and-users.md
   # The probe writes to each broker every 3 seconds. The percentile of those writes alone is that of a cold JVM.
+  # Kafka's percentile also stays high for minutes after an incident that the probe's alerts have reported.
   - alert: KafkaRequestsSlow
     expr: >-
       max by (namespace, name) (
@@ -315,6 +316,10 @@ groups:
         )
       )
       > on (namespace, name) productionkafka_cluster_request_p99_threshold_milliseconds
+      unless on (namespace, name) (
+        max_over_time(productionkafka_cluster_slow_broker[10m])
+        or max_over_time(productionkafka_cluster_probe_failing{listener="", broker!=""}[10m])
+      )
     for: 5m
     labels: {severity: warning}
     annotations:

@@ -1010,3 +1010,12 @@ tests:
         summary: user billing of n/bad is throttled by its producerByteRate
         description: Kafka delays the user's requests. Raise the quota, or lower the application's traffic.
         runbook_url: RUNBOOKS/topics-and-users.md
+
+- name: the percentile stays high after a broker was slow
+  interval: 30s
+  input_series:
+  - {series: 'kafka_network_requestmetrics_totaltimems{namespace="n", name="good", node="100", request="Produce", quantile="0.99"}', values: '250x20 5x20'}
+  - {series: 'productionkafka_cluster_request_p99_threshold_milliseconds{namespace="n", name="good"}', values: '100x40'}
+  - {series: 'productionkafka_cluster_slow_broker{namespace="n", name="good", broker="100"}', values: '1x4 stale'}
+  alert_rule_test:
+  - {eval_time: 9m, alertname: KafkaRequestsSlow}
