@@ -16,12 +16,13 @@ fn limit(plugin: &Plugin<'_>, network: &str, milliseconds: u32) -> Result<()> {
         .map(drop)
 }
 
-/// Writes 100 kB/s, which each broker receives from the producer or from a leader.
+/// Writes 100 kB/s, which each broker receives from the producer or from a leader. It goes on until the status no
+/// longer ignores the percentiles of the new pods.
 pub fn overload(plugin: &Plugin<'_>) -> Result<()> {
     super::commands::topic(plugin.context, "load", 3)?;
     limit(plugin, "60k", 1)?;
     let produce = format!(
-        "kafka-producer-perf-test.sh {LOGIN} --topic load --num-records 16000 --record-size 2000 --throughput 50"
+        "kafka-producer-perf-test.sh {LOGIN} --topic load --num-records 23000 --record-size 2000 --throughput 50"
     );
     let mut producer = plugin
         .shell(&format!(
