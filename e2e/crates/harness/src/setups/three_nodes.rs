@@ -1,4 +1,4 @@
-//! Three small Kafka nodes with both roles and the default settings, and the tools that tests use on them.
+//! Three small Kafka nodes with both roles and nearly all defaults, and the tools that tests use on them.
 
 use crate::kafka_tools::Admin;
 use crate::plugin::Plugin;
@@ -53,6 +53,8 @@ pub fn start_cluster<'a>(context: &'a Context, namespace: &'a str, class: Option
         "nodePools": [pool],
         "listeners": [{"name": LISTENER, "port": LISTENER_PORT, "authentication": {"type": "ScramSha512"}}],
         "tuning": {"jvm": {"options": SMALL_JVM}},
+        // Kafka's percentile shows a busy computer for many minutes. The probe has limits of its own.
+        "monitoring": {"thresholds": {"requestP99Milliseconds": 3_600_000}},
     });
     let manifest = resources::resource("ProductionKafka", namespace, CLUSTER, &spec);
 
