@@ -23,7 +23,6 @@ pub fn run(fixture: &Fixture<'_>, report: &mut Report) {
 fn wrong_password(fixture: &Fixture<'_>) -> Result<()> {
     const USER: &str = "logins-wrong";
 
-    tolerate_slow_requests(fixture)?;
     fixture.create("KafkaUser", USER, &scram())?;
     let address = fixture.status(r#"listeners[?(@.name=="scram")].bootstrapServers"#)?;
     let check = Client::start(fixture.context, NAMESPACE, "logins-check", &[])?;
@@ -77,7 +76,6 @@ fn expect_failed_logins(fixture: &Fixture<'_>) -> Result<()> {
 fn throttling(fixture: &Fixture<'_>) -> Result<()> {
     const USER: &str = "logins-noisy";
 
-    tolerate_slow_requests(fixture)?;
     fixture.create("KafkaTopic", USER, &json!({"partitions": 1}))?;
     let spec = json!({
         "authentication": {"type": "ScramSha512"},
@@ -123,11 +121,6 @@ fn rotation(fixture: &Fixture<'_>) -> Result<()> {
 
     expect_event(fixture, USER, "RotationDeadline")?;
     fixture.kubectl(&["delete", "pku", USER, "--wait=false"]).map(drop)
-}
-
-/// The brokers share their cores with the JVMs that these tests start.
-fn tolerate_slow_requests(fixture: &Fixture<'_>) -> Result<()> {
-    fixture.patch(&json!({"monitoring": {"thresholds": {"requestP99Milliseconds": 5_000}}}))
 }
 
 /// If a quota's delay counted as time of the request, one throttled user would make its broker look slow.
