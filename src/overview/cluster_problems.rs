@@ -13,7 +13,7 @@ use productionkafka_decisions::planner::cluster::certificates::expiry::EXPIRES_S
 use productionkafka_decisions::planner::cluster::certificates::external_ca::CA_EXPIRING;
 use productionkafka_decisions::planner::cluster::listeners::certificate_names::NAMES_MISSING;
 use productionkafka_decisions::planner::cluster::probe::notices;
-use productionkafka_decisions::planner::cluster::shared_nodes;
+use productionkafka_decisions::planner::cluster::status::shared_nodes;
 use productionkafka_decisions::planner::cluster::status::{EXPIRED, has_shared_disk, hibernation_notice, summary};
 use productionkafka_decisions::stored;
 

@@ -7,8 +7,8 @@ use kube::api::ListParams;
 use productionkafka_decisions::model::time::age::is_recent;
 use productionkafka_decisions::model::zones::WorkerNode;
 use productionkafka_decisions::planner::cluster::input::BaseInput;
-use productionkafka_decisions::planner::cluster::shared_nodes;
 use productionkafka_decisions::planner::cluster::snapshot::EligibleNodes;
+use productionkafka_decisions::planner::cluster::status::shared_nodes;
 
 /// Kubernetes nodes aren't watched, because a large cluster has thousands.
 const READ_INTERVAL: SignedDuration = SignedDuration::from_mins(5);

@@ -20,7 +20,6 @@ pub mod reassignment;
 pub mod report;
 pub mod rolling_update;
 pub mod settings;
-pub mod shared_nodes;
 pub mod snapshot;
 pub mod spec;
 pub mod state;

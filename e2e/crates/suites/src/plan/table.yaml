@@ -320,7 +320,7 @@ suites:
     code: [environments/platforms, basics/tour]
     harness: [setups/backup.rs, setups/certificates, setups/debezium.rs, setups/own_cluster.rs, setups/six_nodes]
     sources: [src/controller/cluster/snapshot/rolling_update/dns_cache.rs, src/controller/users/acl_job/state.rs,
-      crates/decisions/src/planner/cluster/shared_nodes.rs, crates/decisions/src/planner/rolling_update/dns_caches.rs,
+      crates/decisions/src/planner/cluster/status/shared_nodes.rs, crates/decisions/src/planner/rolling_update/dns_caches.rs,
       crates/decisions/src/render/pods/affinity.rs, crates/runtime/src/dns.rs, e2e/programs/go/webhook]
 
   plugin:

@@ -156,7 +156,9 @@ fn quick(steps: &mut Steps) -> Result<()> {
     steps.step("the charts as dependencies of another chart", || {
         checkout.as_dependencies(&kubeconform)
     });
-    steps.step("the operator leaves a lost Kubernetes node soon", || checkout.tolerations());
+    steps.step("the operator leaves a lost Kubernetes node soon", || {
+        checkout.tolerations()
+    });
 
     for (file, text) in examples()? {
         steps.step(&format!("{file}: kubeconform"), || kubeconform.accepts(&text).map(drop));

@@ -1,9 +1,9 @@
 //! The conditions `FullyReplicated` and `EncryptedAtRest`.
 
+use super::shared_nodes;
 use super::verdict::Verdict;
 use crate::model::disks::encryption_at_rest::{NOT_SHOWN, VolumeEncryption};
 use crate::planner::cluster::input::ClusterInput;
-use crate::planner::cluster::shared_nodes;
 use productionkafka_api::conditions::bounded;
 use productionkafka_api::{ConditionStatus, ReplicationStatus};
 

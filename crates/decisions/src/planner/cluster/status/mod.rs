@@ -16,6 +16,7 @@ mod nodes;
 mod quorum;
 mod replication;
 mod security_controls;
+pub mod shared_nodes;
 pub mod shortened;
 pub mod summary;
 mod tiered_storage;

@@ -118,20 +118,18 @@ fn fill_second_volumes(stage: &Stage<'_>) -> Result<()> {
     }
     // With `acks=all`, chance would decide whether the last broker rejects the burst before its volume is full.
     let options = "acks=1 request.timeout.ms=3000 delivery.timeout.ms=10000 --throughput -1";
-    cluster
-        .context
-        .wait_until("writes have stopped", TIMEOUT, || {
-            // A long burst would go on under the quota of `protectDisks`, and keep the person waiting.
-            cluster.produce(BURSTS, 300, options)?;
-            if cluster.status("cause")? == "WritesDenied" {
-                return Ok(Some(()));
-            }
-            for name in BROKERS.map(pod) {
-                let log = cluster.kubectl(&["logs", &name, "-c", "kafka"])?;
-                ensure!(log.contains("Stopping serving logs in dir"), "that of {name} works");
-            }
-            Ok(Some(()))
-        })?;
+    cluster.context.wait_until("writes have stopped", TIMEOUT, || {
+        // A long burst would go on under the quota of `protectDisks`, and keep the person waiting.
+        cluster.produce(BURSTS, 300, options)?;
+        if cluster.status("cause")? == "WritesDenied" {
+            return Ok(Some(()));
+        }
+        for name in BROKERS.map(pod) {
+            let log = cluster.kubectl(&["logs", &name, "-c", "kafka"])?;
+            ensure!(log.contains("Stopping serving logs in dir"), "that of {name} works");
+        }
+        Ok(Some(()))
+    })?;
 
     if stage.guards() == Guards::On {
         cluster.edit(&json!({"nodePools/1/storage/volumes/1/maxSize": larger}))?;

@@ -1,8 +1,8 @@
 //! Finds brokers that share a Kubernetes node, so that its loss would stop partitions which otherwise survive the loss of
 //! a broker.
 
-use super::input::{BaseInput, ClusterInput};
-use super::snapshot::EligibleNodes;
+use crate::planner::cluster::input::{BaseInput, ClusterInput};
+use crate::planner::cluster::snapshot::EligibleNodes;
 use crate::planner::rolling_update::node_list;
 use productionkafka_kafka_client::PartitionState;
 use std::collections::{BTreeMap, BTreeSet};
