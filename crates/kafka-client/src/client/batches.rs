@@ -203,10 +203,6 @@ impl KafkaClient {
     }
 }
 
-pub(super) fn partition_count(partitions: Option<i32>) -> usize {
-    partitions.and_then(|count| usize::try_from(count).ok()).unwrap_or(1)
-}
-
 /// Splits items into batches of at most [`MAX_RECORDS_PER_REQUEST`] records and [`CHANGE_BATCH`] items. An item with
 /// more records is a batch of its own.
 fn by_records<T>(items: Vec<T>, records: impl Fn(&T) -> usize) -> Vec<Vec<T>> {

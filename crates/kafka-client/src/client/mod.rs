@@ -29,7 +29,6 @@ use super::views::{
     QuorumView, ScramCredential, ScramDeletion, ScramUpsert, VoterEndpoint, VoterKey,
 };
 use super::wire;
-use batches::partition_count;
 use bytes::Bytes;
 use call::{Api, Caller, Limits, Observer};
 use futures::FutureExt;
@@ -151,6 +150,10 @@ impl KafkaClient {
     pub(crate) fn broker_timeout_ms(&self) -> i32 {
         i32::try_from((self.attempt_timeout * 3 / 4).as_millis()).unwrap_or(i32::MAX)
     }
+}
+
+fn partition_count(partitions: Option<i32>) -> usize {
+    partitions.and_then(|count| usize::try_from(count).ok()).unwrap_or(1)
 }
 
 impl KafkaAdmin for KafkaClient {

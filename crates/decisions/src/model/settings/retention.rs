@@ -1,8 +1,9 @@
 //! The settings that decide what Kafka keeps, and which of two values keeps less.
 
 use super::config_values::TIME_SYNONYMS;
-use productionkafka_kafka_client::topics::topic_config::{CLEANUP_POLICY, CleanupPolicy};
 use std::collections::BTreeMap;
+
+const CLEANUP_POLICY: &str = "cleanup.policy";
 
 pub struct RetentionSetting {
     pub broker_key: &'static str,
@@ -81,7 +82,8 @@ impl RetentionSetting {
     /// Whether Kafka would delete something with `new` that it keeps with `old`. A value that can't be read may.
     pub fn keeps_less(&self, new: &str, old: &str) -> bool {
         if self.topic_key == Some(CLEANUP_POLICY) {
-            return CleanupPolicy::new(new).removes_records_kept_by(CleanupPolicy::new(old));
+            // Compaction and retention each remove records that the other one keeps.
+            return new.split(',').any(|policy| !old.contains(policy.trim()));
         }
 
         match (limit(new), limit(old)) {
