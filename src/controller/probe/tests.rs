@@ -102,7 +102,8 @@ async fn a_leader_that_moves_is_followed_and_the_series_end_with_their_broker() 
     metrics::export(&exported, &probes);
     let has = |text: &str| exported.encode().unwrap().contains(text);
 
-    until(|| has(r#"probe_write_duration_seconds_count{namespace="kafka",name="orders",broker="0"}"#)).await;
+    let writes = r#"probe_write_duration_seconds_count{namespace="kafka",name="orders",broker="0"}"#;
+    until(|| has(writes) && !has(&format!("{writes} 0"))).await;
     assert!(!brokers[0].asked::<ProduceRequest>().is_empty());
     assert!(!brokers[1].asked::<FetchRequest>().is_empty());
     assert!(probe.shared.state().results.brokers[&0].write.failure.is_none());

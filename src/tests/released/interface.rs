@@ -22,6 +22,8 @@ const HARMLESS: &[&str] = &[
     "KafkaBackup v1alpha1.spec.retention: `default` was \"30d\" and is null",
     // It did nothing. `CHANGELOG.md` has the step.
     "KafkaRestore v1alpha1.spec: a new rule may reject what was accepted: !has(self.storage.kmsKeyId)",
+    // The default of `monitoring` has only gained the new field `probe`.
+    r#"and is {"jmxExporter":true,"probe":true,"thresholds":{"consumerLagCritical":100000,"consumerLagWarning":10000,"diskCriticalPercent":85,"diskWarningPercent":70,"networkPercent":80,"requestP99Milliseconds":100}}"#,
     // A missing `uncleanLeaderElection` means false.
     r#""uncleanLeaderElection":false} and is {"maxUnavailable":1,"minInSyncReplicas":2,"replicationFactor":3}"#,
     "spec.highAvailability.uncleanLeaderElection: `default` was false and is null",

@@ -83,6 +83,10 @@ impl Simulation {
                 let mut content = object.clone();
                 content.as_object_mut().unwrap().remove("status");
                 let metadata = content["metadata"].as_object_mut().unwrap();
+                // It only notes what the removal of a node or a volume has left behind.
+                if let Some(Value::Object(annotations)) = metadata.get_mut("annotations") {
+                    annotations.remove("productionkafka.dev/unused");
+                }
                 // These are changed and changed back while a listener moves.
                 if !matches!(kind, "Service" | "NetworkPolicy") {
                     metadata.retain(|field, _| !matches!(field.as_str(), "resourceVersion" | "generation"));
