@@ -8,6 +8,7 @@ use productionkafka_decisions::model::{ClientAuth, ClientListener, Cluster, Clus
 use productionkafka_decisions::pki::CertificateAuthority;
 use productionkafka_decisions::planner::cluster::certificates::bundle::ClusterCertificates;
 use productionkafka_decisions::planner::cluster::snapshot::kafka::KafkaSnapshot;
+use productionkafka_decisions::planner::topics::probe_topic::displaced_brokers;
 use productionkafka_decisions::render;
 use productionkafka_kafka_client::admin::KafkaAdmin;
 use std::collections::BTreeSet;
@@ -27,6 +28,8 @@ pub struct ClusterHandle {
     pub public_listeners: BTreeSet<String>,
     /// The last observation, perhaps without its partitions.
     pub kafka: Arc<KafkaSnapshot>,
+    /// Brokers that should lead partitions, but lead none. Empty if that isn't known.
+    pub displaced_brokers: BTreeSet<i32>,
     /// At least one broker has answered.
     pub serves: bool,
     /// Hash of the cluster's data that the users' Secrets contain.
@@ -43,6 +46,7 @@ impl ClusterHandle {
         let certs = cache.certificates.known.clone();
         let certs = certs.or_else(|| cache.certificates.written.clone())?;
         let state = cache.state.state()?.clone();
+        let partitions = kafka.partitions.as_ref().map(|view| view.partitions.as_slice());
 
         Some(Self {
             key: key.clone(),
@@ -51,6 +55,7 @@ impl ClusterHandle {
             mark: user_inputs_hash(&cluster, &state, &certs, cache),
             public_listeners: cache.public_listeners.clone(),
             addresses: cache.listeners.addresses.clone(),
+            displaced_brokers: displaced_brokers(partitions.unwrap_or_default()),
             state,
             kafka,
             serves,

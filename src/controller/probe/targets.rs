@@ -25,6 +25,7 @@ impl Targets {
             ..Self::default()
         };
         targets.topic.replication_factor = usize::try_from(handle.cluster.replication_factor).unwrap_or(1);
+        targets.topic.displaced_brokers.clone_from(&handle.displaced_brokers);
 
         for node in handle.cluster.nodes(&handle.state) {
             if !node.roles.broker {

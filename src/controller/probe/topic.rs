@@ -1,7 +1,7 @@
 //! Reads the leaders of the probe's topic, and applies `planner::topics::probe_topic`.
 
-use super::state::Shared;
-use productionkafka_decisions::planner::topics::probe_topic::TopicChange;
+use super::state::{Shared, State};
+use productionkafka_decisions::planner::topics::probe_topic::{ProbeTopic, TopicChange};
 use productionkafka_kafka_client::probe::client::ProbeClient;
 use productionkafka_kafka_client::topics::internal_topics::PROBE_TOPIC;
 use productionkafka_kafka_client::{
@@ -54,6 +54,18 @@ fn source(shared: &Shared) -> Target {
     working.map_or(Target::Brokers, Target::Node)
 }
 
+/// A new process is checked before it leads anything else, so that a restart can halt in time.
+fn wanted_topic(state: &State) -> ProbeTopic {
+    let has_led = |id: &i32| {
+        let checks = state.results.brokers.get(id);
+        checks.is_some_and(|checks| checks.write.has_worked)
+    };
+
+    let mut topic = state.targets.topic.clone();
+    topic.displaced_brokers.retain(has_led);
+    topic
+}
+
 struct Keeper<'a> {
     shared: &'a Shared,
     is_on: bool,
@@ -96,7 +108,7 @@ impl Keeper<'_> {
 
     fn next_change(&mut self, partitions: &[PartitionState]) -> Option<TopicChange> {
         let now = self.shared.now().elapsed;
-        let topic = self.shared.state().targets.topic.clone();
+        let topic = wanted_topic(&self.shared.state());
 
         let is_leaderless = topic.are_all_ready() && partitions.iter().any(|partition| partition.leader.is_none());
         self.leaderless_since = is_leaderless.then(|| self.leaderless_since.unwrap_or(now));

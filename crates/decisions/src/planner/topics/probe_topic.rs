@@ -3,7 +3,7 @@
 //! No other planner sees this topic, so it holds up nothing. In turn, it has to follow the brokers by itself.
 
 use productionkafka_kafka_client::{PartitionState, TopicId, TopicPartition};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A broker that stays in the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -17,6 +17,16 @@ pub struct Member {
 pub struct ProbeTopic {
     pub members: Vec<Member>,
     pub replication_factor: usize,
+    /// Brokers that Kafka has fenced, and that lead nothing since. They get their partition back only after others,
+    /// because a failure of theirs would be counted although no client feels it.
+    pub displaced_brokers: BTreeSet<i32>,
+}
+
+/// The brokers that are the preferred leader of some of these partitions, but lead none.
+pub fn displaced_brokers(partitions: &[PartitionState]) -> BTreeSet<i32> {
+    let preferred = partitions.iter().filter_map(|partition| partition.replicas.first());
+    let leaders = partitions.iter().filter_map(|partition| partition.leader);
+    &preferred.copied().collect::<BTreeSet<i32>>() - &leaders.collect()
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -72,7 +82,8 @@ impl ProbeTopic {
     fn may_get_leader_back(&self, partition: &PartitionState) -> bool {
         partition.replicas.first().is_some_and(|first| {
             let is_ready = self.members.iter().any(|member| member.id == *first && member.is_ready);
-            is_ready && partition.leader != Some(*first) && partition.isr.contains(first)
+            let may_lead = is_ready && partition.isr.contains(first) && !self.displaced_brokers.contains(first);
+            may_lead && partition.leader != Some(*first)
         })
     }
 
@@ -114,6 +125,7 @@ mod tests {
         ProbeTopic {
             members: (0..).zip(racks.chars()).map(member).collect(),
             replication_factor: 3,
+            displaced_brokers: BTreeSet::new(),
         }
     }
 
@@ -157,6 +169,23 @@ mod tests {
         topic.members[0].is_ready = true;
         let elected = vec![partitions[0].id()];
         assert_eq!(topic.next_change(&partitions), Some(TopicChange::Elect(elected)));
+    }
+
+    #[test]
+    fn a_fenced_broker_gets_its_partition_back_only_after_one_of_the_clients() {
+        let mut topic = topic("abc");
+        let mut own = partitions(&topic);
+        own[0].leader = Some(1);
+
+        let mut of_clients = own.clone();
+        topic.displaced_brokers = displaced_brokers(&of_clients);
+        assert_eq!(topic.next_change(&own), None);
+
+        of_clients[0].leader = Some(0);
+        for of_clients in [of_clients, Vec::new()] {
+            topic.displaced_brokers = displaced_brokers(&of_clients);
+            assert_eq!(topic.next_change(&own), Some(TopicChange::Elect(vec![own[0].id()])));
+        }
     }
 
     #[test]
