@@ -82,8 +82,22 @@ groups:
       summary: "DNS doesn't resolve the names of {{ $labels.namespace }}/{{ $labels.name }}"
       description: "Open connections keep working, but clients can't open new ones. Repair DNS, and leave the brokers running."
       runbook_url: RUNBOOKS/probe.md
+  # A broker without CPU time hangs, is fenced and is slow in turns, and none of these lasts. So the probe's last finding
+  # counts while a broker isn't ready, unless it is being restarted or KafkaWritesFailing applies.
   - alert: KafkaBrokerSlow
-    expr: max by (namespace, name, broker) (productionkafka_cluster_slow_broker)
+    expr: >-
+      max by (namespace, name, broker) (
+        productionkafka_cluster_slow_broker
+        or (
+          (
+            max_over_time(productionkafka_cluster_slow_broker[2m])
+            or max_over_time(productionkafka_cluster_probe_failing{listener="", fault="NoAnswer"}[2m])
+          )
+          and on (namespace, name) productionkafka_cluster_brokers_ready < productionkafka_cluster_brokers_desired
+          unless on (namespace, name) productionkafka_cluster_rollout_since_timestamp_seconds
+          unless on (namespace, name, broker) productionkafka_cluster_probe_failing{listener=""}
+        )
+      )
     for: 30s
     labels: {severity: warning}
     annotations:
