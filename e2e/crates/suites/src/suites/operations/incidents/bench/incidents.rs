@@ -1,10 +1,12 @@
 //! The ordinary incidents. Where plain Kafka needs a person, that person acts without delay.
 
 use super::stage::{BURSTS, Guards, Stage};
-use anyhow::{Result, ensure};
-use e2e_harness::setups::bounded_cluster::{BROKERS, NAMESPACE, TIMEOUT, pod};
+use anyhow::{Result, anyhow, ensure};
+use e2e_harness::setups::bounded_cluster::{BROKERS, BoundedCluster, NAMESPACE, TIMEOUT, pod};
 use e2e_harness::setups::power_loss;
 use serde_json::json;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread;
 use std::time::Duration;
 
 pub struct Incident {
@@ -103,7 +105,7 @@ fn burst(stage: &Stage<'_>) -> Result<()> {
     stage.cluster.write(BURSTS, 2000)?;
 
     // The operator reads the volumes at least once in this time.
-    std::thread::sleep(Duration::from_mins(1));
+    thread::sleep(Duration::from_mins(1));
     remove_ballast(stage, 0)
 }
 
@@ -116,28 +118,51 @@ fn fill_second_volumes(stage: &Stage<'_>) -> Result<()> {
     for broker in BROKERS {
         cluster.leave_free(broker, 1, 1)?;
     }
+
+    // The producer takes up to 20 s to give up, and the person doesn't wait for that.
+    let have_stopped = AtomicBool::new(false);
+    thread::scope(|scope| {
+        let producer = scope.spawn(|| burst_until(cluster, &have_stopped));
+        let waited = cluster
+            .context
+            .wait_until("writes have stopped", TIMEOUT, || expect_no_writes(cluster).map(Some));
+        have_stopped.store(true, Ordering::Relaxed);
+        waited?;
+
+        if stage.guards() == Guards::On {
+            cluster.edit(&json!({"nodePools/1/storage/volumes/1/maxSize": larger}))?;
+            cluster.wait_nothing_to_do_within(2 * TIMEOUT)?;
+        } else {
+            enlarge_and_restart_by_hand(stage, &larger)?;
+        }
+        producer
+            .join()
+            .map_err(|_| anyhow!("the producer's thread has panicked"))?
+    })?;
+    remove_ballast(stage, 1)
+}
+
+fn burst_until(cluster: &BoundedCluster<'_>, is_over: &AtomicBool) -> Result<()> {
     // With `acks=all`, chance would decide whether the last broker rejects the burst before its volume is full.
     let options = "acks=1 request.timeout.ms=3000 delivery.timeout.ms=10000 --throughput -1";
-    cluster.context.wait_until("writes have stopped", TIMEOUT, || {
-        // A long burst would go on under the quota of `protectDisks`, and keep the person waiting.
+    while !is_over.load(Ordering::Relaxed) {
         cluster.produce(BURSTS, 300, options)?;
-        if cluster.status("cause")? == "WritesDenied" {
-            return Ok(Some(()));
-        }
-        for name in BROKERS.map(pod) {
-            let log = cluster.kubectl(&["logs", &name, "-c", "kafka"])?;
-            ensure!(log.contains("Stopping serving logs in dir"), "that of {name} works");
-        }
-        Ok(Some(()))
-    })?;
-
-    if stage.guards() == Guards::On {
-        cluster.edit(&json!({"nodePools/1/storage/volumes/1/maxSize": larger}))?;
-        cluster.wait_nothing_to_do_within(2 * TIMEOUT)?;
-    } else {
-        enlarge_and_restart_by_hand(stage, &larger)?;
     }
-    remove_ballast(stage, 1)
+    Ok(())
+}
+
+fn expect_no_writes(cluster: &BoundedCluster<'_>) -> Result<()> {
+    if cluster.status("cause")? == "WritesDenied" {
+        return Ok(());
+    }
+    for name in BROKERS.map(pod) {
+        let log = cluster.kubectl(&["logs", &name, "-c", "kafka"])?;
+        ensure!(
+            log.contains("Stopping serving logs in dir"),
+            "the volume of {name} works"
+        );
+    }
+    Ok(())
 }
 
 fn enlarge_and_restart_by_hand(stage: &Stage<'_>, size: &str) -> Result<()> {
