@@ -55,7 +55,8 @@ public final class MirrorMakerScenarios {
         mirror.status.awaitGreen();
         mirror.workers.kill();
 
-        // The mirror trails MirrorMaker by seconds, so a shorter outage doesn't count.
+        // The mirror trails MirrorMaker by seconds, so it must be behind for longer. It passes removed records.
+        scene.east.records.write(topic, 1);
         scene.east.records.eraseFirstKey(topic);
         Wait.throughout(Duration.ofSeconds(10), () -> mirror.status.expectNever("may have keys here"));
         mirror.workers.start();
