@@ -862,11 +862,11 @@ tests:
   - {eval_time: 6m, alertname: KafkaProbeCutOff}
 
 - name: a broker hangs, is fenced and is slow in turns
-  interval: 10s
+  interval: 30s
   input_series:
   - {series: 'productionkafka_cluster_probe_failing{namespace="n", name="bad", listener="", broker="2", fault="NoAnswer"}', values: '1 stale'}
   - {series: 'productionkafka_cluster_slow_broker{namespace="n", name="bad", broker="2"}', values: '_x2 1 stale'}
-  - {series: 'productionkafka_cluster_brokers_ready{namespace="n", name="bad"}', values: '3 2 3 2x3 3x3'}
+  - {series: 'productionkafka_cluster_brokers_ready{namespace="n", name="bad"}', values: '3 2 3 2 3'}
   - {series: 'productionkafka_cluster_brokers_desired{namespace="n", name="bad"}', values: '3x10'}
   # Somebody restarts the broker.
   - {series: 'productionkafka_cluster_slow_broker{namespace="n", name="good", broker="2"}', values: '1 stale'}
@@ -874,7 +874,7 @@ tests:
   - {series: 'productionkafka_cluster_brokers_desired{namespace="n", name="good"}', values: '3x10'}
   - {series: 'productionkafka_cluster_rollout_since_timestamp_seconds{namespace="n", name="good"}', values: '_ 10x9'}
   alert_rule_test:
-  - eval_time: 50s
+  - eval_time: 90s
     alertname: KafkaBrokerSlow
     exp_alerts:
     - exp_labels: {severity: warning, namespace: n, name: bad, broker: "2"}
@@ -882,7 +882,7 @@ tests:
         summary: broker 2 of n/bad is slow
         description: Writes with acks=all wait for this broker, also those that other brokers lead.
         runbook_url: RUNBOOKS/slow-requests.md
-  - {eval_time: 90s, alertname: KafkaBrokerSlow}
+  - {eval_time: 2m, alertname: KafkaBrokerSlow}
 
 - name: a probe hangs, or runs without measuring
   interval: 30s
