@@ -259,6 +259,9 @@ fn unready_pod_phase(input: &ClusterInput, node: &Node<'_>, pod: &KafkaPod) -> (
     }
 
     let starting = || {
+        if let Some(since) = pod.unready_since {
+            return format!("its process runs, but isn't ready since {since}");
+        }
         let why = pod.waiting.as_deref().unwrap_or("Kafka is starting or not ready");
         with_new_pod(why.to_owned(), input, node, pod)
     };

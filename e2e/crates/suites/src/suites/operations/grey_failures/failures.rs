@@ -7,7 +7,7 @@ use super::observation::{self, NAMING_SECONDS, Observation, Subject};
 use anyhow::{Result, ensure};
 use e2e_harness::objects::Pod;
 use e2e_harness::say;
-use e2e_harness::setups::three_nodes::{self, CLUSTER};
+use e2e_harness::setups::three_nodes::{self, BROKERS, CLUSTER};
 use e2e_harness::test_cluster::ROLLED;
 use e2e_harness::witness::{self, Expected, Health, Outcome, View};
 use jiff::Timestamp;
@@ -15,6 +15,8 @@ use std::time::Duration;
 
 /// Time in which the operator would give a restarted broker its partitions back.
 const LEADERS_RETURN: Duration = Duration::from_secs(45);
+/// The operator waits for each of its requests to the controllers.
+const QUORUM_NAMED: Duration = Duration::from_secs(75);
 
 type Cause = fn(&Fixture<'_>, i32) -> Result<Fault>;
 
@@ -82,6 +84,35 @@ pub fn dns_down(fixture: &Fixture<'_>) -> Result<()> {
         complaints.push("a broker has turned unready".to_owned());
     }
     conclude(fixture, begun, complaints)
+}
+
+/// The active controller is one of the two nodes that hang, so nobody fences them.
+pub fn hanging_majority(fixture: &Fixture<'_>) -> Result<()> {
+    let survivor = fixture.prepare()?;
+    let others = BROKERS.into_iter().filter(|node| *node != survivor);
+
+    let faults: Result<Vec<Fault>> = others.map(|node| faults::stop_process(fixture, node)).collect();
+    let faults = faults?;
+    let begun = Timestamp::now();
+    let named = fixture
+        .context
+        .wait_until("the status names the lost quorum", QUORUM_NAMED, || {
+            let next_action = fixture.status("nextAction")?;
+            ensure!(next_action.contains("there is no active controller"), "{next_action}");
+            let view = fixture.views_since(begun)?.pop();
+            Ok(view.filter(|view| view.headline.health == Health::Critical))
+        });
+    drop(faults);
+
+    if let Ok(view) = &named {
+        say(&format!(
+            "named after {} s: {}",
+            view.time - begun.as_second(),
+            view.headline
+        ));
+    }
+    let complaint = named.err().map(|error| format!("{error:#}"));
+    conclude(fixture, begun, complaint.into_iter().collect())
 }
 
 /// The restart moves the leaders away. The new process can still fetch, so it catches up and may get them back.

@@ -115,6 +115,13 @@ pub fn starve(fixture: &Fixture<'_>, broker: i32) -> Result<Fault> {
     Fault::start(fixture.context, &[], &format!("echo {STARVED_QUOTA} > '{file}'"), &undo)
 }
 
+/// The process stays, and its connections stay open.
+pub fn stop_process(fixture: &Fixture<'_>, broker: i32) -> Result<Fault> {
+    let process = process(fixture, broker)?;
+    let line = |signal: &str| format!("kill -{signal} {}", process.ids());
+    Fault::start(fixture.context, &[], &line("STOP"), &line("CONT"))
+}
+
 /// Every write to the volume waits.
 pub fn freeze_volume(fixture: &Fixture<'_>, broker: i32) -> Result<Fault> {
     let folder = own_file_system(fixture, broker)?;

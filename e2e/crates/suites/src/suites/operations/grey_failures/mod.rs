@@ -34,7 +34,7 @@ const VIEW_INTERVAL: Duration = Duration::from_secs(2);
 type Test = fn(&Fixture<'_>) -> Result<()>;
 
 /// Tests that restart a broker come last, because the next test must wait until its process isn't new any more.
-const TESTS: [(&str, Test); 9] = [
+const TESTS: [(&str, Test); 10] = [
     ("a dead listener is named", failures::dead_listener),
     (
         "a leader that its followers can't reach is named",
@@ -44,6 +44,7 @@ const TESTS: [(&str, Test); 9] = [
     ("no broker is blamed while DNS is down", failures::dns_down),
     ("a broker without CPU time is named", failures::starved_broker),
     ("a broker with a hanging disk is named", failures::hanging_disk),
+    ("a majority that hangs is a lost quorum", failures::hanging_majority),
     (
         "an outage that returns after a forced restart is named",
         failures::forced_restart,
