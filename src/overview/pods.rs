@@ -99,6 +99,7 @@ pub fn without_ready_brokers(cluster: &ProductionKafka) -> ProductionKafka {
         brokers.ready = 0;
     }
     status.replication = None;
+    status.probe = None;
     for node in &mut status.nodes {
         if node.is_broker() && node.phase == NodePhase::Running {
             node.phase = NodePhase::Pending;

@@ -457,9 +457,15 @@ fn the_pods_show_an_outage_before_the_status_has_it() {
         let mut cluster = resource("controller-down");
         cluster["metadata"]["name"] = json!("orders");
         cluster["spec"]["maintenance"] = json!({"hibernated": is_hibernated});
+        cluster["status"]["probe"] = json!({"checksWrites": true});
 
         let all = Overview::with_pods(&[observed(cluster)], pods, time.parse().unwrap());
 
         assert_eq!(all.items[0].diagnosis.reason, reason);
+        let passes = all.items[0]
+            .facts
+            .iter()
+            .any(|fact| fact.value.contains("the probe passes"));
+        assert!(!passes || reason != "NoBroker");
     }
 }

@@ -140,7 +140,18 @@ impl Evidence<'_> {
         };
         let slow = self.results.slow_broker.or(kept);
         status.slow_broker = slow.filter(|id| is_serving(id) && !is_failing);
+
+        if !is_failing && status.slow_broker.is_none() && self.has_failing_write() {
+            let why = "the probe's writes fail, because too few replicas take them";
+            status.unknown.get_or_insert_with(|| why.to_owned());
+        }
         status
+    }
+
+    /// Also one that is no leader's fault, because the probe doesn't pass then either.
+    fn has_failing_write(&self) -> bool {
+        let mut all = self.brokers.iter().filter_map(|broker| broker.checks);
+        all.any(|checks| checks.lacks_followers || checks.write.is_lasting && !checks.write.has_just_worked())
     }
 
     /// Adds the leaders that hang, and then those that their followers can't reach.

@@ -72,6 +72,8 @@ pub struct BrokerChecks {
     /// By name of the listener.
     pub listeners: BTreeMap<String, Check>,
     pub write: Check,
+    /// The last write has failed because the followers are fenced, which isn't this broker's fault.
+    pub lacks_followers: bool,
 }
 
 /// The attempts of one check.
@@ -167,9 +169,11 @@ impl ProbeResults {
         // Brokers that are down are named as such, and not the leader that misses them.
         let misses_fenced =
             |failure: &Failure| failure.fault == ProbeFault::NotReplicated && failure.followers.is_empty();
-        let check = &mut self.brokers.entry(leader).or_default().write;
+        let checks = self.brokers.entry(leader).or_default();
+        checks.lacks_followers = write.failure.as_ref().is_some_and(misses_fenced);
+        let check = &mut checks.write;
         let was_lasting = check.is_lasting;
-        if write.failure.as_ref().is_some_and(misses_fenced) {
+        if checks.lacks_followers {
             check.forget_failure();
         } else {
             check.record(write.failure, began, now);
@@ -214,6 +218,7 @@ impl ProbeResults {
     pub fn skip_write(&mut self, broker: i32) {
         if let Some(checks) = self.brokers.get_mut(&broker) {
             checks.write.forget_failure();
+            checks.lacks_followers = false;
         }
     }
 
@@ -238,6 +243,7 @@ impl ProbeResults {
         self.problem.hash(&mut hasher);
         self.slow_broker.hash(&mut hasher);
         for checks in self.brokers.values() {
+            checks.lacks_followers.hash(&mut hasher);
             for check in checks.listeners.values().chain([&checks.write]) {
                 let lasting = check.lasting().map(|failure| (failure.fault, &failure.followers));
                 (check.has_worked, check.has_just_worked(), lasting).hash(&mut hasher);

@@ -304,6 +304,20 @@ fn a_broker_that_is_down_or_new_is_not_judged() {
 }
 
 #[test]
+fn writes_that_fail_for_fenced_followers_blame_nobody_and_do_not_pass() {
+    let mut scene = Scene::healthy();
+    let healthy = scene.probe();
+
+    scene.fence(&[101, 102]);
+    assert_eq!(scene.play(writes(|_| failed(NotReplicated, &[])), 30), [""]);
+    assert!(scene.probe().unknown.unwrap().contains("too few replicas"));
+
+    scene.fence(&[]);
+    assert_eq!(scene.play(HEALTHY, 3), [""]);
+    assert_eq!(scene.probe(), healthy);
+}
+
+#[test]
 fn no_broker_hangs_while_no_controller_could_fence_it() {
     let mut scene = Scene::healthy();
     Arc::make_mut(scene.input.snapshot.kafka.as_mut().unwrap()).leaderless = true;
