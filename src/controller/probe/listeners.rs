@@ -79,7 +79,7 @@ struct WatchedListener {
     broker: i32,
     check: ListenerCheck,
     attempts: Attempts,
-    /// While not even an open connection works.
+    /// While the listener doesn't serve clients.
     outage: Option<Outage>,
     first_check: Duration,
 }
@@ -116,7 +116,7 @@ impl WatchedListener {
                 to: ended.elapsed,
                 is_bad: result.is_err(),
             };
-            self.count(state, attempt, result.as_ref().ok().copied());
+            self.count(state, attempt, result);
         }
 
         match result {
@@ -130,19 +130,21 @@ impl WatchedListener {
         }
     }
 
-    fn count(&mut self, state: &mut State, attempt: Span, took: Option<Duration>) {
+    fn count(&mut self, state: &mut State, attempt: Span, result: &Result<Duration, Fault>) {
         let key = (self.broker, self.check.listener.name.clone());
         let own = state.counters.listeners.entry(key).or_default();
         let [earlier, latest] = self.attempts.add(attempt);
         own.seconds.mark(earlier);
         own.seconds.mark(latest);
-        if let Some(took) = took {
-            own.latencies.observe(took);
+        if let Ok(took) = result {
+            own.latencies.observe(*took);
         }
 
-        // Clients need a broker only for the partitions that it leads, and those that are connected need no DNS.
+        // Clients need a broker only for the partitions that it leads.
         let mut partitions = state.partitions.iter();
-        if self.check.is_connected() || !partitions.any(|partition| partition.leader == Some(self.broker)) {
+        if serves_clients(result, self.check.is_connected())
+            || !partitions.any(|partition| partition.leader == Some(self.broker))
+        {
             self.outage = None;
             return;
         }
@@ -156,6 +158,36 @@ impl WatchedListener {
                 from: outage.assumed_since,
                 ..attempt
             });
+        }
+    }
+}
+
+/// Broken DNS isn't the cluster's outage while open connections work. A broker that takes no new connections is one.
+fn serves_clients(result: &Result<Duration, Fault>, is_connected: bool) -> bool {
+    match result {
+        Ok(_) => true,
+        Err(fault) => fault.kind == FaultKind::Dns && is_connected,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_open_connection_excuses_only_broken_dns() {
+        for (kind, is_connected, expected) in [
+            (FaultKind::Dns, true, true),
+            (FaultKind::Dns, false, false),
+            (FaultKind::NoAnswer, true, false),
+            (FaultKind::Certificate, true, false),
+        ] {
+            let detail = String::new();
+            assert_eq!(
+                serves_clients(&Err(Fault { kind, detail }), is_connected),
+                expected,
+                "{kind:?}"
+            );
         }
     }
 }
