@@ -80,6 +80,28 @@ fn lasting_problems_of_an_application_are_written_once_and_leave_the_cluster_hea
 }
 
 #[test]
+fn an_outage_of_the_brokers_ends_no_problem_of_an_application() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        run(&mut simulation, 10, true).await;
+        let logins = |simulation: &Simulation| {
+            status(simulation, "productionkafkas", "orders")["applications"]["failedLogins"].clone()
+        };
+        let before = logins(&simulation);
+        assert!(before.is_array());
+
+        simulation.kafka.state().dead.extend(100..103);
+        for round in 0..16 {
+            if round == 10 {
+                simulation.kafka.state().dead.clear();
+            }
+            run(&mut simulation, 1, true).await;
+            assert_eq!(logins(&simulation), before, "round {round}");
+        }
+    });
+}
+
+#[test]
 fn a_rotation_announces_its_deadline_once() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;

@@ -21,6 +21,8 @@ const PAUSE: SignedDuration = SignedDuration::from_secs(15);
 const MAX_READS: usize = 10;
 /// Kafka's rate shows a failure for up to three samples of 30 s, so the log is read that much further back.
 const RATE_WINDOW: SignedDuration = SignedDuration::from_secs(90);
+/// A problem doesn't end while a broker can't be read, as in an outage, unless that lasts longer than this.
+const LONGEST_WAIT: SignedDuration = SignedDuration::from_mins(5);
 
 #[derive(Default)]
 pub struct Monitor {
@@ -32,10 +34,14 @@ pub struct Monitor {
     brokers: BTreeMap<i32, Broker>,
     sources: Sources,
     read_at: Timestamp,
+    /// All brokers were read up to this time when the findings were last judged.
+    checked_until: Timestamp,
 }
 
 struct Broker {
     tried_at: Timestamp,
+    /// When it last answered.
+    answered_at: Option<Timestamp>,
     /// Failed logins that it had counted then.
     failures: Option<f64>,
 }
@@ -93,6 +99,7 @@ impl Monitor {
         for id in pods.keys() {
             self.brokers.entry(*id).or_insert(Broker {
                 tried_at: now,
+                answered_at: None,
                 failures: None,
             });
         }
@@ -126,10 +133,19 @@ impl Monitor {
 
     /// Everything that lasts.
     pub(super) fn judge(&mut self, now: Timestamp) -> ApplicationsStatus {
-        let checked_until = self.brokers.values().map(|known| known.tried_at).min();
+        let read_until = |answered_at: Option<Timestamp>, tried_at: Timestamp| {
+            let earliest = tried_at.checked_sub(LONGEST_WAIT).unwrap_or(tried_at);
+            answered_at.unwrap_or(self.checked_until).max(earliest)
+        };
+        let of_brokers = self
+            .brokers
+            .values()
+            .map(|known| read_until(known.answered_at, known.tried_at));
+        self.checked_until = of_brokers.min().unwrap_or_else(|| read_until(None, now));
+
         ApplicationsStatus {
             unknown_throttling: self.without_quota_metrics.iter().copied().collect(),
-            ..self.findings.judge(checked_until.unwrap_or(now))
+            ..self.findings.judge(self.checked_until)
         }
     }
 }
@@ -145,6 +161,8 @@ impl Broker {
             has_recent_failure,
             throttled,
         } = queue.run(broker::metrics(context, pod)).await?;
+        self.answered_at = Some(now);
+
         // The counter also shows a failure that the rate has forgotten since.
         let has_risen = self.failures.is_some() && failures > self.failures;
         self.failures = failures;
