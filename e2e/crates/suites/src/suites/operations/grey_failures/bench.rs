@@ -3,7 +3,7 @@
 
 use super::fixture::NAMESPACE;
 use anyhow::{Context as _, Result, ensure};
-use e2e_harness::setups::three_nodes::{self, BROKERS};
+use e2e_harness::setups::three_nodes::{self, BROKERS, CLUSTER};
 use e2e_harness::{Context, Figures, Measurement, Processes, TestCluster, resources};
 use serde_json::json;
 use std::thread::sleep;
@@ -21,6 +21,7 @@ const MILLISECONDS_PER_TICK: f64 = 10.0;
 
 pub fn run(context: &Context) -> Result<Vec<Measurement>> {
     let cluster = three_nodes::start_cluster(context, NAMESPACE, None)?;
+    create_idle_topic(context)?;
     let pods = BROKERS.map(three_nodes::pod);
     let brokers = Processes::of(context, NAMESPACE, &pods.each_ref().map(String::as_str))?;
     sleep(WARM_UP);
@@ -39,6 +40,14 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
     figures.add_spread("idle_cpu_of_a_broker_without_probe", without_probe, "ms/s");
     figures.add_spread("cpu_that_the_probe_costs_a_broker", costs, "ms/s");
     Ok(figures.0)
+}
+
+/// Followers poll their leaders from the first replicated topic on. Without another one, the probe's would be charged
+/// for that.
+fn create_idle_topic(context: &Context) -> Result<()> {
+    let spec = json!({"cluster": CLUSTER, "partitions": BROKERS.len()});
+    context.apply(&resources::resource("KafkaTopic", NAMESPACE, "idle", &spec).to_string())?;
+    resources::wait_ready(context, NAMESPACE, "kafkatopic/idle", Duration::from_mins(1)).map(drop)
 }
 
 /// The milliseconds that the average broker uses in a second.
