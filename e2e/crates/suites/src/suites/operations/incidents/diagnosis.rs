@@ -56,11 +56,9 @@ pub fn offset_out_of_range(cluster: &mut BoundedCluster<'_>) -> Result<()> {
         .admin
         .tool("kafka-delete-records.sh", "--offset-json-file /tmp/deletion.json")?;
 
-    cluster.plugin.expect(
-        "groups orders",
-        0,
-        &["group late: its offset in expired-0 is out of range"],
-    )?;
+    cluster
+        .plugin
+        .expect("groups orders", 0, &["group late: Kafka has deleted 80 records unread"])?;
     cluster.delete_topic("expired")
 }
 
