@@ -9,7 +9,7 @@ use kube::ResourceExt;
 use kube::api::Api;
 use productionkafka_api::{DELETION_PROTECTION as FINALIZER, ProductionKafka};
 use productionkafka_decisions::model::names::ClusterKey;
-use productionkafka_decisions::planner::cluster::deletion_protection::{
+use productionkafka_decisions::planner::cluster::spec::deletion_protection::{
     FinalizerAction, is_deletion_blocked, is_managed, plan_finalizer,
 };
 

@@ -26,7 +26,6 @@ use productionkafka_decisions::model::{Cluster, ClusterState, ObservedListeners,
 use productionkafka_decisions::planner::cluster::action::IDLE_INTERVAL;
 use productionkafka_decisions::planner::cluster::cause::{Cause, Notice};
 use productionkafka_decisions::planner::cluster::certificates::annotations::RotationRequests;
-use productionkafka_decisions::planner::cluster::deletion_protection::{is_deletion_blocked, is_managed};
 use productionkafka_decisions::planner::cluster::input::BaseInput;
 use productionkafka_decisions::planner::cluster::rolling_update::carried_revisions::cluster_before_edit;
 use productionkafka_decisions::planner::cluster::rolling_update::pod_templates::postponed;
@@ -35,6 +34,7 @@ use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
 use productionkafka_decisions::planner::cluster::snapshot::users::UsersReport;
 use productionkafka_decisions::planner::cluster::spec;
 use productionkafka_decisions::planner::cluster::spec::EffectiveSpec;
+use productionkafka_decisions::planner::cluster::spec::deletion_protection::{is_deletion_blocked, is_managed};
 use productionkafka_decisions::planner::cluster::state::with_listeners;
 use productionkafka_decisions::planner::cluster::status::summary;
 use productionkafka_decisions::render::{self, DisruptionsAllowed, ObjectKind};

@@ -33,10 +33,10 @@ use kube::ResourceExt;
 use productionkafka_api::ProductionKafka;
 use productionkafka_decisions::model::names::ClusterKey;
 use productionkafka_decisions::model::{Cluster, Finding, validate};
-use productionkafka_decisions::planner::cluster::deletion_protection::{is_deletion_blocked, is_managed};
 use productionkafka_decisions::planner::cluster::forecast::{self, Forecast, Scenario};
 use productionkafka_decisions::planner::cluster::input::ClusterInput;
 use productionkafka_decisions::planner::cluster::snapshot::live::Read;
+use productionkafka_decisions::planner::cluster::spec::deletion_protection::{is_deletion_blocked, is_managed};
 use productionkafka_decisions::render;
 use std::sync::Arc;
 pub use value::{

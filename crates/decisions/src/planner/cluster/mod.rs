@@ -4,7 +4,6 @@
 pub mod action;
 pub mod cause;
 pub mod certificates;
-pub mod deletion_protection;
 pub mod disks;
 pub mod feature_levels;
 pub mod first_start;

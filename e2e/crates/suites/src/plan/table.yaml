@@ -397,7 +397,7 @@ suites:
     harness: [setups/certificates]
     sources: [crates/api/src/cluster/security.rs, src/cli/verify, src/cli/verify.rs,
       src/controller/cluster/deletion_protection.rs, src/controller/memory, src/controller/queue,
-      crates/decisions/src/planner/cluster/deletion_protection.rs, crates/decisions/src/planner/security_controls,
+      crates/decisions/src/planner/cluster/spec/deletion_protection.rs, crates/decisions/src/planner/security_controls,
       crates/decisions/src/render/deletion_marker.rs, crates/decisions/src/render/pods/security_context.rs,
       crates/runtime/src/lease, crates/runtime/src/lease.rs, crates/runtime/src/memory_limit.rs, charts/productionkafka/templates,
       examples/teams.yaml, e2e/programs/nonsense, e2e/crates/local-cluster/src/build/test_programs/kafka_variants.rs]

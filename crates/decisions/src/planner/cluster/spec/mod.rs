@@ -1,13 +1,14 @@
 //! The spec that a cluster runs with: the resource's own if it's valid, otherwise the last valid one with the valid parts
 //! of the edit. An accepted spec isn't rejected later because its environment has changed, but it is if it would lose data.
 
+pub mod deletion_protection;
 pub mod parts;
 
 use super::cause::{Cause, Notice};
-use super::deletion_protection::is_deletion_blocked;
 use crate::model::time::age::is_recent;
 use crate::model::validate::facts::Subject;
 use crate::model::{Cluster, Findings, ValidationFacts, Zones};
+use deletion_protection::is_deletion_blocked;
 use jiff::Timestamp;
 use productionkafka_api::{EncryptionRequirement, NodePool, ProductionKafka};
 use std::collections::BTreeSet;

@@ -12,6 +12,7 @@ pub mod first_start;
 mod hibernation;
 mod lag;
 pub mod loss_message;
+mod no_leader;
 mod nodes;
 mod quorum;
 mod replication;
