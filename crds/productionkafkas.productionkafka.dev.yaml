@@ -853,6 +853,19 @@ spec:
                     nullable: true
                     pattern: ^[1-9][0-9]{0,9}(s|m|h|d|y)$
                     type: string
+                  outOfService:
+                    additionalProperties:
+                      enum:
+                      - Demoted
+                      - Stopped
+                      - ForceStopped
+                      type: string
+                    description: |-
+                      Nodes that are out of service, by id. `Demoted`: the broker leads nothing that another replica can lead. `Stopped`: the
+                      node has no pod and keeps its volumes; this waits until Kafka can spare it. `ForceStopped`: even if partitions become
+                      unavailable. Remove an entry to bring the node back.
+                    maxProperties: 32
+                    type: object
                   paused:
                     default: false
                     description: >-
@@ -3995,7 +4008,7 @@ spec:
                         type: string
                       type: array
                     phase:
-                      description: "`Missing`, `Pending`, `Starting`, `Running`, `Fenced` or `Failing`."
+                      description: "`Missing`, `Pending`, `Starting`, `Running`, `Fenced`, `Failing` or `Stopped`."
                       type: string
                     pod:
                       description: Name of the pod.
@@ -4009,8 +4022,8 @@ spec:
                       type: string
                     reason:
                       description: |-
-                        For programs, if the node doesn't start: `Unschedulable`, `VolumeFull`, `RecordsAtRisk`, `BrokerAbsent` or
-                        `QuorumRecovering`.
+                        For programs, if the node doesn't start: `Unschedulable`, `KubernetesNodeLost`, `VolumeFull`, `RecordsAtRisk`,
+                        `BrokerAbsent` or `QuorumRecovering`.
                       nullable: true
                       type: string
                     revision:
@@ -4083,6 +4096,36 @@ spec:
                 format: int64
                 nullable: true
                 type: integer
+              outOfService:
+                description: >-
+                  The nodes of `spec.maintenance.outOfService`, and those that are returning to
+                  service.
+                items:
+                  properties:
+                    blockedBy:
+                      description: Why the phase doesn't end by itself.
+                      nullable: true
+                      type: string
+                    message:
+                      description: What the phase waits for, or what the probe has found on a demoted broker.
+                      nullable: true
+                      type: string
+                    node:
+                      description: Node id.
+                      format: int32
+                      type: integer
+                    phase:
+                      description: "`Demoting`, `Demoted`, `Stopping`, `Stopped` or `Returning`."
+                      type: string
+                    since:
+                      description: When the demotion, the stop or the return began.
+                      type: string
+                  required:
+                  - node
+                  - phase
+                  - since
+                  type: object
+                type: array
               pendingAliases:
                 description: Names in `bootstrapAliases` that a Service of somebody else still has.
                 items:
@@ -4361,6 +4404,13 @@ spec:
                   partitions:
                     description: All partitions.
                     format: int32
+                    type: integer
+                  planned:
+                    description: >-
+                      Under-replicated partitions that take writes, and only miss brokers that are
+                      stopped on request or returning.
+                    format: int32
+                    nullable: true
                     type: integer
                   preferredLeaderImbalance:
                     description: Partitions whose leader isn't the preferred one.

@@ -11,7 +11,7 @@ pub fn runbook<'a>(nodes: impl IntoIterator<Item = &'a NodeStatus>) -> Option<Ru
         NodeReason::RecordsAtRisk => Some(Runbook::LostReplicas),
         NodeReason::BrokerAbsent => Some(Runbook::PowerCut),
         NodeReason::QuorumRecovering => Some(Runbook::QuorumLoss),
-        NodeReason::Unschedulable | NodeReason::Unknown => None,
+        NodeReason::Unschedulable | NodeReason::KubernetesNodeLost | NodeReason::Unknown => None,
     })
 }
 

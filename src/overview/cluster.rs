@@ -83,8 +83,9 @@ fn node_overview(node: &NodeStatus, status: &ProductionKafkaStatus) -> Node {
         health: match node.phase {
             NodePhase::Failing => Health::Critical,
             _ if restarting.any(|pod| pod.node == node.id) => Health::Progressing,
+            NodePhase::Running if status.out_of_service.iter().any(|entry| entry.node == node.id) => Health::Paused,
             NodePhase::Running if node.message.is_none() => Health::Healthy,
-            NodePhase::Hibernated => Health::Paused,
+            NodePhase::Hibernated | NodePhase::Stopped => Health::Paused,
             NodePhase::Unknown => Health::Unknown,
             NodePhase::Running | NodePhase::Missing | NodePhase::Pending | NodePhase::Starting | NodePhase::Fenced => {
                 Health::Warning

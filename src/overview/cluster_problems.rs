@@ -12,6 +12,7 @@ use productionkafka_decisions::planner::cluster::cause::Cause;
 use productionkafka_decisions::planner::cluster::certificates::expiry::EXPIRES_SOON;
 use productionkafka_decisions::planner::cluster::certificates::external_ca::CA_EXPIRING;
 use productionkafka_decisions::planner::cluster::listeners::certificate_names::NAMES_MISSING;
+use productionkafka_decisions::planner::cluster::out_of_service::status as out_of_service;
 use productionkafka_decisions::planner::cluster::probe::notices;
 use productionkafka_decisions::planner::cluster::status::shared_nodes;
 use productionkafka_decisions::planner::cluster::status::{EXPIRED, has_shared_disk, hibernation_notice, summary};
@@ -42,13 +43,13 @@ pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus, now:
         // The cause comes first. The problems after it often follow from it.
         all.extend(next);
         all.extend(client_problems(resource, status));
-        if !is_explained {
+        if !is_explained && !out_of_service::is_quorum_gap_planned(status) {
             all.extend(unmet(ConditionType::QuorumHealthy, Runbook::QuorumLoss));
         }
         all.extend(readiness::no_broker(status, now));
         all.extend(lost_alias(status));
         all.extend(unavailable_partitions(status));
-        if !is_explained {
+        if !is_explained && !out_of_service::is_under_replication_planned(status) {
             all.extend(unmet(
                 ConditionType::FullyReplicated,
                 Runbook::UnderReplicatedPartitions,
@@ -103,8 +104,11 @@ fn condition(status: &ProductionKafkaStatus, kind: ConditionType) -> Option<&Con
 
 /// A restart or an invalid spec can hide these in `nextAction`.
 fn client_problems(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> Vec<Diagnosis> {
-    let restart = |node| format!("`{} --node {node}`", command("restart", &resource.metadata));
-    let all = notices::notices(status, restart);
+    let for_node = |subcommand: &str, node| format!("`{} --node {node}`", command(subcommand, &resource.metadata));
+    let mut all = notices::notices(status, for_node);
+
+    let entries = status.out_of_service.iter();
+    all.extend(entries.map(|entry| out_of_service::notice(entry, |node| for_node("bring-back", node))));
     all.iter()
         .map(|notice| of_cause(notice.cause, &notice.message))
         .collect()
@@ -193,7 +197,10 @@ pub fn first_step(runbook: Runbook, status: &ProductionKafkaStatus) -> Option<St
     // A pod that is missing, pending or unschedulable has no log.
     let down = status.nodes.iter().find(|node| {
         let is_unschedulable = node.reason == Some(NodeReason::Unschedulable);
-        !matches!(node.phase, NodePhase::Running | NodePhase::Missing | NodePhase::Pending) && !is_unschedulable
+        !matches!(
+            node.phase,
+            NodePhase::Running | NodePhase::Missing | NodePhase::Pending | NodePhase::Stopped
+        ) && !is_unschedulable
     });
 
     Some(match runbook {

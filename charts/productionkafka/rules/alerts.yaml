@@ -8,12 +8,23 @@ groups:
 - name: kafka-availability
   rules:
   - alert: KafkaBrokerDown
-    expr: productionkafka_cluster_brokers_desired - productionkafka_cluster_brokers_ready > 0
+    expr: >-
+      productionkafka_cluster_brokers_desired - productionkafka_cluster_brokers_ready > 0
+      unless productionkafka_cluster_brokers_desired - productionkafka_cluster_brokers_ready <= productionkafka_cluster_brokers_stopped
     for: 5m
     labels: {severity: critical}
     annotations:
       summary: "{{ $value }} brokers of {{ $labels.namespace }}/{{ $labels.name }} are down"
       description: "For 5 minutes, fewer brokers have been ready than the resource specifies. status.nodes names each broker and the cause."
+      runbook_url: RUNBOOKS/broker-failure.md
+  # Planned work pages nobody, but it can be forgotten.
+  - alert: KafkaNodeOutOfService
+    expr: time() - productionkafka_cluster_out_of_service_since_timestamp_seconds > 86400
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: "a node of {{ $labels.namespace }}/{{ $labels.name }} has been out of service for {{ $value | humanizeDuration }}"
+      description: "status.outOfService names the node. Bring it back, or replace it."
       runbook_url: RUNBOOKS/broker-failure.md
   - alert: KafkaOfflinePartitions
     expr: productionkafka_cluster_offline_partitions > 0
@@ -36,6 +47,7 @@ groups:
   - alert: KafkaUnderReplicatedPartitions
     expr: >-
       productionkafka_cluster_under_replicated_partitions > 0
+      unless productionkafka_cluster_under_replicated_partitions <= productionkafka_cluster_planned_under_replicated_partitions
       unless on (namespace, name) productionkafka_cluster_rollout_since_timestamp_seconds
     for: 1m
     labels: {severity: critical}
@@ -46,6 +58,7 @@ groups:
   - alert: KafkaReplicasStayBehind
     expr: >-
       productionkafka_cluster_under_replicated_partitions > 0
+      unless productionkafka_cluster_under_replicated_partitions <= productionkafka_cluster_planned_under_replicated_partitions
       and on (namespace, name) productionkafka_cluster_rollout_since_timestamp_seconds
     for: 15m
     labels: {severity: critical}

@@ -54,7 +54,7 @@ pub use cluster::listeners::{
 };
 pub use cluster::logging::{LogFormat, LogLevel, Logging};
 pub use cluster::maintenance::{
-    DELETION_PROTECTION, Finalize, KnownVulnerabilities, Maintenance, MaintenanceWindow, Monitoring,
+    DELETION_PROTECTION, Finalize, KnownVulnerabilities, Maintenance, MaintenanceWindow, Monitoring, OutOfService,
     SingleReplicaPartitions, Thresholds, Upgrade,
 };
 pub use cluster::pod_template::{
@@ -95,6 +95,7 @@ pub use status::applications::{ApplicationsStatus, FailedLogin, LoginFailure, Qu
 pub use status::broker_count::BrokerCount;
 pub use status::data_loss::{DataLossEntry, DataLossReason, DataLossStatus, LostOffsets};
 pub use status::exceptions::{ExceptionStatus, ExceptionType};
+pub use status::out_of_service::{OutOfServiceStatus, ServicePhase};
 pub use status::probe::{ProbeFailure, ProbeFault, ProbeStatus};
 pub use status::tiered_storage::TieredStorageStatus;
 pub use status::{

@@ -17,14 +17,14 @@ pub struct NodeStatus {
     pub rack: Option<String>,
     /// Name of the pod.
     pub pod: String,
-    /// `Missing`, `Pending`, `Starting`, `Running`, `Fenced` or `Failing`.
+    /// `Missing`, `Pending`, `Starting`, `Running`, `Fenced`, `Failing` or `Stopped`.
     #[schemars(with = "String")]
     pub phase: NodePhase,
     /// Why the phase isn't `Running`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub message: Option<String>,
-    /// For programs, if the node doesn't start: `Unschedulable`, `VolumeFull`, `RecordsAtRisk`, `BrokerAbsent` or
-    /// `QuorumRecovering`.
+    /// For programs, if the node doesn't start: `Unschedulable`, `KubernetesNodeLost`, `VolumeFull`, `RecordsAtRisk`,
+    /// `BrokerAbsent` or `QuorumRecovering`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<String>")]
     pub reason: Option<NodeReason>,
@@ -81,6 +81,7 @@ pub enum NodePhase {
     Running,
     Fenced,
     Failing,
+    Stopped,
     Hibernated,
     /// A phase of another version of the operator.
     #[default]
@@ -93,6 +94,8 @@ pub enum NodePhase {
 pub enum NodeReason {
     /// No Kubernetes node can take the pod.
     Unschedulable,
+    /// The pod's Kubernetes node doesn't answer.
+    KubernetesNodeLost,
     VolumeFull,
     /// Other replicas could lose records.
     RecordsAtRisk,

@@ -30,6 +30,8 @@ pub struct ClusterHandle {
     pub kafka: Arc<KafkaSnapshot>,
     /// Brokers that should lead partitions, but lead none. Empty if that isn't known.
     pub displaced_brokers: BTreeSet<i32>,
+    /// Brokers that are out of service, and lead nothing.
+    pub idle_brokers: BTreeSet<i32>,
     /// At least one broker has answered.
     pub serves: bool,
     /// Hash of the cluster's data that the users' Secrets contain.
@@ -56,6 +58,7 @@ impl ClusterHandle {
             public_listeners: cache.public_listeners.clone(),
             addresses: cache.listeners.addresses.clone(),
             displaced_brokers: displaced_brokers(partitions.unwrap_or_default()),
+            idle_brokers: cache.report.idle_brokers.clone(),
             state,
             kafka,
             serves,

@@ -2,9 +2,10 @@
 
 use super::draft::Draft;
 use super::{LevelChange, NodeChange, Preview, ReplicaMove, VoterAction, VoterChange};
-use productionkafka_api::Finalize;
+use productionkafka_api::{Finalize, OutOfService, ServicePhase};
 use productionkafka_decisions::model::Node;
 use productionkafka_decisions::planner::cluster::forecast::Forecast;
+use productionkafka_decisions::planner::cluster::input::ClusterInput;
 use productionkafka_decisions::planner::quorum::Step;
 use productionkafka_kafka_client::views::PartitionsView;
 
@@ -76,7 +77,26 @@ fn node_change_text(draft: &Draft<'_>, node: &Node<'_>, joins: bool) -> Option<S
         parts.push("becomes a voter once it has caught up".to_owned());
     }
 
+    parts.extend(service_change_text(&draft.input, node.id).map(str::to_owned));
+
     (!parts.is_empty()).then(|| parts.join(", and "))
+}
+
+fn service_change_text(input: &ClusterInput, node: i32) -> Option<&'static str> {
+    let mut entries = input.status().into_iter().flat_map(|status| &status.out_of_service);
+    let phase = entries.find(|entry| entry.node == node).map(|entry| entry.phase);
+
+    match (input.cluster.maintenance.out_of_service.get(&node), phase) {
+        (None, None)
+        | (Some(OutOfService::Demoted), Some(ServicePhase::Demoted))
+        | (Some(OutOfService::Stopped | OutOfService::ForceStopped), Some(ServicePhase::Stopped)) => None,
+        (None, Some(_)) => Some("returns to service, and gets its partitions back in steps"),
+        (Some(OutOfService::Demoted), _) => Some("is demoted: other replicas lead its partitions"),
+        (Some(OutOfService::Stopped), _) => Some("stops, and keeps its volumes"),
+        (Some(OutOfService::ForceStopped), _) => {
+            Some("stops even if partitions become unavailable, and keeps its volumes")
+        }
+    }
 }
 
 fn node_removal_text(node: &Node<'_>, partitions: Option<&PartitionsView>) -> String {

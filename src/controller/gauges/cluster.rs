@@ -102,6 +102,11 @@ const GAUGES: &[Row<ClusterFacts>] = &[
         "Partitions with fewer in-sync replicas than assigned",
         |cluster| unsigned(cluster.replication()?.under_replicated),
     ),
+    (
+        "cluster_planned_under_replicated_partitions",
+        "Under-replicated partitions that take writes, and only miss brokers that are stopped on request or returning",
+        |cluster| unsigned(cluster.replication()?.planned.unwrap_or(0)),
+    ),
     ("cluster_offline_partitions", "Partitions without a leader", |cluster| {
         unsigned(cluster.replication()?.offline)
     }),
@@ -122,6 +127,19 @@ const GAUGES: &[Row<ClusterFacts>] = &[
         "cluster_brokers_desired",
         "Brokers that the resource asks for",
         |cluster| cluster.brokers()?.desired,
+    ),
+    (
+        "cluster_brokers_stopped",
+        "Brokers that have no pod because of spec.maintenance.outOfService",
+        ClusterFacts::stopped_brokers,
+    ),
+    (
+        "cluster_out_of_service_since_timestamp_seconds",
+        "The earliest time in status.outOfService, in Unix time; absent while all nodes are in service",
+        |cluster| {
+            let entries = cluster.observed_status()?.out_of_service.iter();
+            entries.filter_map(|entry| unix_time(Some(&entry.since))).min()
+        },
     ),
     (
         "cluster_controllers_ready",

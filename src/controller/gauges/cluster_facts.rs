@@ -110,6 +110,12 @@ impl ClusterFacts {
         }
     }
 
+    pub fn stopped_brokers(&self) -> Option<i64> {
+        let nodes = self.observed_status()?.nodes.iter();
+        let stopped = nodes.filter(|node| node.is_broker() && !node.leaving && node.phase == NodePhase::Stopped);
+        unsigned(stopped.count())
+    }
+
     pub fn nodes_before_restart(&self) -> Option<i64> {
         unsigned(due_rollout(self.observed_status()?).map_or(0, |rollout| rollout.waiting))
     }

@@ -143,6 +143,7 @@ impl WatchedListener {
         // Clients need a broker only for the partitions that it leads.
         let mut partitions = state.partitions.iter();
         if serves_clients(result, self.check.is_connected())
+            || state.targets.idle_brokers.contains(&self.broker)
             || !partitions.any(|partition| partition.leader == Some(self.broker))
         {
             self.outage = None;

@@ -5,7 +5,7 @@ use productionkafka_decisions::model::listeners::ports;
 use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
 use productionkafka_decisions::planner::topics::probe_topic::{Member, ProbeTopic};
 use productionkafka_kafka_client::Endpoint;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct Targets {
@@ -16,12 +16,15 @@ pub struct Targets {
     pub topic: ProbeTopic,
     /// `protectDisks` denies the writes of applications, though not those of the probe.
     pub denies_writes: bool,
+    /// Brokers that are out of service, and lead nothing. What fails there costs the cluster no second.
+    pub idle_brokers: BTreeSet<i32>,
 }
 
 impl Targets {
     pub fn of(handle: &ClusterHandle, pods: &[KafkaPod]) -> Self {
         let mut targets = Self {
             denies_writes: handle.state.observed.writes.denied().is_some(),
+            idle_brokers: handle.idle_brokers.clone(),
             ..Self::default()
         };
         targets.topic.replication_factor = usize::try_from(handle.cluster.replication_factor).unwrap_or(1);

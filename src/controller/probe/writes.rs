@@ -105,7 +105,7 @@ fn count(state: &mut State, broker: i32, spans: &[Span], took: Option<Duration>)
 
     for &span in spans {
         own.seconds.mark(span);
-        let is_bad = span.is_bad || state.targets.denies_writes;
+        let is_bad = span.is_bad && !state.targets.idle_brokers.contains(&broker) || state.targets.denies_writes;
         state.counters.cluster.mark(Span { is_bad, ..span });
     }
 }

@@ -3,6 +3,7 @@
 use crate::{DurationText, NetworkPeer};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 
 /// Finalizer of a cluster with `deletionProtection`.
 pub const DELETION_PROTECTION: &str = "productionkafka.dev/deletion-protection";
@@ -18,6 +19,12 @@ pub struct Maintenance {
     /// topics. With `false`, Kafka starts again with the same data. For clusters that nobody uses at night.
     #[serde(default, skip_serializing_if = "is_false")]
     pub hibernated: bool,
+    /// Nodes that are out of service, by id. `Demoted`: the broker leads nothing that another replica can lead. `Stopped`: the
+    /// node has no pod and keeps its volumes; this waits until Kafka can spare it. `ForceStopped`: even if partitions become
+    /// unavailable. Remove an entry to bring the node back.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(extend("maxProperties" = 32))]
+    pub out_of_service: BTreeMap<String, OutOfService>,
     /// Times at which restarts may begin. Empty: at any time.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 16))]
@@ -42,6 +49,19 @@ pub struct Maintenance {
     /// Kafka running. Needs the chart value `admissionPolicies.enabled`.
     #[serde(default)]
     pub deletion_protection: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum OutOfService {
+    Demoted,
+    Stopped,
+    ForceStopped,
+}
+
+impl OutOfService {
+    pub const fn is_stopped(self) -> bool {
+        matches!(self, Self::Stopped | Self::ForceStopped)
+    }
 }
 
 /// A time at which restarts may begin.

@@ -4,6 +4,7 @@ pub(crate) mod applications;
 pub(crate) mod broker_count;
 pub(crate) mod data_loss;
 pub(crate) mod exceptions;
+pub(crate) mod out_of_service;
 pub(crate) mod probe;
 pub(crate) mod tiered_storage;
 
@@ -50,6 +51,9 @@ pub struct ProductionKafkaStatus {
     /// Kafka nodes, at most 100. In a larger cluster, brokers that run and are up to date are left out first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub nodes: Vec<NodeStatus>,
+    /// The nodes of `spec.maintenance.outOfService`, and those that are returning to service.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub out_of_service: Vec<out_of_service::OutOfServiceStatus>,
     /// PVCs that no node uses any more, at most 100. Only these can be deleted without the annotation `allow-deletion`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unused_claims: Vec<String>,
@@ -256,6 +260,9 @@ pub struct ReplicationStatus {
     pub at_min_isr: i32,
     /// Partitions without a leader.
     pub offline: i32,
+    /// Under-replicated partitions that take writes, and only miss brokers that are stopped on request or returning.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub planned: Option<i32>,
     /// Partitions whose leader hangs, according to the probe. They take no writes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stalled: Option<i32>,

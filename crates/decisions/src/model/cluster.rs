@@ -68,6 +68,10 @@ pub struct MaintenancePolicy {
     pub paused: bool,
     /// No Kafka pod should run.
     pub hibernated: bool,
+    /// What the spec asks for, by node.
+    pub out_of_service: BTreeMap<i32, productionkafka_api::OutOfService>,
+    /// The nodes that get no pod. Empty in a spec: a node is only added once its stop has passed the checks.
+    pub stopped: BTreeSet<i32>,
     /// All of them parse.
     pub windows: Vec<MaintenanceWindow>,
     pub single_replica: SingleReplicaPartitions,

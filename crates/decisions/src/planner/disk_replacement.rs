@@ -58,6 +58,11 @@ impl DiskReplacement<'_> {
             .collect()
     }
 
+    /// Whether the node itself is a voter that has just fetched.
+    pub fn is_caught_up(&self) -> bool {
+        self.quorum.caught_up(CAUGHT_UP_MS).contains(&self.node)
+    }
+
     fn count_ready_others<'a>(&self, nodes: impl IntoIterator<Item = &'a i32>) -> usize {
         nodes
             .into_iter()

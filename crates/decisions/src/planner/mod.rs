@@ -10,6 +10,7 @@ pub mod dependents;
 pub mod disk_replacement;
 pub mod feature_levels;
 pub mod hibernation;
+pub mod out_of_service;
 pub mod pod_eviction;
 pub mod quorum;
 pub mod ready_state;

@@ -1,6 +1,6 @@
 //! One StatefulSet with one replica per Kafka node, so that each node has its own volumes, keys, configuration and
 //! revision. With the strategy `OnDelete`, only the operator replaces pods. PVCs are separate objects (see `volumes`),
-//! so they stay if the StatefulSet is deleted. Nodes of a hibernated cluster have no replica.
+//! so they stay if the StatefulSet is deleted. A node that is stopped or hibernated has no replica.
 
 use super::input::Input;
 use super::pods::node_pod;
@@ -16,10 +16,13 @@ pub(super) fn stateful_set(input: &Input<'_>, node: &Node<'_>, config_map: &str)
         metadata.annotations = Some([(labels::PARTITIONER.to_owned(), partitioner.to_owned())].into());
     }
 
+    let maintenance = &input.cluster.maintenance;
+    let has_pod = !maintenance.hibernated && !maintenance.stopped.contains(&node.id);
+
     let object = StatefulSet {
         metadata,
         spec: Some(StatefulSetSpec {
-            replicas: Some(i32::from(!input.cluster.maintenance.hibernated)),
+            replicas: Some(i32::from(has_pod)),
             service_name: Some(names.nodes_service()),
             selector: labels::matching(labels::node_selector(names, node)),
             template: node_pod::template(input, node, config_map),

@@ -6,7 +6,7 @@ use crate::controller::context::Context;
 use crate::error::{ReconcileError, in_kafka};
 use crate::k8s::pods::eviction::{self, RemovalMethod};
 use productionkafka_decisions::model::listeners::ports;
-use productionkafka_decisions::planner::cluster::action::Disruption;
+use productionkafka_decisions::planner::cluster::action::{Disruption, NodeStop};
 use productionkafka_decisions::planner::cluster::input::ClusterInput;
 use productionkafka_decisions::planner::cluster::rolling_update::refusal::Refusal;
 use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
@@ -20,6 +20,7 @@ use productionkafka_kafka_client::{ErrorCode, KafkaError, Target, TopicPartition
 pub async fn execute(executor: &mut Executor<'_>, disruption: Disruption) -> Result<(), ReconcileError> {
     let (nodes, refusal) = match disruption {
         Disruption::DeletePods(pods) => return delete_pods(executor, pods).await,
+        Disruption::StopNode(stop) => return stop_node(executor, stop).await,
         Disruption::ChangeVoters(step) => return change_voters(executor, step).await,
         Disruption::RestartPods { restart, evict_first } => (
             restart.pods.iter().map(|pod| pod.node).collect(),
@@ -103,6 +104,23 @@ async fn remove(
     };
     let removal = eviction::evict_or_delete(context, pod, method, grace_seconds).await?;
     Ok(removal.refusal())
+}
+
+async fn stop_node(executor: &mut Executor<'_>, stop: NodeStop) -> Result<(), ReconcileError> {
+    // Without the saved decision, the node would only restart, again and again.
+    if !executor.input.state.observed.stopped_nodes.contains(&stop.node) {
+        return Ok(());
+    }
+
+    tracing::info!(cluster = %executor.input.cluster.names.cluster, pod = stop.pod.name, "stopping a node");
+    let method = if stop.evict {
+        RemovalMethod::Evict
+    } else {
+        RemovalMethod::Delete
+    };
+    let refusal = remove(executor.context, &stop.pod, method, stop.grace_seconds).await?;
+    executor.input.report.refused_stop = refusal.map(|why| (stop.node, why));
+    Ok(())
 }
 
 async fn delete_pods(executor: &mut Executor<'_>, pods: Vec<KafkaPod>) -> Result<(), ReconcileError> {

@@ -27,6 +27,11 @@ pub async fn action(executor: &mut Executor<'_>, action: Action) -> Result<(), R
         Action::MakeQuorumDynamic => feature_levels::make_quorum_dynamic(executor).await,
         Action::UnregisterControllers(ids) => decommission::unregister_controllers(executor, ids).await,
         Action::MoveReplicas(moves) => reassignment::move_replicas(executor, *moves).await,
+        Action::ReorderReplicas {
+            before,
+            reordering,
+            after,
+        } => reassignment::reorder_replicas(executor, before, reordering, after).await,
         Action::ThrottleWrites { throttled, changes } => disk_protection::throttle(executor, throttled, &changes).await,
         Action::UnthrottleWrites(removals) => disk_protection::unthrottle(executor, &removals).await,
         Action::DenyWrites { denied, missing } => disk_protection::deny(executor, denied, &missing).await,

@@ -1,10 +1,13 @@
 //! Sends one step of a reassignment to Kafka.
 
-use super::executor::Executor;
-use crate::error::ReconcileError;
+use super::executor::{Executor, first_error};
+use crate::error::{ReconcileError, in_kafka};
 use productionkafka_api::RebalanceGoal;
+use productionkafka_decisions::model::state::former_places::FormerPlaces;
 use productionkafka_decisions::planner::cluster::action::ReplicaMoves;
 use productionkafka_decisions::planner::cluster::report::RejectedMove;
+use productionkafka_decisions::planner::cluster::state::state_change::StateChange;
+use productionkafka_decisions::planner::out_of_service::replica_order::Reordering;
 use productionkafka_decisions::planner::reassignment::status;
 use productionkafka_kafka_client::ConfigOp;
 use productionkafka_kafka_client::{BrokerError, ErrorCode, KafkaAdmin, KafkaError, Outcomes, TopicPartition};
@@ -33,6 +36,43 @@ pub async fn move_replicas(executor: &mut Executor<'_>, mut moves: ReplicaMoves)
     let last = input.status().and_then(|status| status.rebalance.as_ref());
     input.report.rebalance = Some(status::stands(&moves.goal, &moves.progress, last, input.now));
     Ok(())
+}
+
+/// A rejected partition doesn't stop the others. The next plan repeats it, as it does an election that has failed.
+pub async fn reorder_replicas(
+    executor: &mut Executor<'_>,
+    before: Option<BTreeMap<i32, FormerPlaces>>,
+    Reordering { orders, mut elections }: Reordering,
+    after: Option<BTreeMap<i32, FormerPlaces>>,
+) -> Result<(), ReconcileError> {
+    let admin = executor.admin()?;
+    if let Some(places) = before {
+        executor.save(StateChange::FormerPlaces(places)).await?;
+    }
+
+    tracing::info!(
+        partitions = orders.len(),
+        elections = elections.len(),
+        "changing the order of replicas"
+    );
+    let mut refusal = None;
+    if !orders.is_empty() {
+        let targets = orders.into_iter().map(|(id, order)| (id, Some(order))).collect();
+        let outcomes = admin.alter_partition_reassignments(targets, false).await;
+        let outcomes = outcomes.map_err(in_kafka("change the order of replicas"))?;
+        elections.retain(|id| outcomes.get(id).is_none_or(Result::is_ok));
+        refusal = first_error(outcomes);
+    }
+    if !elections.is_empty() {
+        let outcomes = admin.elect_preferred_leaders(Some(elections)).await;
+        refusal = refusal.or(first_error(outcomes.map_err(in_kafka("elect preferred leaders"))?));
+    }
+    executor.input.report.refused_reordering = refusal.map(|error| format!("Kafka says: {error}"));
+
+    match after {
+        Some(places) => executor.save(StateChange::FormerPlaces(places)).await,
+        None => Ok(()),
+    }
 }
 
 /// Stops when Kafka rejects a setting, and returns its messages. A rejected partition doesn't stop the others.

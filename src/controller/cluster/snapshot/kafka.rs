@@ -198,7 +198,11 @@ impl KafkaAccess {
 /// Endpoints of the running pods, with the server names that are in their certificates.
 fn running_pod_endpoints(input: &BaseInput<'_>) -> Endpoints {
     let mut endpoints = Endpoints::default();
-    for node in input.nodes() {
+    // A new client asks the first node that answers, and a sick one may answer late or with old metadata.
+    let mut nodes = input.nodes();
+    nodes.sort_by_key(|node| input.cluster.maintenance.out_of_service.contains_key(&node.id));
+
+    for node in nodes {
         let Some(pod) = input.pod(&node).filter(|pod| pod.running && !pod.terminating) else {
             continue;
         };
@@ -244,7 +248,7 @@ fn cached_or_new_client(
     }
 
     let (certificate, serial) = certs.operator(cluster)?;
-    let opened_for = format!("{serial} {endpoints:?}");
+    let opened_for = format!("{serial} {endpoints:?} {:?}", cluster.maintenance.out_of_service.keys());
     if let Some(known) = open.filter(|known| known.opened_for == opened_for) {
         return Some(known);
     }

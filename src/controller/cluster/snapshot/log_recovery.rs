@@ -40,6 +40,9 @@ pub async fn observe(context: &Context, input: &BaseInput<'_>, last: &StartupDel
 
     for node in input.nodes() {
         let Some(pod) = input.pod(&node) else {
+            if input.cluster.maintenance.stopped.contains(&node.id) {
+                continue;
+            }
             let known = last.get(&node.names.pod).filter(|known| known.uid.is_empty());
             delays.insert(
                 node.names.pod.clone(),

@@ -3,6 +3,7 @@
 //!
 //! It has a key of its own in the ConfigMap, so that an earlier version of the operator can still read the rest.
 
+use super::former_places::FormerPlaces;
 use crate::model::disks::throttled_writes::WriteLimit;
 pub use crate::model::disks::volume_id::VolumeId;
 use crate::model::listeners::listener_changes::ListenerRecords;
@@ -64,6 +65,12 @@ pub struct ObservedState {
     /// The last request for a rebalance that was carried out. Its annotation may stay in Git for a new resource.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub answered_rebalance: Option<Timestamp>,
+    /// Nodes of `maintenance.outOfService` whose stop has passed the checks.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub stopped_nodes: BTreeSet<i32>,
+    /// What brokers get back when they return to service.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub former_places: BTreeMap<i32, FormerPlaces>,
     /// The brokers' settings that keep more than Kafka's defaults. A resource that adopts the cluster must write them.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub long_retention: BTreeMap<String, String>,

@@ -4,7 +4,8 @@
 use super::facts::ValidationFacts;
 use super::findings::Findings;
 use crate::model::{MaintenancePolicy, Schedule, quantities};
-use productionkafka_api::{ProductionKafkaSpec, Role};
+use productionkafka_api::{OutOfService, ProductionKafkaSpec, Role};
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 const DEFAULT_LISTENER_OVERLAP: Duration = Duration::from_hours(1);
@@ -53,10 +54,27 @@ pub fn check(spec: &ProductionKafkaSpec, facts: &ValidationFacts, findings: &mut
         listener_overlap: listener_overlap.unwrap_or(DEFAULT_LISTENER_OVERLAP),
         paused: maintenance.paused,
         hibernated: maintenance.hibernated,
+        out_of_service: out_of_service(spec, findings),
+        stopped: BTreeSet::new(),
         windows: maintenance.windows.clone(),
         single_replica: maintenance.single_replica_partitions,
         max_unavailable: usize::try_from(spec.high_availability.max_unavailable).unwrap_or(1),
     }
+}
+
+fn out_of_service(spec: &ProductionKafkaSpec, findings: &mut Findings) -> BTreeMap<i32, OutOfService> {
+    let mut by_node = BTreeMap::new();
+    for (key, level) in &spec.maintenance.out_of_service {
+        // Commands would miss an entry such as `07`.
+        match key.parse::<i32>().ok().filter(|id| id.to_string() == *key) {
+            Some(id) => drop(by_node.insert(id, *level)),
+            None => findings.add(
+                format!("spec.maintenance.outOfService[{key}]"),
+                "isn't a node id: write for example 102",
+            ),
+        }
+    }
+    by_node
 }
 
 fn dns_cache_time(spec: &ProductionKafkaSpec, findings: &mut Findings) -> Option<Duration> {

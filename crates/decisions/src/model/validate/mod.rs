@@ -75,7 +75,7 @@ pub fn validate(resource: &ProductionKafka, facts: &ValidationFacts) -> Result<C
 
     let object_names = cluster_names(resource, facts);
     names::aliases::check(spec, &object_names, &mut findings);
-    pools::node_ids::check(&object_names, &pools, facts, &mut findings);
+    pools::node_ids::check(&object_names, &pools, &maintenance, facts, &mut findings);
     changes::check(&pools, &object_names, facts, &mut findings);
     changes::restored::check(&pools, &object_names, facts, &mut findings);
     changes::removed_retention::check(spec, facts, &mut findings);

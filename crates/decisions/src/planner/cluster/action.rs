@@ -7,7 +7,9 @@ use super::snapshot::live::{LiveClaim, Read};
 use super::snapshot::pod::KafkaPod;
 use super::state::state_change::StateChange;
 use crate::model::disks::throttled_writes::{DeniedWrites, ThrottledWrites};
+use crate::model::state::former_places::FormerPlaces;
 use crate::planner::feature_levels::Raise;
+use crate::planner::out_of_service::replica_order::Reordering;
 use crate::planner::quorum::Step;
 use crate::planner::reassignment::goal::RequestedGoal;
 use crate::planner::reassignment::log_dirs::LogDirMove;
@@ -50,6 +52,14 @@ pub enum Action {
     /// Unregister removed controllers, so that they don't block feature levels.
     UnregisterControllers(BTreeSet<i32>),
     MoveReplicas(Box<ReplicaMoves>),
+    /// Demote brokers, or give one its places back. No record is copied.
+    ReorderReplicas {
+        /// The former places to save first.
+        before: Option<BTreeMap<i32, FormerPlaces>>,
+        reordering: Reordering,
+        /// Those to save once Kafka has answered.
+        after: Option<BTreeMap<i32, FormerPlaces>>,
+    },
     /// Save this state, and then change the quotas.
     ThrottleWrites {
         throttled: ThrottledWrites,
@@ -87,6 +97,17 @@ pub enum Disruption {
         evict_first: bool,
     },
     ElectPreferredLeaders(Vec<(String, i32)>),
+    StopNode(NodeStop),
+}
+
+/// Ends the pod of a node that the cluster state lists as stopped.
+pub struct NodeStop {
+    pub node: i32,
+    pub pod: Box<KafkaPod>,
+    /// An eviction respects PodDisruptionBudgets and other tools' drains.
+    pub evict: bool,
+    /// Replaces the pod's own grace period.
+    pub grace_seconds: Option<u32>,
 }
 
 /// The log levels to set on one node.
@@ -142,7 +163,7 @@ pub struct Plan {
     pub report: Report,
     /// When to plan again, if something is in progress.
     pub(super) again: Option<Duration>,
-    /// The voters change, so no pod may restart.
+    /// The voters change or a node stops, so no pod may restart.
     pub(super) blocks_restarts: bool,
 }
 

@@ -11,6 +11,7 @@ pub mod forecast;
 pub mod hibernation;
 pub mod input;
 pub mod listeners;
+pub mod out_of_service;
 pub mod plan;
 pub mod probe;
 pub mod prune;

@@ -11,7 +11,7 @@ use super::settings::{broker_config, log_levels};
 use super::snapshot::objects::WatchedObjects;
 use super::state::state_change::StateChange;
 use super::state::{observed_state, served_claims};
-use super::{feature_levels, hibernation, tiered_storage};
+use super::{feature_levels, hibernation, out_of_service, tiered_storage};
 use crate::model::{Cluster, ClusterState};
 use crate::planner::hibernation::Stage;
 use crate::render::ObjectKind;
@@ -73,6 +73,7 @@ pub fn plan(input: &ClusterInput) -> Plan {
     if !adoption::plan(input, &mut plan) {
         reassignment::plan(input, &mut plan);
     }
+    out_of_service::plan(input, &mut plan);
 
     volumes::plan(input, &mut plan);
     volume_growth::plan(input, &mut plan);

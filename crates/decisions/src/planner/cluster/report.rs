@@ -11,7 +11,7 @@ use crate::planner::reassignment::spread::Spread;
 use crate::planner::reassignment::stalls::CopySample;
 use crate::planner::settings::log_levels::Levels;
 use jiff::Timestamp;
-use productionkafka_api::{RebalanceStatus, RolloutStatus, UpgradeStatus};
+use productionkafka_api::{OutOfServiceStatus, RebalanceStatus, RolloutStatus, UpgradeStatus};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -43,6 +43,17 @@ pub struct Report {
     /// The least that was left to copy to each broker.
     pub copies: BTreeMap<i32, CopySample>,
     pub rejected_moves: BTreeMap<PartitionId, RejectedMove>,
+    pub out_of_service: Vec<OutOfServiceStatus>,
+    /// The node whose pod ends now.
+    pub stopping: Option<i32>,
+    /// Brokers that are out of service or returning, and lead nothing.
+    pub idle_brokers: BTreeSet<i32>,
+    /// By broker.
+    pub returns: BTreeMap<i32, LeaderReturn>,
+    /// Why Kubernetes didn't end the pod of this node.
+    pub refused_stop: Option<(i32, String)>,
+    /// Why Kafka didn't change the order of some replicas.
+    pub refused_reordering: Option<String>,
     pub upgrade: Option<UpgradeStatus>,
     pub broker_config: Option<BrokerConfigState>,
     pub log_levels: Option<LogLevels>,
@@ -55,6 +66,15 @@ pub struct Report {
     pub refused_deletion: Option<Refusal<String>>,
     /// The last feature level for which removed controllers were looked for, to register them again.
     pub refused_level: Option<Refusal<Raise>>,
+}
+
+/// The last step of a broker that returns to service.
+#[derive(Clone)]
+pub enum LeaderReturn {
+    /// Its followers have kept up since then.
+    Observed { since: Timestamp },
+    /// It is demoted again for a while.
+    WentBack { at: Timestamp, why: String },
 }
 
 #[derive(Clone)]

@@ -141,6 +141,8 @@ pub enum BlockedReason {
     #[error("preferred leaders are restored when all replicas are in sync: {partitions}")]
     #[strum(serialize = "LeadersWaitForSync")]
     LeadersWait { partitions: ShortList },
+    #[error("broker {node} gets its partitions back once its followers have kept up with a write of the probe")]
+    WriteUnconfirmed { node: i32 },
     #[error("clients are connecting to the new leaders of partitions")]
     LeadersMoved,
     /// Warning: the only controller restarts, and metadata can't change meanwhile.

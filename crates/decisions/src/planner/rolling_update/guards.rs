@@ -172,6 +172,7 @@ fn check_other_pods(input: &PlannerInput<'_>, batch: &[i32], against: &mut Block
 /// The reason for a node whose pod isn't ready.
 pub(crate) fn not_ready(node: &Node) -> BlockedReason {
     let state = match node.phase() {
+        None if node.is_stopped => "stopped by maintenance.outOfService".to_owned(),
         None => "missing".to_owned(),
         Some(Phase::Terminating { .. }) => "being deleted".to_owned(),
         Some(Phase::Pending { why, .. }) => format!("pending: {}", bounded(why)),

@@ -165,6 +165,20 @@ pub struct Node {
     pub remote_read: Option<RemoteReadProblem>,
     /// Only for the canary that is being observed.
     pub probe: Option<ProbeProblem>,
+    pub as_leader: LeaderVerdict,
+    /// It has no pod, because a user has stopped it.
+    pub is_stopped: bool,
+}
+
+/// Whether a broker may get partitions to lead, according to the probe.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum LeaderVerdict {
+    /// The probe is off, or can't tell.
+    Unknown,
+    /// Its first write through this process hasn't been replicated yet, or a failure hasn't lasted yet.
+    Pending,
+    Passes,
+    Fails(String),
 }
 
 /// A check of the probe that worked before a broker's restart fails now.

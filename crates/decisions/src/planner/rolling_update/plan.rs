@@ -113,7 +113,8 @@ fn wait_for_clients(input: &PlannerInput<'_>, state: &State) -> Option<BlockedRe
     if preferred_leaders::have_just_moved(state.elected, input.now) {
         return Some(BlockedReason::LeadersMoved);
     }
-    dns_caches::stale_address(input)
+    let awaited_write = || preferred_leaders::awaited_write(input).filter(|_| state.restore_leaders);
+    dns_caches::stale_address(input).or_else(awaited_write)
 }
 
 /// Reports what would be done without the pause, but does nothing.
@@ -374,6 +375,10 @@ fn update_reported_state(input: &PlannerInput<'_>, state: &mut State, due: &[Out
 fn ends_by_itself(reasons: &BlockedReasons) -> bool {
     matches!(
         reasons.shown.as_slice(),
-        [BlockedReason::Soaking { .. } | BlockedReason::AddressCached { .. }]
+        [
+            BlockedReason::Soaking { .. }
+                | BlockedReason::AddressCached { .. }
+                | BlockedReason::WriteUnconfirmed { .. }
+        ]
     )
 }

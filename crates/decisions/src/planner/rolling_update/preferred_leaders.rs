@@ -3,6 +3,7 @@
 use super::blocked::{BlockedReason, BlockedReasons, ShortList};
 use super::guards;
 use super::index::Index;
+use super::input::{LeaderVerdict, PlannerInput};
 use jiff::{SignedDuration, Timestamp};
 
 /// Time for clients and followers to connect to new leaders: twice their longest `reconnect.backoff.max.ms` by default.
@@ -20,20 +21,34 @@ pub(crate) fn first_few(misplaced: &[(String, i32)]) -> Vec<(String, i32)> {
     of_applications.step_by(10).cloned().collect()
 }
 
-/// Partitions that aren't led by their preferred leader, or the reasons why it is too early to check.
+/// The reason to wait, if it isn't known yet whether the followers of a broker keep up with it.
+pub(crate) fn awaited_write(input: &PlannerInput<'_>) -> Option<BlockedReason> {
+    let mut nodes = input.nodes.iter();
+    let node = nodes.find(|node| node.is_ready() && node.as_leader == LeaderVerdict::Pending)?;
+    Some(BlockedReason::WriteUnconfirmed { node: node.id })
+}
+
+/// Partitions that aren't led by their preferred leader, unless that one fails the probe, or the reasons why it is too early
+/// to check.
 pub(crate) fn misplaced(index: &Index<'_>) -> Result<Vec<(String, i32)>, BlockedReasons> {
     let kafka = guards::view(index.input).map_err(BlockedReasons::of)?;
 
     let mut lagging = ShortList::default();
-    for reason in index.health.values() {
-        lagging.push(|| reason.to_string());
+    for (id, reason) in &index.health {
+        if index.input.node(*id).is_none_or(|node| !node.is_stopped) {
+            lagging.push(|| reason.to_string());
+        }
     }
     if !lagging.is_empty() {
         return Err(BlockedReasons::of(BlockedReason::LeadersWait { partitions: lagging }));
     }
 
+    let nodes = index.input.nodes.iter();
+    let failing = nodes.filter(|node| matches!(node.as_leader, LeaderVerdict::Fails(_)));
+    let failing: Vec<i32> = failing.map(|node| node.id).collect();
+
     let misplaced = kafka.partitions.iter().filter(|partition| {
-        let preferred = partition.replicas.first();
+        let preferred = partition.replicas.first().filter(|id| !failing.contains(id));
         preferred.is_some_and(|id| partition.leader != Some(*id) && partition.isr.contains(id))
     });
     Ok(misplaced

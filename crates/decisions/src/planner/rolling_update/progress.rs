@@ -54,6 +54,10 @@ pub(crate) fn carried(index: &Index<'_>) -> State {
 
 /// Whether a member still has to be deleted or waited for.
 fn settle_batch_member(index: &Index<'_>, batch: &Batch, node: &Node, member: &RolloutPod, state: &mut State) -> bool {
+    // It won't come back by itself. But a new revision stays unproven until it has.
+    if node.is_stopped {
+        return state.updated.contains(&node.id);
+    }
     let Some(pod) = &node.pod else {
         return true;
     };
@@ -128,7 +132,7 @@ pub(crate) fn awaited(index: &Index<'_>, node: &Node) -> Vec<BlockedReason> {
 /// The first member that doesn't become ready by itself, and why.
 pub(crate) fn lost(input: &PlannerInput<'_>, batch: &Batch) -> Option<(i32, String)> {
     batch.members.iter().find_map(|member| {
-        let node = input.node(member.node)?;
+        let node = input.node(member.node).filter(|node| !node.is_stopped)?;
         let gone_for_long = || input.now.duration_since(batch.since) > restart_reasons::POD_START_TIMEOUT;
         match node.phase() {
             Some(Phase::Failing { why }) => Some((node.id, guards::bounded(why))),

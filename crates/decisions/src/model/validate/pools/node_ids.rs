@@ -3,11 +3,18 @@
 
 use crate::model::pool::BLOCK;
 use crate::model::state::next_state::StateInput;
-use crate::model::validate::facts::ValidationFacts;
+use crate::model::validate::facts::{Subject, ValidationFacts};
 use crate::model::validate::findings::Findings;
-use crate::model::{ClusterNames, Pool};
+use crate::model::{ClusterNames, ClusterState, MaintenancePolicy, Pool};
+use productionkafka_api::OutOfService;
 
-pub fn check(names: &ClusterNames, pools: &[Pool], facts: &ValidationFacts, findings: &mut Findings) {
+pub fn check(
+    names: &ClusterNames,
+    pools: &[Pool],
+    maintenance: &MaintenancePolicy,
+    facts: &ValidationFacts,
+    findings: &mut Findings,
+) {
     let plan = StateInput {
         names,
         pools,
@@ -22,6 +29,15 @@ pub fn check(names: &ClusterNames, pools: &[Pool], facts: &ValidationFacts, find
         }
     }
 
+    // A node may have been removed since its spec was stored.
+    if facts.subject == Subject::Resource {
+        for (id, level) in &maintenance.out_of_service {
+            if let Some(problem) = out_of_service_problem(*id, *level, pools, &state) {
+                findings.add(format!("spec.maintenance.outOfService[{id}]"), problem);
+            }
+        }
+    }
+
     for pool in pools.iter().filter(|pool| pool.first_node_id.is_some()) {
         let Some(&first) = state.pools.get(&pool.name) else {
             continue;
@@ -33,6 +49,29 @@ pub fn check(names: &ClusterNames, pools: &[Pool], facts: &ValidationFacts, find
                 format!("{first} is less than {BLOCK} from {other}, where the ids of pool {name} start: move it"),
             );
         }
+    }
+}
+
+/// A node that is being removed may stay out of service, or a sick broker would have to start for its removal.
+fn out_of_service_problem(id: i32, level: OutOfService, pools: &[Pool], state: &ClusterState) -> Option<String> {
+    let is_own = |pool: &&Pool| state.pool_of(id) == Some(pool.name.as_str());
+    let has_node = |pool: &&Pool| {
+        let mut ids = state
+            .pools
+            .get(&pool.name)
+            .into_iter()
+            .flat_map(|first| pool.ids(*first));
+        ids.any(|own| own == id) || pool.excluded.contains(&id) || state.disks.contains_key(&id)
+    };
+
+    match pools.iter().find(is_own).filter(has_node) {
+        None => Some(format!(
+            "the cluster has no node {id}: correct the id, or remove the entry"
+        )),
+        Some(pool) if level == OutOfService::Demoted && !pool.roles.broker => Some(format!(
+            "node {id} is no broker, so it leads no partitions: write Stopped, or remove the entry"
+        )),
+        Some(_) => None,
     }
 }
 

@@ -62,6 +62,9 @@ pub enum Cause {
     /// The operator restarts pods.
     /// Wait.
     Restarting,
+    /// The operator ends the pod of a node that you have stopped.
+    /// Wait.
+    StoppingNode,
     /// The operator elects preferred leaders.
     /// Wait.
     ElectingLeaders,
@@ -75,10 +78,10 @@ pub enum Cause {
     /// Check the events of its Service.
     AddressPending,
     /// A broker leads partitions, but doesn't answer writes.
-    /// [Restart it](runbooks/probe.md).
+    /// [Stop it](runbooks/probe.md).
     BrokerHangs,
     /// The followers of a broker can't reach it, so writes to it fail.
-    /// [Repair the network](runbooks/probe.md) between the brokers.
+    /// [Stop it](runbooks/probe.md), and repair the network.
     LeaderIsolated,
     /// The names of brokers don't resolve, so new clients can't connect.
     /// [Repair DNS](runbooks/probe.md), and restart no broker.
@@ -140,6 +143,15 @@ pub enum Cause {
     /// A [broker has started](tuning.md#brokers-that-start) with other settings.
     /// Read why in its log.
     SettingsNotInForce,
+    /// A node can't be demoted or stopped, or doesn't get its partitions back.
+    /// [Fix what the message names](out-of-service.md), or take the request back.
+    OutOfServiceBlocked,
+    /// A node is being demoted or stopped.
+    /// Wait.
+    LeavingService,
+    /// A broker starts, and gets its partitions back in steps.
+    /// Wait.
+    ReturningToService,
     /// Nodes are being decommissioned.
     /// If it lasts, fix what `rebalance.blockedBy` names ([scaling](scaling.md)).
     NodesLeaving,
@@ -153,7 +165,7 @@ pub enum Cause {
     /// [Check the bucket and its keys](runbooks/tiered-storage.md).
     TieredStorageFailing,
     /// Writes wait for one broker.
-    /// [Check its CPU, disk and network](runbooks/slow-requests.md).
+    /// [Stop it](runbooks/slow-requests.md), and check its CPU, disk and network.
     BrokerSlow,
     /// The probe reaches no listener of any broker, although writes work.
     /// [Check the operator's way](runbooks/probe.md) to the listeners.
@@ -194,6 +206,9 @@ pub enum Cause {
     /// The resource was deleted, and deletion protection keeps it.
     /// See [deletion](deletion-and-adoption.md#protection).
     DeletionHeld,
+    /// A node is demoted or stopped, as the resource asks.
+    /// [Bring it back](out-of-service.md#bring-it-back).
+    OutOfService,
     /// The cluster matches the resource.
     /// Nothing.
     Settled,
@@ -237,6 +252,7 @@ impl Cause {
             Self::RolloutHalted           => (Fix,     Stalls,     READY,   NO,     NO,    Warning,     Some(R::Upgrade)),
             Self::ChangingVoters          => (Act,     Progresses, READY,   NO,     NO,    Progressing, None),
             Self::Restarting              => (Act,     Progresses, READY,   NO,     NO,    Progressing, None),
+            Self::StoppingNode            => (Act,     Progresses, READY,   NO,     NO,    Progressing, None),
             Self::ElectingLeaders         => (Act,     Progresses, READY,   NO,     NO,    Progressing, None),
             Self::EvictionBlocked         => (Wait,    Progresses, READY,   BLOCKS, NO,    Warning,     Some(R::Upgrade)),
             Self::BrokersUnknown          => (Wait,    Progresses, READY,   BLOCKS, NO,    Warning,     None),
@@ -263,6 +279,9 @@ impl Cause {
             Self::QuorumChanging          => (Wait,    Progresses, READY,   BLOCKS, NO,    Progressing, None),
             Self::DisksWaiting            => (Wait,    Progresses, READY,   BLOCKS, NO,    Progressing, None),
             Self::SettingsNotInForce      => (Act,     Progresses, READY,   NO,     NO,    Warning,     None),
+            Self::OutOfServiceBlocked     => (Fix,     Progresses, READY,   NO,     NO,    Warning,     Some(R::BrokerFailure)),
+            Self::LeavingService          => (Wait,    Progresses, READY,   BLOCKS, NO,    Progressing, None),
+            Self::ReturningToService      => (Wait,    Progresses, READY,   NO,     NO,    Progressing, None),
             Self::NodesLeaving            => (Wait,    Progresses, READY,   BLOCKS, NO,    Progressing, None),
             Self::ImageOfAnotherVersion   => (Correct, Rests,      READY,   NO,     NO,    Warning,     Some(R::Upgrade)),
             Self::WritesThrottled         => (Fix,     NoChange,   READY,   NO,     NO,    Critical,    Some(R::DiskFull)),
@@ -281,6 +300,7 @@ impl Cause {
             Self::DataLost                => (Fix,     NoChange,   READY,   NO,     NO,    Critical,    Some(R::LostReplicas)),
             Self::DataLossUnknown         => (Retry,   NoChange,   READY,   NO,     NO,    Warning,     Some(R::OperatorDown)),
             Self::DeletionHeld            => (Wait,    NoChange,   READY,   NO,     NO,    Warning,     Some(R::Deletion)),
+            Self::OutOfService            => (Act,     NoChange,   READY,   NO,     NO,    Paused,      None),
             Self::Settled                 => (Act,     NoChange,   READY,   NO,     NO,    Healthy,     None),
         };
         CauseProperties { advice, effect, allows_ready, blocks_restarts, is_usual_at_start, health, runbook }

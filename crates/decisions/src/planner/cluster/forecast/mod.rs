@@ -147,6 +147,7 @@ pub fn forecast(input: &mut ClusterInput, scenario: &Scenario<'_>) -> Forecast {
 
     input.report.restarts = None;
     let mut notices = causes::of_changes(input);
+    notices.extend(causes::of_nodes_out_of_service(input).filter(|notice| notice.cause == Cause::OutOfServiceBlocked));
     notices.sort_by_key(|notice| notice.cause);
     notices.retain(|notice| notice.cause != Cause::Rebalancing || input.state.leaving.is_empty());
     for notice in notices {
@@ -230,6 +231,10 @@ impl Forecast {
                 self.voters.push(step);
                 true
             }
+            Some(Disruption::StopNode(stop)) => {
+                model::end_pod(input, stop.node);
+                true
+            }
             // What follows a recovery depends on the logs of the controllers, so it stays a block.
             Some(Disruption::DeletePods(_) | Disruption::RestartPods { .. } | Disruption::ElectPreferredLeaders(_))
             | None => has_changed,
@@ -269,6 +274,7 @@ impl Forecast {
             // No other decision depends on these.
             Action::ReloadCertificates(_)
             | Action::SetLogLevels(_)
+            | Action::ReorderReplicas { .. }
             | Action::ThrottleWrites { .. }
             | Action::UnthrottleWrites(_)
             | Action::DenyWrites { .. }

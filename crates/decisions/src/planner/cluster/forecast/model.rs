@@ -262,6 +262,13 @@ pub fn restart_pods(input: &mut ClusterInput, update: &SimulatedUpdate) {
     input.state.observed.halt = None;
 }
 
+pub fn end_pod(input: &mut ClusterInput, node: i32) {
+    input.snapshot.pods.retain(|pod| pod.node_id != Some(node));
+    if let Some(pods) = &mut input.live.pods {
+        pods.retain(|_, pod| pod.summary.node_id != Some(node));
+    }
+}
+
 pub fn change_voters(input: &mut ClusterInput, step: &Step) {
     edit_quorum(input, |quorum| {
         let (Step::Add(voter) | Step::Remove { voter, .. } | Step::Resign(voter)) = step else {

@@ -12,7 +12,7 @@ use productionkafka_api::{ProbeFailure, ProbeFault, ProbeStatus};
 use std::collections::BTreeSet;
 
 /// Results that are older say nothing. A new process of the operator has as long to repeat the checks.
-const MAX_AGE: SignedDuration = SignedDuration::from_secs(60);
+pub(super) const MAX_AGE: SignedDuration = SignedDuration::from_secs(60);
 const MAX_DETAIL_CHARS: usize = 200;
 
 /// A broker that isn't fenced, and whose process runs and has been ready. It may hang.
@@ -93,6 +93,7 @@ pub fn status(input: &ClusterInput) -> Option<ProbeStatus> {
         listeners: &input.cluster.listeners,
         replication_factor: input.cluster.replication_factor,
         brokers,
+        idle: &input.report.idle_brokers,
         old: old.cloned().unwrap_or_default(),
         is_starting: is_recent(results.started),
     };
@@ -105,6 +106,8 @@ struct Evidence<'a> {
     /// The probe's topic has the cluster's.
     replication_factor: i32,
     brokers: Vec<ServingBroker<'a>>,
+    /// No client depends on these, so what fails there is no failure of the cluster.
+    idle: &'a BTreeSet<i32>,
     /// The last status.
     old: ProbeStatus,
     /// This process of the operator may not have repeated every check yet.
@@ -141,17 +144,23 @@ impl Evidence<'_> {
         let slow = self.results.slow_broker.or(kept);
         status.slow_broker = slow.filter(|id| is_serving(id) && !is_failing);
 
-        if !is_failing && status.slow_broker.is_none() && self.has_failing_write() {
-            let why = "the probe's writes fail, because too few replicas take them";
-            status.unknown.get_or_insert_with(|| why.to_owned());
+        if !is_failing && status.slow_broker.is_none() && status.unknown.is_none() {
+            status.unknown = self.unexplained_write_failure().map(str::to_owned);
         }
         status
     }
 
-    /// Also one that is no leader's fault, because the probe doesn't pass then either.
-    fn has_failing_write(&self) -> bool {
-        let mut all = self.brokers.iter().filter_map(|broker| broker.checks);
-        all.any(|checks| checks.lacks_followers || checks.write.is_lasting && !checks.write.has_just_worked())
+    /// A failure that is no leader's fault. The probe doesn't pass then either.
+    fn unexplained_write_failure(&self) -> Option<&'static str> {
+        let in_use = self.brokers.iter().filter(|broker| !self.idle.contains(&broker.id));
+        in_use.filter_map(|broker| broker.checks).find_map(|checks| {
+            let failure = checks.write.lasting().filter(|_| !checks.write.has_just_worked());
+            if checks.lacks_followers || failure?.fault == ProbeFault::NotReplicated {
+                Some("the probe's writes fail, because too few replicas take them")
+            } else {
+                Some("the probe's writes fail")
+            }
+        })
     }
 
     /// Adds the leaders that hang, and then those that their followers can't reach.
@@ -229,6 +238,10 @@ impl Evidence<'_> {
     /// How one check of one broker fails. A failure that the status has stays as it is until the check works, also
     /// across a restart of the operator.
     fn failure(&self, broker: &ServingBroker<'_>, listener: Option<&str>) -> Option<ProbeFailure> {
+        if self.idle.contains(&broker.id) {
+            return None;
+        }
+
         let check = broker.check(listener);
         let is_same = |old: &&ProbeFailure| old.listener.as_deref() == listener && old.brokers.contains(&broker.id);
         let old = self.old.failures.iter().find(is_same);

@@ -3,6 +3,7 @@
 
 pub(crate) mod canary;
 pub(crate) mod judgement;
+pub mod leaders;
 pub mod notices;
 pub(crate) mod partitions;
 pub mod results;

@@ -5,8 +5,13 @@ use crate::planner::cluster::cause::{Cause, Notice};
 use crate::planner::rolling_update::node_list;
 use productionkafka_api::{NodeStatus, ProbeFailure, ProbeFault, ProbeStatus, ProductionKafkaStatus};
 
-/// `restart`: the command that restarts a node.
-pub fn notices(status: &ProductionKafkaStatus, restart: impl Fn(i32) -> String) -> Vec<Notice> {
+/// `command`: the command line of a subcommand for one node.
+pub fn notices(status: &ProductionKafkaStatus, command: impl Fn(&str, i32) -> String) -> Vec<Notice> {
+    // Only other brokers can take over, and only from a few.
+    let cure = |subcommand, ids: &[i32]| match ids {
+        [id] if status.brokers.is_none_or(|all| all.desired > 1) => Some(format!("run {}", command(subcommand, *id))),
+        _ => None,
+    };
     let probe = status.probe.clone().unwrap_or_default();
     let replication = status.replication.as_ref();
     let mut all = Vec::new();
@@ -14,9 +19,9 @@ pub fn notices(status: &ProductionKafkaStatus, restart: impl Fn(i32) -> String) 
     let hanging = probe.failing_leaders(ProbeFault::NoAnswer);
     if let Some(first) = hanging.first() {
         all.push(Cause::BrokerHangs.with(format!(
-            "writes to {} get no answer, as with a hanging disk; run {}",
+            "writes to {} get no answer, as with a hanging disk; {}",
             brokers(hanging),
-            restart(*first)
+            cure("stop", hanging).unwrap_or_else(|| format!("run {}", command("restart", *first)))
         )));
     }
 
@@ -26,21 +31,25 @@ pub fn notices(status: &ProductionKafkaStatus, restart: impl Fn(i32) -> String) 
     }
     if !isolated.is_empty() {
         all.push(Cause::LeaderIsolated.with(format!(
-            "writes with acks=all to {} fail, because its followers can't reach it; check the network between the brokers",
-            brokers(&isolated)
+            "writes with acks=all to {} fail, because its followers can't reach it; {}",
+            brokers(&isolated),
+            // A demotion fails once the followers are out of sync.
+            cure("stop", &isolated).unwrap_or_else(|| "check the network between the brokers".to_owned())
         )));
     }
 
-    all.extend(of_listeners(&probe));
+    all.extend(of_listeners(&probe, |ids| cure("demote", ids)));
     all.extend(probe.slow_broker.map(|id| {
+        // Writes also wait for it as a follower, so a demotion isn't enough.
+        let advice = cure("stop", &[id]).unwrap_or_else(|| "check its CPU, disk and network".to_owned());
         Cause::BrokerSlow.with(format!(
-            "broker {id} is slow, and writes with acks=all wait for it; check its CPU, disk and network"
+            "broker {id} is slow, and writes with acks=all wait for it; {advice}"
         ))
     }));
     all
 }
 
-fn of_listeners(probe: &ProbeStatus) -> Vec<Notice> {
+fn of_listeners(probe: &ProbeStatus, cure: impl Fn(&[i32]) -> Option<String>) -> Vec<Notice> {
     if probe.cut_off {
         return vec![Cause::ProbeCutOff.with(
             "the probe reaches no listener of any broker, although writes work; if clients work, something blocks \
@@ -53,7 +62,10 @@ fn of_listeners(probe: &ProbeStatus) -> Vec<Notice> {
     let dns = probe
         .dns_failure()
         .map(|failure| Cause::DnsFailing.with(format!("{}; check DNS, and leave Kafka running", sentence(failure))));
-    let failing = failing.map(|failure| Cause::ListenerFailing.with(sentence(failure)));
+    let failing = failing.map(|failure| {
+        let advice = cure(&failure.brokers).map(|cure| format!("; {cure}"));
+        Cause::ListenerFailing.with(sentence(failure) + &advice.unwrap_or_default())
+    });
     dns.into_iter().chain(failing).collect()
 }
 

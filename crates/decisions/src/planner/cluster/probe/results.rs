@@ -68,7 +68,7 @@ pub struct BrokerChecks {
     /// `KafkaPod::process` of the process that was checked last.
     pub process: Option<String>,
     /// When the probe first saw that process.
-    seen: Timestamp,
+    pub(super) seen: Timestamp,
     /// By name of the listener.
     pub listeners: BTreeMap<String, Check>,
     pub write: Check,
@@ -131,6 +131,7 @@ impl ProbeResults {
             return;
         }
         checks.seen = now;
+        checks.lacks_followers = false;
         if previous.is_none() {
             return;
         }

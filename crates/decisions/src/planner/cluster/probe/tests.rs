@@ -184,7 +184,7 @@ impl Scene {
         let probe = judgement::status(&self.input);
         self.status().probe = probe;
 
-        let all = notices::notices(self.status(), |id| format!("restart {id}"));
+        let all = notices::notices(self.status(), |subcommand, id| format!("{subcommand} {id}"));
         let lines = all
             .iter()
             .map(|notice| format!("{:?}: {}", notice.cause, notice.message));

@@ -6,6 +6,7 @@ use crate::model::time::age::is_recent;
 use crate::planner::capacity::Volume;
 use crate::planner::cluster::action::{Event, Plan};
 use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::out_of_service::fitness;
 use crate::planner::cluster::rolling_update::restart_input;
 use crate::planner::cluster::snapshot::kafka::KafkaSnapshot;
 use crate::planner::cluster::snapshot::live::Read;
@@ -92,7 +93,8 @@ pub fn plan(input: &ClusterInput, view: &PartitionsView, plan: &mut Plan) {
         .partitions
         .iter()
         .all(|partition| partition.isr.len() == partition.replicas.len());
-    let may_begin = || is_in_sync && input.is_settled() && input.report.restarts.is_none() && obstacle(input).is_none();
+    let is_calm = || is_in_sync && input.is_settled() && fitness::unfit_brokers(input).is_empty();
+    let may_begin = || is_calm() && input.report.restarts.is_none() && obstacle(input).is_none();
 
     let reason = if next.volumes != present && may_begin() && all_serve(input, &present) {
         Some("a broker or a volume was added")

@@ -5,16 +5,18 @@ use crate::model::Node;
 use crate::model::time::age::is_recent;
 use crate::planner::cluster::action::{Plan as ClusterPlan, ReplicaMoves};
 use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::out_of_service::fitness::{self, Unfit};
 use crate::planner::cluster::report::Report;
 use crate::planner::cluster::snapshot::live::ReplicaSnapshot;
 use crate::planner::cluster::tiered_storage::guards::known_problem;
 use crate::planner::reassignment::log_dirs::{self, LogDirMove};
 use crate::planner::reassignment::{
-    self, Goal, Limits, Move, Plan, PlannerInput, Rules, admission, next_batch, under_way,
+    self, BrokerState, Goal, Limits, Move, Plan, PlannerInput, Rules, admission, next_batch, under_way,
 };
 use crate::planner::rolling_update::{BlockedReason, POD_START_TIMEOUT};
 use jiff::SignedDuration;
 use productionkafka_api::RebalanceGoal;
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 const BROKER_LIMITS: Limits = Limits {
@@ -150,6 +152,20 @@ fn with_grown_volumes(input: &ClusterInput, placement: &PlannerInput) -> Option<
     Some(grown)
 }
 
+fn without_new_replicas_on<'a>(placement: &'a PlannerInput, unfit: &BTreeMap<i32, Unfit>) -> Cow<'a, PlannerInput> {
+    // A broker that only waits for its leaders may be the one that a lost replica has to move to.
+    let is_closed = |id| unfit.get(&id).is_some_and(|why| *why != Unfit::Returning);
+    let mut placement = Cow::Borrowed(placement);
+    if !unfit.is_empty() {
+        for broker in &mut placement.to_mut().brokers {
+            if broker.state == BrokerState::Serving && is_closed(broker.id) {
+                broker.state = BrokerState::Cordoned;
+            }
+        }
+    }
+    placement
+}
+
 fn remaining_moves(
     input: &ClusterInput,
     placement: &PlannerInput,
@@ -157,7 +173,9 @@ fn remaining_moves(
     moves: &mut ReplicaMoves,
     plan: &mut ClusterPlan,
 ) -> Plan {
+    let unfit = fitness::unfit_brokers(input);
     let planned_now = |goal: Goal| {
+        let placement = &*without_new_replicas_on(placement, &unfit);
         let result = reassignment::plan(placement, &goal, Rules::default()).or_else(|findings| {
             let grown = with_grown_volumes(input, placement).ok_or(findings)?;
             reassignment::plan(&grown, &goal, Rules::default())
@@ -165,6 +183,11 @@ fn remaining_moves(
         result.map_err(|findings| findings.iter().map(ToString::to_string).collect())
     };
     let result = match moves.goal.goal {
+        // The fair shares would be those of a cluster without that broker.
+        Some(RebalanceGoal::Spread) if !unfit.is_empty() => {
+            plan.report.spread = None;
+            Err(unfit.iter().map(|(id, why)| format!("broker {id} {why}")).collect())
+        }
         Some(RebalanceGoal::Spread) => spread::remaining(input, placement, moves, plan),
         Some(RebalanceGoal::Drain) => planned_now(Goal::Drain(moves.goal.leaving.clone())),
         Some(RebalanceGoal::ReplicationFactor) => planned_now(Goal::ReplicationFactors(factors)),

@@ -78,6 +78,7 @@ fn is_usual(reason: &BlockedReason) -> bool {
         BlockedReason::ViewIncomplete
             | BlockedReason::Soaking { .. }
             | BlockedReason::AddressCached { .. }
+            | BlockedReason::WriteUnconfirmed { .. }
             | BlockedReason::PodNotReady { .. }
             | BlockedReason::Unregistered { .. }
             | BlockedReason::Fenced { .. }

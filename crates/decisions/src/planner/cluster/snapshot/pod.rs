@@ -11,6 +11,9 @@ use kube::ResourceExt;
 /// Longest annotation that is kept, in bytes. The operator writes hashes and serial numbers of at most 64.
 const LONGEST_ANNOTATION: usize = 1024;
 
+/// A kubelet reports the end of a pod within seconds.
+const TERMINATION_TIMEOUT: jiff::SignedDuration = jiff::SignedDuration::from_secs(60);
+
 /// A Kafka pod as it was last observed.
 #[expect(clippy::struct_excessive_bools, reason = "independent facts, as Kubernetes has them")]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -154,9 +157,26 @@ impl KafkaPod {
         pods.iter().any(|pod| pod.combined)
     }
 
-    /// Whether the pod is ready, isn't being deleted, and was created with this revision.
+    /// Whether the pod is ready, and isn't being deleted.
+    pub const fn serves(&self) -> bool {
+        self.ready && !self.terminating
+    }
+
+    /// Whether the pod still exists long after it should have ended.
+    pub fn is_overdue(&self, now: jiff::Timestamp) -> bool {
+        self.ends
+            .is_some_and(|ends| now.duration_since(ends) > TERMINATION_TIMEOUT)
+    }
+
+    /// Whether Kafka keeps crashing, or can't start at all.
+    pub const fn cannot_run(&self) -> bool {
+        let is_stuck = self.trouble.is_some() && !self.was_killed_once || self.volume_full_at.is_some();
+        is_stuck && !self.ready && self.unready_since.is_none()
+    }
+
+    /// Whether the pod serves, and was created with this revision.
     pub fn runs(&self, revision: Option<&String>) -> bool {
-        self.ready && !self.terminating && self.revision.as_ref() == revision
+        self.serves() && self.revision.as_ref() == revision
     }
 
     /// The port on which the pod has a client listener.
@@ -209,7 +229,8 @@ fn ports(spec: &PodSpec) -> Vec<(String, i32)> {
         .collect()
 }
 
-fn claims(spec: &PodSpec) -> Vec<String> {
+/// The PVCs with Kafka's data.
+pub fn claims(spec: &PodSpec) -> Vec<String> {
     let data = spec
         .volumes
         .iter()

@@ -12,6 +12,7 @@ use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::render;
 use productionkafka_api::Finalize;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 pub fn plan(input: &ClusterInput, plan: &mut Plan) {
@@ -111,7 +112,8 @@ pub fn as_served(cluster: Arc<Cluster>, state: &ClusterState, pods: &[KafkaPod])
     let pod_ports = |name: &str| pods.iter().filter_map(|pod| pod.port_of(name)).collect();
     let listeners = state.observed.listeners.served(&cluster.listeners, pod_ports);
     let mut former_exceptions = state.observed.listeners.former_exceptions().peekable();
-    if listeners == cluster.listeners && former_exceptions.peek().is_none() {
+    let stopped = stopped_nodes(&cluster, state, pods);
+    if listeners == cluster.listeners && former_exceptions.peek().is_none() && stopped.is_empty() {
         return cluster;
     }
 
@@ -119,6 +121,7 @@ pub fn as_served(cluster: Arc<Cluster>, state: &ClusterState, pods: &[KafkaPod])
         listeners,
         ..Cluster::clone(&cluster)
     };
+    served.maintenance.stopped = stopped;
 
     // Only the NetworkPolicy and the Deny ACLs protect such a listener, so they stay until the last broker has restarted.
     for former in former_exceptions {
@@ -128,4 +131,20 @@ pub fn as_served(cluster: Arc<Cluster>, state: &ClusterState, pods: &[KafkaPod])
         }
     }
     Arc::new(served)
+}
+
+/// The nodes that get no pod. Only the planner ends a pod that serves, directly after its checks: the cluster may have
+/// changed since they passed, if the operator was interrupted.
+fn stopped_nodes(cluster: &Cluster, state: &ClusterState, pods: &[KafkaPod]) -> BTreeSet<i32> {
+    let is_requested = |id: &i32| {
+        cluster
+            .maintenance
+            .out_of_service
+            .get(id)
+            .is_some_and(|level| level.is_stopped())
+    };
+    let serves = |id: &i32| pods.iter().any(|pod| pod.node_id == Some(*id) && pod.serves());
+
+    let checked = state.observed.stopped_nodes.iter().copied();
+    checked.filter(|id| is_requested(id) && !serves(id)).collect()
 }

@@ -4,6 +4,7 @@ use crate::model::disks::throttled_writes::{DeniedWrites, ThrottledWrites};
 use crate::model::listeners::listener_changes::ListenerRecords;
 use crate::model::principals::Principals;
 use crate::model::state::cluster_state::RecoveryDecision;
+use crate::model::state::former_places::FormerPlaces;
 use crate::model::state::observed_state::{AutomaticRebalance, DailySamples, GrownVolumes, Halt, TieredStorageState};
 use crate::model::{Cluster, ClusterState, NodeVolumes};
 use jiff::Timestamp;
@@ -56,6 +57,10 @@ pub enum StateChange {
     WritesThrottled(Option<ThrottledWrites>),
     AutomaticRebalance(Option<AutomaticRebalance>),
     RebalanceAnswered(jiff::Timestamp),
+    /// Saved before a pod is removed for a stop.
+    NodesStopped(BTreeSet<i32>),
+    /// Saved before brokers move back in the lists of replicas, and removed once they have their places again.
+    FormerPlaces(BTreeMap<i32, FormerPlaces>),
     TieredStorage(Option<TieredStorageState>),
     /// A broker runs with this pod template, so the pods beside Kafka inherit it.
     BrokerTemplate(Box<PodTemplate>),
@@ -113,6 +118,8 @@ impl StateChange {
             Self::WritesDenied(denied) => state.observed.writes.set_denied(denied),
             Self::AutomaticRebalance(rebalance) => state.observed.automatic_rebalance = rebalance,
             Self::RebalanceAnswered(request) => state.observed.answered_rebalance = Some(request),
+            Self::NodesStopped(ids) => state.observed.stopped_nodes = ids,
+            Self::FormerPlaces(places) => state.observed.former_places = places,
             Self::TieredStorage(tiered) => state.observed.tiered_storage = tiered,
             Self::BrokerTemplate(template) => state.observed.broker_template = Some(*template),
             Self::PrincipalsReserved(principals) => state.principals = principals,

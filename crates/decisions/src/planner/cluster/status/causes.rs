@@ -5,12 +5,13 @@ use super::{conditions, data_loss, no_leader, nodes, upgradeable};
 use crate::planner::cluster::cause::{Cause, Notice};
 use crate::planner::cluster::disks::volume_growth;
 use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::out_of_service;
 use crate::planner::cluster::probe::notices;
 use crate::planner::cluster::rolling_update::halt;
 use crate::planner::cluster::rolling_update::restart_input::deleted_claim_message;
 use crate::planner::rolling_update::node_list;
 use productionkafka_api::{
-    NodePhase, NodeStatus, ProductionKafkaStatus, RebalancePhase, RebalanceStatus, RolloutPhase,
+    NodePhase, NodeStatus, ProductionKafkaStatus, RebalancePhase, RebalanceStatus, ReplicationStatus, RolloutPhase,
 };
 use std::collections::BTreeSet;
 
@@ -120,21 +121,31 @@ pub(super) fn of_health(input: &ClusterInput, status: &ProductionKafkaStatus) ->
         of_partitions(input, status),
         of_stale_broker(input),
     ];
-    let of_probe = notices::notices(status, |node| restart_advice(input, node));
-    all.into_iter().flatten().chain(others).chain(of_probe).collect()
+    let of_probe = notices::notices(status, |subcommand, node| advice(input, subcommand, node));
+    let all = all.into_iter().flatten().chain(others).chain(of_probe);
+    all.chain(of_nodes_out_of_service(input)).collect()
+}
+
+pub fn of_nodes_out_of_service(input: &ClusterInput) -> impl Iterator<Item = Notice> {
+    let bring_back = move |node| input.command("bring-back", &format!("--node {node}"));
+    let entries = input.report.out_of_service.iter();
+    let notices = entries.map(move |entry| out_of_service::status::notice(entry, bring_back));
+
+    let stopping = input.report.stopping.filter(|_| input.report.refused_stop.is_none());
+    notices.chain(stopping.map(|node| Cause::StoppingNode.with(format!("stop node {node}"))))
 }
 
 /// A leader that hangs may be the last in-sync replica, which blocks the restart that was requested.
-fn restart_advice(input: &ClusterInput, node: i32) -> String {
+fn advice(input: &ClusterInput, subcommand: &str, node: i32) -> String {
     let mut pods = input.snapshot.pods.iter();
     let is_requested = pods.any(|pod| pod.node_id == Some(node) && pod.restart_asked && !pod.restart_forced);
 
     match &input.report.restarts {
-        Some(restart) if is_requested && restart.cause == Cause::RolloutWaiting => {
+        Some(restart) if subcommand == "restart" && is_requested && restart.cause == Cause::RolloutWaiting => {
             let force = input.command("restart", &format!("--node {node} --force"));
             format!("{force}, because its restart is blocked: {}", restart.message)
         }
-        _ => input.command("restart", &format!("--node {node}")),
+        _ => input.command(subcommand, &format!("--node {node}")),
     }
 }
 
@@ -177,6 +188,7 @@ fn of_partitions(input: &ClusterInput, status: &ProductionKafkaStatus) -> Option
     let cause = match &status.replication {
         None => Cause::KafkaNotObserved,
         Some(partitions) if partitions.offline > 0 => Cause::PartitionsOffline,
+        Some(_) if out_of_service::status::is_under_replication_planned(status) => return None,
         Some(partitions) if partitions.under_replicated > 0 => Cause::UnderReplicated,
         Some(_) => return None,
     };
@@ -192,11 +204,16 @@ fn of_partitions(input: &ClusterInput, status: &ProductionKafkaStatus) -> Option
 }
 
 fn of_nodes(input: &ClusterInput, status: &ProductionKafkaStatus) -> Option<Notice> {
-    let restarting = restarting(input, status);
+    let mut expected = restarting(input, status);
+    // If writes fail, the stopped node is part of the cause.
+    if status.replication.as_ref().is_none_or(takes_writes) {
+        expected.extend(out_of_service::status::planned_absences(input, &status.nodes));
+    }
+
     // No restart explains a dead machine, and the problems of other nodes may follow from it.
     let is_lost = |node: &NodeStatus| nodes::lost_kubernetes_node(input, &node.pod).is_some();
     let is_down =
-        |node: &&NodeStatus| is_lost(node) || node.phase != NodePhase::Running && !restarting.contains(&node.id);
+        |node: &&NodeStatus| is_lost(node) || node.phase != NodePhase::Running && !expected.contains(&node.id);
     let pod_of = |node: &NodeStatus| input.snapshot.pods.iter().find(|pod| pod.name == node.pod);
     let is_blocked = |pod| nodes::start_blocked(input, pod).is_some();
     let cause = |node: &NodeStatus| match (node.phase, input.snapshot.delays.get(&node.pod)) {
@@ -208,9 +225,10 @@ fn of_nodes(input: &ClusterInput, status: &ProductionKafkaStatus) -> Option<Noti
 
     let down = status.nodes.iter().filter(is_down);
     let all = status.nodes.len();
-    let running = all - down.clone().count();
+    let is_stopped = |node: &&NodeStatus| node.phase == NodePhase::Stopped && !is_down(node);
+    let running = all - down.clone().count() - status.nodes.iter().filter(is_stopped).count();
     let blocked = down.clone().find(|node| cause(node) == Cause::StartBlocked);
-    let node = down.min_by_key(|node| (cause(node), !is_lost(node)))?;
+    let node = down.min_by_key(|node| (cause(node), !is_lost(node), node.phase == NodePhase::Stopped))?;
 
     let id = node.id;
     let phase = node.phase.to_string().to_lowercase();
@@ -248,10 +266,14 @@ fn of_nodes(input: &ClusterInput, status: &ProductionKafkaStatus) -> Option<Noti
     )))
 }
 
+const fn takes_writes(all: &ReplicationStatus) -> bool {
+    all.offline == 0 && all.under_min_isr == 0
+}
+
 /// Nodes that are being restarted, or have just been: the watch cache may not have their new pods yet. They don't make
 /// the cluster unready as long as every partition accepts writes.
 fn restarting(input: &ClusterInput, status: &ProductionKafkaStatus) -> BTreeSet<i32> {
-    let is_writable = matches!(&status.replication, Some(all) if all.offline == 0 && all.under_min_isr == 0);
+    let is_writable = status.replication.as_ref().is_some_and(takes_writes);
     let is_halted = matches!(&status.rollout, Some(rollout) if rollout.phase == RolloutPhase::Halted);
     if !is_writable || is_halted || input.report.is_rollout_stale {
         return BTreeSet::new();
@@ -268,8 +290,13 @@ fn restarting(input: &ClusterInput, status: &ProductionKafkaStatus) -> BTreeSet<
 /// `Ready`, unless a cause says otherwise.
 pub(super) fn ready(input: &ClusterInput, status: &ProductionKafkaStatus) -> Verdict {
     let nodes = node_list(&restarting(input, status));
+    let absent = node_list(status.out_of_service.iter().map(|entry| &entry.node));
     match status.nodes.len() {
         _ if !nodes.is_empty() => Verdict::yes(Cause::Rolling.reason(), format!("node {nodes} is being restarted")),
+        _ if !absent.is_empty() => Verdict::yes(
+            Cause::OutOfService.reason(),
+            format!("all nodes are in service, except {absent}"),
+        ),
         1 => Verdict::yes("AllNodesRunning", "the node runs"),
         all => Verdict::yes("AllNodesRunning", format!("all {all} nodes run")),
     }

@@ -28,8 +28,8 @@ use super::cause::{Cause, Notice};
 use super::certificates::expiry;
 use super::disks::disk_protection;
 use super::input::ClusterInput;
-use super::probe;
 use super::snapshot::pod::KafkaPod;
+use super::{out_of_service, probe};
 use crate::model::ClientListener;
 use crate::model::version::METADATA;
 use crate::render::{self, DesiredObject, DisruptionsAllowed};
@@ -128,7 +128,8 @@ fn status_without_conditions(input: &ClusterInput) -> ProductionKafkaStatus {
             desired: u32::try_from(cluster.brokers()).unwrap_or(u32::MAX),
         }),
         quorum: quorum.or_else(|| quorum::without_leader(input)),
-        replication: partitions(input, probe.as_ref()),
+        replication: partitions(input, probe.as_ref(), &nodes),
+        out_of_service: report.out_of_service.clone(),
         nodes,
         unused_claims: super::disks::volume_reclaim::unused(input),
         listeners: listeners(input),
@@ -163,12 +164,14 @@ fn status_without_conditions(input: &ClusterInput) -> ProductionKafkaStatus {
     }
 }
 
-fn partitions(input: &ClusterInput, probe: Option<&ProbeStatus>) -> Option<ReplicationStatus> {
+fn partitions(input: &ClusterInput, probe: Option<&ProbeStatus>, nodes: &[NodeStatus]) -> Option<ReplicationStatus> {
     let view = input.partitions()?;
     let counts = replication::replication(view, input.cluster.min_in_sync_replicas, &input.kafka()?.topic_minimums);
 
     let isolated = (counts.under_min_isr > 0).then(|| probe::partitions::isolated_leader(input, &view.partitions));
+    let absent = out_of_service::status::planned_absences(input, nodes);
     Some(ReplicationStatus {
+        planned: replication::planned(view, &counts, &absent),
         stalled: probe::partitions::stalled(&view.partitions, probe),
         isolated_leader: isolated.flatten(),
         ..counts

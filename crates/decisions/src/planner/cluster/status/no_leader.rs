@@ -17,7 +17,11 @@ pub(super) fn notice(input: &ClusterInput, status: &ProductionKafkaStatus) -> Op
     let is_unobserved = verdict.status == ConditionStatus::Unknown;
     // Without a leader, controllers that run are unready, too. Only their answers tell them from those that hang.
     let are_answers_known = is_unobserved || input.snapshot.controller_logs().next().is_some();
-    let silent = silent_majority(input).filter(|_| are_answers_known);
+    let silent = if are_answers_known {
+        silent_majority(input)
+    } else {
+        None
+    };
     if is_unobserved && silent.is_none() {
         return Some(Cause::KafkaNotObserved.with(verdict.message));
     }
@@ -53,7 +57,8 @@ pub(super) fn notice(input: &ClusterInput, status: &ProductionKafkaStatus) -> Op
             node_list(&ids)
         ),
         (None, Some(ids)) => format!(
-            "there is no active controller, since controller {} doesn't answer",
+            "there is no active controller, since controller {} doesn't answer; check whether its process or Kubernetes \
+             node hangs",
             node_list(&ids)
         ),
         (None, None) if status.nodes.iter().filter(runs).count() > all / 2 => {
@@ -73,7 +78,7 @@ fn silent_majority(input: &ClusterInput) -> Option<Vec<i32>> {
     let silent: Vec<&Node<'_>> = controllers.iter().filter(|node| !answers(node)).collect();
 
     let was_ready = |node: &&Node<'_>| input.pod(node).is_some_and(|pod| pod.unready_since.is_some());
-    let is_quorum_lost = silent.len() * 2 >= controllers.len();
+    let is_quorum_lost = controllers.len() - silent.len() < quorum::majority(controllers.len());
     (is_quorum_lost && silent.iter().any(was_ready)).then(|| silent.iter().map(|node| node.id).collect())
 }
 

@@ -16,9 +16,6 @@ use jiff::{SignedDuration, Timestamp};
 use productionkafka_api::{NodePhase, NodeReason, NodeStatus, ProductionKafkaStatus, VolumeStatus};
 use productionkafka_kafka_client::PartitionState;
 
-/// A pod that still exists this long after it should have ended is on a Kubernetes node that doesn't answer: a kubelet
-/// reports within seconds.
-const TERMINATION_TIMEOUT: SignedDuration = SignedDuration::from_secs(60);
 /// Most volumes are provisioned within this time.
 const PROVISIONING_TIMEOUT: SignedDuration = SignedDuration::from_secs(60);
 /// The operator doesn't delete a pod by force: two processes on one disk or with one node id are worse than a missing
@@ -89,6 +86,10 @@ fn node_status(input: &ClusterInput, node: &Node<'_>) -> NodeStatus {
 
 fn node_phase(input: &ClusterInput, node: &Node<'_>, pod: Option<&KafkaPod>) -> (NodePhase, Option<String>) {
     let Some(pod) = pod else {
+        if input.cluster.maintenance.stopped.contains(&node.id) {
+            return (NodePhase::Stopped, Some("it is out of service".to_owned()));
+        }
+
         let delay = input.snapshot.delays.get(&node.names.pod);
         let rejected = delay.and_then(|delay| delay.rejected.as_ref());
         let rejected = rejected.map(|why| format!("Kubernetes rejects the pod: {why}"));
@@ -104,7 +105,10 @@ fn node_phase(input: &ClusterInput, node: &Node<'_>, pod: Option<&KafkaPod>) -> 
         let why = if pod.terminating {
             format!("{lost}. {DECLARE_OFF}")
         } else {
-            lost.clone()
+            format!(
+                "{lost}; if it stays dead, run {}",
+                input.command("replace", &format!("--node {}", node.id))
+            )
         };
         return (NodePhase::Failing, Some(why));
     }
@@ -165,11 +169,18 @@ fn node_phase(input: &ClusterInput, node: &Node<'_>, pod: Option<&KafkaPod>) -> 
         .as_ref()
         .and_then(|settings| settings.rejected_by(node.id));
     let message = deleted_disk.map(|disk| restart_input::deleted_claim_message(&disk.claim));
-    (NodePhase::Running, message.or(settings.map(str::to_owned)))
+    let mut entries = input.report.out_of_service.iter();
+    let service = entries
+        .find(|entry| entry.node == node.id)
+        .map(|entry| entry.phase.to_string().to_lowercase());
+    (NodePhase::Running, message.or(settings.map(str::to_owned)).or(service))
 }
 
 fn node_reason(input: &ClusterInput, pod: &KafkaPod) -> Option<NodeReason> {
-    if pod.terminating || lost_kubernetes_node(input, &pod.name).is_some() {
+    if lost_kubernetes_node(input, &pod.name).is_some() {
+        return Some(NodeReason::KubernetesNodeLost);
+    }
+    if pod.terminating {
         return None;
     }
     if start_blocked(input, pod).is_none() {
@@ -227,6 +238,8 @@ fn with_new_pod(why: String, input: &ClusterInput, node: &Node<'_>, pod: &KafkaP
     let rollout = input.status().and_then(|status| status.rollout.as_ref());
     if rollout.is_some_and(|rollout| rollout.current.iter().any(|current| current.node == node.id)) {
         format!("{why}, after a planned restart")
+    } else if input.report.out_of_service.iter().any(|entry| entry.node == node.id) {
+        format!("{why}, after a stop")
     } else {
         format!("{why}, after the previous pod was deleted")
     }
@@ -280,16 +293,25 @@ fn unready_pod_phase(input: &ClusterInput, node: &Node<'_>, pod: &KafkaPod) -> (
 
 /// A broker that keeps up doesn't hang, and a restart would do harm: without DNS, it couldn't start again.
 fn unready_broker(input: &ClusterInput, node: &Node<'_>, since: Timestamp) -> String {
+    let is_slow = input
+        .snapshot
+        .probe
+        .as_ref()
+        .is_some_and(|probe| probe.slow_broker == Some(node.id));
+    // A restart doesn't cure a bad disk or machine, but only other brokers can take over.
+    let cure = if input.cluster.brokers() > 1 { "stop" } else { "restart" };
+    let cure = input.command(cure, &format!("--node {}", node.id));
+
+    if is_slow {
+        return format!("the broker is slow, and writes wait for it; run {cure}");
+    }
     if input.kafka().is_some_and(|kafka| keeps_up(kafka, node.id)) {
         return format!(
             "the broker is in sync, but its readiness probe fails since {since}; check DNS and the events of pod {}",
             node.names.pod
         );
     }
-    format!(
-        "the broker hangs or is fenced since {since}; if that lasts, run {}",
-        restart_command(input, node)
-    )
+    format!("the broker hangs or is fenced since {since}; if that lasts, run {cure}")
 }
 
 /// Whether the broker isn't fenced, has all its replicas in sync, and follows the metadata log. Idle replicas stay in
@@ -348,9 +370,8 @@ fn failed_disk(input: &ClusterInput, node: &Node<'_>, dirs: &[String]) -> String
 
 /// Explains what to do about a pod that should have ended. The operator may not be allowed to read its Kubernetes node.
 fn overdue(pod: &KafkaPod, now: Timestamp) -> Option<String> {
-    let late = now.duration_since(pod.ends?);
     let worker_node = pod.worker_node.as_deref().unwrap_or("its Kubernetes node");
-    (late > TERMINATION_TIMEOUT)
+    pod.is_overdue(now)
         .then(|| format!("the pod should have ended and {worker_node} doesn't confirm it. {DECLARE_OFF}"))
 }
 

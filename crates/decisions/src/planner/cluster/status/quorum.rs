@@ -117,7 +117,7 @@ fn tolerates(voters: &[VoterStatus]) -> i32 {
     i32::try_from(caught_up.saturating_sub(majority(voters.len()))).unwrap_or(i32::MAX)
 }
 
-fn majority(voters: usize) -> usize {
+pub(super) const fn majority(voters: usize) -> usize {
     voters / 2 + 1
 }
 

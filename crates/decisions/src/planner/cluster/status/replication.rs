@@ -49,6 +49,20 @@ pub fn replication(
     status
 }
 
+/// The number of under-replicated partitions that only miss `absent` brokers. Nothing is planned while writes fail.
+pub fn planned(view: &PartitionsView, counts: &ReplicationStatus, absent: &BTreeSet<i32>) -> Option<i32> {
+    if absent.is_empty() || counts.offline > 0 || counts.under_min_isr > 0 {
+        return None;
+    }
+
+    let is_planned = |partition: &&PartitionState| {
+        let mut missing = partition.replicas.iter().filter(|id| !partition.isr.contains(id));
+        partition.isr.len() < partition.replicas.len() && missing.all(|id| absent.contains(id))
+    };
+    let planned = view.partitions.iter().filter(is_planned).count();
+    i32::try_from(planned).ok().filter(|planned| *planned > 0)
+}
+
 /// In the order of its fields, the worst first.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Problem<'a> {

@@ -83,6 +83,8 @@ pub fn node(id: i32) -> Node {
         waits_for_brokers: false,
         remote_read: None,
         probe: None,
+        as_leader: super::LeaderVerdict::Unknown,
+        is_stopped: false,
         address_since: None,
     }
 }
