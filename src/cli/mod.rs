@@ -5,7 +5,7 @@ mod kubernetes;
 use crate::agent::probe::node::Args;
 use crate::agent::{self, acl_sync, mirror_copy, node_init, node_tuning, plugin, probe, worker_probe};
 use clap::{Parser, Subcommand};
-use cluster::edit::{self, EditArgs, request::Request};
+use cluster::edit::{self, EditArgs, out_of_service, request::Request};
 use output::exit;
 use std::error::Error;
 use std::process::ExitCode;
@@ -46,7 +46,7 @@ enum Command {
     Ui(status::ui::Args),
     /// List the topics of a cluster.
     Topics(cluster::topic::list::Args),
-    /// Describe a topic, or read or write a few records.
+    /// Describe or empty a topic, or read or write a few records.
     #[command(subcommand)]
     Topic(cluster::topic::Command),
     /// List the consumer groups and share groups of a cluster, the one with the largest lag first.
@@ -60,6 +60,12 @@ enum Command {
     Logs(cluster::logs::Args),
     /// Restart the nodes, each when Kafka can spare it.
     Restart(edit::RestartArgs),
+    /// Let other brokers lead the partitions of one broker, without copying data.
+    Demote(out_of_service::Args),
+    /// Stop one node and keep its volumes, if Kafka can spare it.
+    Stop(out_of_service::StopArgs),
+    /// Bring a demoted or stopped node back into service.
+    BringBack(out_of_service::Args),
     /// Pause restarts.
     Pause(EditArgs),
     /// Resume restarts.
@@ -72,7 +78,7 @@ enum Command {
     Rebalance(edit::RebalanceArgs),
     /// Renew the certificates of client listeners, without a restart.
     Renew(EditArgs),
-    /// Give a node empty volumes, if the other nodes have all its data.
+    /// Give a node empty volumes, also after the loss of its machine, if the other nodes have all its data.
     Replace(cluster::replace::Args),
     /// Compare the replicas of offline partitions, and elect those with the most records.
     Elect(cluster::elect::Args),
@@ -80,7 +86,7 @@ enum Command {
     Restore(cluster::restore::Args),
     /// Write all Secrets that a cluster, its users and its teams need after a disaster into one file.
     ExportSecrets(cluster::export_secrets::Args),
-    /// Run Kafka's own tools in a temporary pod, as a temporary user.
+    /// Run Kafka's own tools in a temporary pod, as a temporary user or beside the volumes of a stopped node.
     Shell(cluster::shell::Args),
     /// Write an archive for support, with resources, events and logs, and without Secrets.
     Report(cluster::report::Args),
@@ -183,6 +189,9 @@ fn dispatch_command(chosen: Command) -> ExitCode {
         Command::Status(args) => finish(status::run(args)),
         Command::Ui(args) => finish(status::ui::run(args)),
         Command::Restart(args) => request(args.request(), args.edit),
+        Command::Demote(args) => finish(out_of_service::run(Request::Demote(args.node), args)),
+        Command::Stop(args) => finish(out_of_service::run(args.request(), args.common)),
+        Command::BringBack(args) => finish(out_of_service::run(Request::BringBack(args.node), args)),
         Command::Pause(args) => request(Request::Pause, args),
         Command::Resume(args) => request(Request::Resume, args),
         Command::Hibernate(args) => request(Request::Hibernate, args),

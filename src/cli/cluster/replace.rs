@@ -1,4 +1,7 @@
 //! `replace`: deletes the PVCs and then the pod of a node, so that it starts with empty disks.
+//!
+//! A pod on a dead Kubernetes node is deleted by force. That is safe even if the machine only seems dead: the next pod
+//! shares no volume with it, and Kafka lets only one process register with a node id.
 
 use super::selected::{ClusterArgs, SelectedCluster};
 use crate::cli::error::{CommandError, CommandResult, exit_code};
@@ -6,9 +9,9 @@ use crate::cli::output::terminal::Progress;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use kube::ResourceExt as _;
 use kube::api::{DeleteParams, Preconditions};
-use productionkafka_api::RolloutPhase;
+use productionkafka_api::{NodeReason, RolloutPhase};
 use productionkafka_decisions::planner::cluster::cause::Cause;
-use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
+use productionkafka_decisions::planner::cluster::snapshot::pod::{self, KafkaPod};
 use productionkafka_decisions::planner::disk_replacement::DiskReplacement;
 use productionkafka_kafka_client::{KafkaAdmin as _, KafkaClient, KafkaError, PartitionState, Target};
 use std::collections::{BTreeMap, BTreeSet};
@@ -35,27 +38,46 @@ pub struct Args {
 pub async fn run(args: Args) -> CommandResult {
     let progress = Progress::start("checking the replicas and the quorum");
     let cluster = SelectedCluster::open(&args.cluster).await?;
-    let pod = cluster.pod(args.node)?;
-    let claims = read_chosen_pvcs(&cluster, &pod, args.volume).await?;
+    let pod = cluster.pod(args.node).ok();
+    let claims = read_chosen_pvcs(&cluster, pod.as_ref(), &args).await?;
+    let deletion = Deletion {
+        is_machine_lost: is_machine_lost(&cluster, pod.as_ref()),
+        claims: &claims,
+        pod: pod.as_ref(),
+    };
+    if deletion.is_machine_lost && pod.as_ref().is_some_and(|pod| claims.len() < pod.claims.len()) {
+        return Err(CommandError::Failed(format!(
+            "the Kubernetes node of node {} doesn't answer, and may still write to the other volumes: leave out --volume",
+            args.node
+        )));
+    }
 
     // A missing permission or deletion protection must not stop it halfway.
-    delete_pvcs_and_pod(&cluster, &claims, &pod, true).await?;
+    deletion.send(&cluster, true).await?;
 
-    let obstacles = find_replacement_obstacles(&cluster, args.node).await?;
+    let obstacles = find_replacement_obstacles(&cluster, args.node, deletion.is_machine_lost).await?;
     let is_deleted = args.yes && obstacles.is_empty();
     if is_deleted {
-        delete_pvcs_and_pod(&cluster, &claims, &pod, false).await?;
+        deletion.send(&cluster, false).await?;
     }
     drop(progress);
 
     let names: Vec<String> = claims.iter().map(PersistentVolumeClaim::name_any).collect();
-    let objects = format!("PVC {} and pod {}", names.join(", "), pod.name);
-    let document = serde_json::json!({"deleted": is_deleted, "claims": names, "pod": pod.name, "blockedBy": obstacles});
+    let pod = pod.as_ref().map(|pod| &pod.name);
+    let how = if deletion.is_machine_lost { ", by force" } else { "" };
+    let and_pod = pod.map(|pod| format!(" and pod {pod}{how}")).unwrap_or_default();
+    let objects = format!("PVC {}{and_pod}", names.join(", "));
+    let when = if cluster.is_stopped(args.node) {
+        "After `bring-back`, the"
+    } else {
+        "The"
+    };
+    let document = serde_json::json!({"deleted": is_deleted, "claims": names, "pod": pod, "blockedBy": obstacles});
     args.cluster
         .output
         .print(&document, || match obstacles.split_at(obstacles.len().min(5)) {
             ([], _) if is_deleted => format!(
-                "deleted {objects}\nThe node copies its data from the others; `status --watch` shows the progress.\n"
+                "deleted {objects}\n{when} node copies its data from the others; `status --watch` shows the progress.\n"
             ),
             ([], _) => format!(
                 "the other nodes have all data of node {}: add --yes to delete {objects}\n",
@@ -71,29 +93,52 @@ pub async fn run(args: Args) -> CommandResult {
     Ok(exit_code(!obstacles.is_empty()))
 }
 
+/// The operator has read the Node object, which needs a permission that few users have.
+fn is_machine_lost(cluster: &SelectedCluster, pod: Option<&KafkaPod>) -> bool {
+    let mut nodes = cluster.resource.status.iter().flat_map(|status| &status.nodes);
+    pod.is_some_and(|pod| {
+        !pod.ready && nodes.any(|node| node.pod == pod.name && node.reason == Some(NodeReason::KubernetesNodeLost))
+    })
+}
+
 async fn read_chosen_pvcs(
     cluster: &SelectedCluster,
-    pod: &KafkaPod,
-    volume: Option<usize>,
+    pod: Option<&KafkaPod>,
+    args: &Args,
 ) -> Result<Vec<PersistentVolumeClaim>, CommandError> {
-    let is_chosen = |name: &str| volume.is_none_or(|index| name.starts_with(&format!("data-{index}-")));
+    let names = if let Some(pod) = pod {
+        pod.claims.clone()
+    } else {
+        let set = cluster.stateful_set(args.node).await?;
+        let template = set.spec.and_then(|spec| spec.template.spec);
+        template.as_ref().map(pod::claims).unwrap_or_default()
+    };
+
+    let is_chosen = |name: &str| {
+        args.volume
+            .is_none_or(|index| name.starts_with(&format!("data-{index}-")))
+    };
     let mut claims = Vec::new();
-    for name in pod.claims.iter().filter(|name| is_chosen(name)) {
+    for name in names.iter().filter(|name| is_chosen(name)) {
         claims.push(cluster.objects().get(name).await?);
     }
 
     if claims.is_empty() {
         return Err(CommandError::Failed(format!(
-            "pod {} has no such volume, only {}",
-            pod.name,
-            pod.claims.join(", ")
+            "node {} has no such volume, only {}",
+            args.node,
+            names.join(", ")
         )));
     }
     Ok(claims)
 }
 
-async fn find_replacement_obstacles(cluster: &SelectedCluster, node: i32) -> Result<Vec<String>, CommandError> {
-    let kafka = cluster.kafka().await?;
+async fn find_replacement_obstacles(
+    cluster: &SelectedCluster,
+    node: i32,
+    is_machine_lost: bool,
+) -> Result<Vec<String>, CommandError> {
+    let kafka = cluster.kafka_avoiding(Some(node)).await?;
     let topics: BTreeSet<String> = kafka
         .partitions()
         .await?
@@ -113,17 +158,12 @@ async fn find_replacement_obstacles(cluster: &SelectedCluster, node: i32) -> Res
     let quorum = &kafka.describe_quorum(Target::Brokers).await?;
     let partitions = &kafka.partitions().await?;
     let live = SelectedCluster::read(cluster.clients.clone(), &cluster.key.name).await?;
-    let ready = live
-        .pods
-        .iter()
-        .map(KafkaPod::of)
-        .filter(|pod| pod.ready && !pod.terminating);
 
     let replacement = DiskReplacement {
         node,
         quorum,
         partitions,
-        ready: ready.filter_map(|pod| pod.node_id).collect(),
+        ready: live.ready_nodes(),
         min_in_sync: minima
             .into_iter()
             .filter_map(|(topic, minimum)| Some((topic, minimum.ok()?)))
@@ -132,6 +172,15 @@ async fn find_replacement_obstacles(cluster: &SelectedCluster, node: i32) -> Res
 
     let mut obstacles: Vec<String> = replacement.obstacles().iter().map(ToString::to_string).collect();
     obstacles.extend(bucket_problem);
+    if is_machine_lost {
+        let brokers = kafka.describe_cluster(false).await?.brokers;
+        if replacement.is_caught_up() || brokers.iter().any(|broker| broker.id == node) {
+            obstacles.push(format!(
+                "the Kubernetes node doesn't answer, but Kafka still hears from node {node}: repair the kubelet, or switch the \
+                 machine off"
+            ));
+        }
+    }
     let is_voter = quorum.voters.iter().any(|voter| voter.id == node);
     let is_static_quorum = features.finalized.get("kraft.version") < Some(&1);
     if is_voter && is_static_quorum {
@@ -195,32 +244,38 @@ async fn bucket_problem(
     Ok(None)
 }
 
-async fn delete_pvcs_and_pod(
-    cluster: &SelectedCluster,
-    claims: &[PersistentVolumeClaim],
-    pod: &KafkaPod,
-    dry_run: bool,
-) -> Result<(), CommandError> {
-    // With the UID as a precondition, an object that was recreated under the same name isn't deleted. The admission
-    // policy also lets only such a request delete a PVC in use.
-    let only_with_uid = |uid| DeleteParams {
-        dry_run,
-        preconditions: Some(Preconditions {
-            uid,
-            resource_version: None,
-        }),
-        ..DeleteParams::default()
-    };
+struct Deletion<'a> {
+    claims: &'a [PersistentVolumeClaim],
+    pod: Option<&'a KafkaPod>,
+    /// No kubelet would confirm the end of the pod.
+    is_machine_lost: bool,
+}
 
-    for claim in claims
-        .iter()
-        .filter(|claim| claim.metadata.deletion_timestamp.is_none())
-    {
-        let pvcs = cluster.objects::<PersistentVolumeClaim>();
-        let params = only_with_uid(claim.uid());
-        pvcs.delete_named(&claim.name_any(), &params).await?;
+impl Deletion<'_> {
+    async fn send(&self, cluster: &SelectedCluster, dry_run: bool) -> Result<(), CommandError> {
+        // With the UID as a precondition, an object that was recreated under the same name isn't deleted. The admission
+        // policy also lets only such a request delete a PVC in use.
+        let only_with_uid = |uid| DeleteParams {
+            dry_run,
+            preconditions: Some(Preconditions {
+                uid,
+                resource_version: None,
+            }),
+            ..DeleteParams::default()
+        };
+
+        let claims = self.claims.iter();
+        for claim in claims.filter(|claim| claim.metadata.deletion_timestamp.is_none()) {
+            let pvcs = cluster.objects::<PersistentVolumeClaim>();
+            let params = only_with_uid(claim.uid());
+            pvcs.delete_named(&claim.name_any(), &params).await?;
+        }
+
+        let Some(pod) = self.pod else { return Ok(()) };
+        let params = DeleteParams {
+            grace_period_seconds: self.is_machine_lost.then_some(0),
+            ..only_with_uid(Some(pod.uid.clone()))
+        };
+        cluster.objects::<Pod>().delete_named(&pod.name, &params).await
     }
-
-    let params = only_with_uid(Some(pod.uid.clone()));
-    cluster.objects::<Pod>().delete_named(&pod.name, &params).await
 }

@@ -27,7 +27,7 @@ const GROUPS: [Group; 6] = [
     },
     Group {
         heading: "Operate a cluster",
-        commands: "restart pause resume hibernate wake rebalance renew replace elect",
+        commands: "restart demote stop bring-back pause resume hibernate wake rebalance renew replace elect",
     },
     Group {
         heading: "Restore and move data",

@@ -2,6 +2,7 @@
 //! write by hand, and prints what the planner makes of it. The operator does the work.
 
 mod holds;
+pub mod out_of_service;
 pub mod request;
 mod wait;
 
@@ -11,7 +12,7 @@ use crate::cli::kubernetes::field_managers;
 use crate::cli::kubernetes::port_forward::PortForward;
 use crate::cli::manifests::offline;
 use crate::cli::output::terminal::Progress;
-use crate::cli::{output, plan};
+use crate::cli::plan;
 use crate::controller::dry_run::{self, Preview};
 use crate::controller::{Environment, Settings};
 use jiff::{SignedDuration, Timestamp};
@@ -123,12 +124,7 @@ pub async fn run(request: Request, args: EditArgs) -> CommandResult {
     });
 
     if args.wait {
-        let outcome = wait::until_done(&cluster, request, now, args.timeout.unsigned_abs()).await;
-        output::note(match &outcome {
-            Err(why) => format!("not done, and the request stays: {why}"),
-            Ok(()) => "done".to_owned(),
-        });
-        return Ok(exit_code(outcome.is_err()));
+        return Ok(wait::report(&cluster, request, now, args.timeout.unsigned_abs()).await);
     }
 
     let is_blocked = |plan: Preview| !plan.findings.is_empty() || (request != Request::Pause && !plan.holds.is_empty());

@@ -1,7 +1,7 @@
 //! The edits that commands send.
 
 use jiff::Timestamp;
-use productionkafka_api::REBALANCE;
+use productionkafka_api::{OutOfService, REBALANCE};
 use productionkafka_decisions::planner::cluster::certificates::annotations::RENEW;
 use productionkafka_decisions::planner::cluster::snapshot::pod_phase::{FORCE, RESTART};
 use serde_json::{Value, json};
@@ -28,6 +28,14 @@ pub enum Request {
     CancelRebalance,
     #[strum(to_string = "renew the certificates of client listeners, of the operator and of ACL Jobs")]
     Renew,
+    #[strum(to_string = "demote broker {0} until `bring-back`")]
+    Demote(i32),
+    #[strum(to_string = "stop node {0} until `bring-back`")]
+    Stop(i32),
+    #[strum(to_string = "stop node {0} until `bring-back`, even if partitions become unavailable")]
+    ForceStop(i32),
+    #[strum(to_string = "bring node {0} back into service")]
+    BringBack(i32),
 }
 
 impl Request {
@@ -43,7 +51,12 @@ impl Request {
     pub fn patch(self, now: Timestamp) -> Value {
         let annotation = |name: &str| json!({"metadata": {"annotations": {name: now}}});
         let maintenance = |field: &str, value: bool| json!({"spec": {"maintenance": {field: value}}});
+        let service = |node: i32, level: Option<OutOfService>| json!({"spec": {"maintenance": {"outOfService": {node.to_string(): level}}}});
         match self {
+            Self::Demote(node) => service(node, Some(OutOfService::Demoted)),
+            Self::Stop(node) => service(node, Some(OutOfService::Stopped)),
+            Self::ForceStop(node) => service(node, Some(OutOfService::ForceStopped)),
+            Self::BringBack(node) => service(node, None),
             Self::Restart | Self::RestartNode(_) => annotation(RESTART),
             Self::ForceRestart(_) => json!({"metadata": {"annotations": {RESTART: FORCE}}}),
             Self::Rebalance => annotation(REBALANCE),

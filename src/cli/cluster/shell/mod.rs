@@ -1,6 +1,8 @@
 //! `shell`: Kafka's tools in a temporary pod, with a temporary user. A Job owns both, so Kubernetes deletes them even
 //! if this command is killed.
 
+mod beside_volumes;
+mod job;
 mod objects;
 
 use super::selected::{ClusterArgs, SelectedCluster};
@@ -8,9 +10,11 @@ use crate::cli::error::{CommandError, CommandResult};
 use crate::cli::kubernetes::objects::Namespaced;
 use crate::cli::output;
 use crate::cli::output::terminal::Progress;
+pub use beside_volumes::open_beside_volumes;
 use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::api::networking::v1::NetworkPolicy;
+use kube::ResourceExt as _;
 use kube::api::{DeleteParams, ListParams};
 use objects::ShellObjects;
 use productionkafka_api::{ConditionStatus, ConditionType, KafkaUser, json};
@@ -37,6 +41,9 @@ pub struct Args {
     /// Allow changes of topics, records, groups, transactions, replicas and ACLs. By default, the user can only describe and read.
     #[arg(long)]
     admin: bool,
+    /// Mount the volumes of this stopped node under /var/lib/kafka, instead of connecting to Kafka.
+    #[arg(long, value_name = "ID", conflicts_with = "admin")]
+    node: Option<i32>,
     /// After this many minutes, Kubernetes deletes the pod and the user.
     #[arg(long, default_value_t = 60, value_parser = clap::value_parser!(u32).range(1..=1440))]
     minutes: u32,
@@ -47,22 +54,58 @@ pub struct Args {
 
 pub async fn run(args: Args) -> CommandResult {
     let cluster = SelectedCluster::open(&args.cluster).await?;
+    if let Some(node) = args.node {
+        let name = job::new_name(&cluster).map_err(CommandError::Failed)?;
+        let (job, paths) = beside_volumes::job(&cluster, node, &name, args.minutes).await?;
+        let hint = format!("the volumes of node {node} are in {}", paths.join(", "));
+        let result = run_in_job(&args, &cluster, job, &hint, async |_| Ok(())).await;
+
+        let has_ended = async || {
+            let pods = own_pods(&cluster, &name).await?;
+            Ok(pods
+                .first()
+                .map_or(Ok(()), |pod| Err(format!("pod {} is being deleted", pod.name))))
+        };
+        if let Err(error) = wait_for("releasing the volumes", has_ended).await {
+            output::note(error);
+        }
+        return result;
+    }
+
     let objects = ShellObjects::new(&cluster).map_err(CommandError::Failed)?;
+    let hint = "try: kafka-topics.sh --bootstrap-server $BOOTSTRAP --command-config $CONFIG --list";
+    let prepare = async |job: &Job| create_user(&cluster, &objects, job, args.admin).await;
+    run_in_job(&args, &cluster, objects.job(args.minutes), hint, prepare).await
+}
+
+/// `prepare` creates what the pod needs. `hint` is printed before an interactive shell.
+async fn run_in_job(
+    args: &Args,
+    cluster: &SelectedCluster,
+    job: Value,
+    hint: &str,
+    prepare: impl AsyncFnOnce(&Job) -> Result<(), CommandError>,
+) -> CommandResult {
     let shutdown = shutdown::on_signals().map_err(|error| CommandError::Io("listen for signals".into(), error))?;
 
-    let job: Job = create(&cluster, objects.job(args.minutes)).await?;
+    let job: Job = create(cluster, job).await?;
+    let name = &job.name_any();
     let result = tokio::select! {
         result = async {
-            run_kubectl_exec(&args, &prepare_shell_pod(&cluster, &objects, &job, args.admin).await?).await
+            prepare(&job).await?;
+            let pod = wait_for("starting a pod", async || ready_pod(cluster, name).await).await?;
+            if args.command.is_empty() {
+                output::note(hint);
+            }
+            run_kubectl_exec(args, &pod).await
         } => result,
         () = shutdown.cancelled() => Err(CommandError::Failed("interrupted".into())),
     };
 
-    let name = &objects.name;
     let params = DeleteParams::background();
     if let Err(error) = cluster.objects::<Job>().delete_named(name, &params).await {
         output::note(format_args!(
-            "{error}; Kubernetes deletes it and its user after {} minutes",
+            "{error}; Kubernetes deletes it after {} minutes",
             args.minutes
         ));
     }
@@ -75,16 +118,12 @@ async fn create<K: Namespaced + Serialize>(cluster: &SelectedCluster, object: Va
     objects.create(&json::typed(&object).map_err(failed)?).await
 }
 
-async fn prepare_shell_pod(
+async fn create_user(
     cluster: &SelectedCluster,
     objects: &ShellObjects<'_>,
     job: &Job,
     is_admin: bool,
-) -> Result<KafkaPod, CommandError> {
-    let progress = Progress::start("creating a user");
-    let begun = Instant::now();
-    let name = &objects.name;
-
+) -> Result<(), CommandError> {
     create::<KafkaUser>(cluster, objects.user(job, is_admin)).await?;
 
     // If no policy selects the brokers yet, a first one would lock all other clients out.
@@ -95,28 +134,52 @@ async fn prepare_shell_pod(
         }
     }
 
-    let own_pods = ListParams::default().labels(&format!("{}={name}", objects::LABEL));
+    wait_for("creating a user", async || ready_user(cluster, &objects.name).await).await
+}
+
+/// What is awaited, or why it isn't there yet.
+type Awaited<T> = Result<Result<T, String>, CommandError>;
+
+async fn ready_user(cluster: &SelectedCluster, name: &str) -> Awaited<()> {
+    let user: KafkaUser = cluster.objects().get(name).await?;
+    let mut conditions = user.status.unwrap_or_default().conditions.into_iter();
+
+    Ok(match conditions.find(|condition| condition.is(ConditionType::Ready)) {
+        None => Err(format!("KafkaUser {name} waits for the operator")),
+        Some(ready) if ready.status != ConditionStatus::True => Err(format!("KafkaUser {name}: {}", ready.message)),
+        Some(_) => Ok(()),
+    })
+}
+
+async fn own_pods(cluster: &SelectedCluster, job: &str) -> Result<Vec<KafkaPod>, CommandError> {
+    let params = ListParams::default().labels(&format!("{}={job}", job::LABEL));
+    let pods: Vec<Pod> = cluster.objects().list_as("the pods of Job", job, &params).await?;
+    Ok(pods.iter().map(KafkaPod::of).collect())
+}
+
+async fn ready_pod(cluster: &SelectedCluster, job: &str) -> Awaited<KafkaPod> {
+    Ok(match own_pods(cluster, job).await?.pop() {
+        None => Err(format!("Job {job} has no pod; its events say why")),
+        Some(pod) if pod.ready => Ok(pod),
+        Some(pod) => Err(format!(
+            "pod {}: {}",
+            pod.name,
+            pod.trouble.as_deref().unwrap_or("starting")
+        )),
+    })
+}
+
+async fn wait_for<T>(what: &str, check: impl AsyncFn() -> Awaited<T>) -> Result<T, CommandError> {
+    let progress = Progress::start(what);
+    let begun = Instant::now();
     loop {
-        let user: KafkaUser = cluster.objects().get(name).await?;
-        let pods: Vec<Pod> = cluster.objects().list_as("the pods of Job", name, &own_pods).await?;
-
-        let ready = user
-            .status
-            .unwrap_or_default()
-            .conditions
-            .into_iter()
-            .find(|condition| condition.is(ConditionType::Ready));
-        let why = match (ready, pods.iter().map(KafkaPod::of).next()) {
-            (None, _) => format!("KafkaUser {name} waits for the operator"),
-            (Some(ready), _) if ready.status != ConditionStatus::True => format!("KafkaUser {name}: {}", ready.message),
-            (_, None) => format!("Job {name} has no pod; its events say why"),
-            (_, Some(pod)) if pod.ready => return Ok(pod),
-            (_, Some(pod)) => format!("pod {}: {}", pod.name, pod.trouble.as_deref().unwrap_or("starting")),
+        let why = match check().await? {
+            Ok(found) => return Ok(found),
+            Err(why) => why,
         };
-
         if begun.elapsed() > START_TIMEOUT {
             return Err(CommandError::Failed(format!(
-                "not ready after {} s: {why}",
+                "still {what} after {} s: {why}",
                 START_TIMEOUT.as_secs()
             )));
         }
@@ -154,7 +217,6 @@ async fn run_kubectl_exec(args: &Args, pod: &KafkaPod) -> CommandResult {
         .args(["--", "sh", "-c", r#"PATH=$PATH:/opt/kafka/bin; exec "$@""#, "sh"])
         .args(&args.command);
     if args.command.is_empty() {
-        output::note("try: kafka-topics.sh --bootstrap-server $BOOTSTRAP --command-config $CONFIG --list");
         kubectl.arg("bash");
     }
     if is_json {

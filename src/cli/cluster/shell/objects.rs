@@ -1,23 +1,19 @@
-//! The objects of a shell. Its pod has the image and the scheduling of a broker, which the namespace accepts.
+//! The objects of a shell that connects to Kafka.
 
+use super::job::{self, Additions, LABEL, Model};
 use crate::cli::cluster::selected::SelectedCluster;
 use k8s_openapi::api::batch::v1::Job;
-use k8s_openapi::api::core::v1::{Container, PodSpec};
 use kube::{Resource as _, ResourceExt as _};
-use productionkafka_api::{AuthenticationType, Listener, PodTemplate};
+use productionkafka_api::{AuthenticationType, Listener};
 use productionkafka_decisions::model::names;
-use productionkafka_decisions::render::labels::{self, BROKER, ISTIO_SIDECAR, LINKERD_SIDECAR, POOL};
+use productionkafka_decisions::render::labels::{self, BROKER};
 use serde_json::{Value, json};
-
-pub const LABEL: &str = "productionkafka.dev/shell";
 
 pub struct ShellObjects<'a> {
     pub name: String,
     cluster: &'a SelectedCluster,
     listener: &'a Listener,
-    broker: &'a PodSpec,
-    kafka: &'a Container,
-    template: &'a PodTemplate,
+    model: Model<'a>,
 }
 
 impl<'a> ShellObjects<'a> {
@@ -39,85 +35,28 @@ impl<'a> ShellObjects<'a> {
             format!("ProductionKafka {name} needs a listener with ScramSha512 or Mtls for a temporary user")
         })?;
 
-        let mut random = [0; 4];
-        aws_lc_rs::rand::fill(&mut random).map_err(|_| "the system has no random numbers")?;
-
         let mut brokers = cluster.pods.iter().filter(|pod| pod.labels().contains_key(BROKER));
-        let objects = brokers.find_map(|pod| {
-            let broker = pod.spec.as_ref()?;
-            Some(Self {
-                name: format!("{name}-shell-{:08x}", u32::from_be_bytes(random)),
-                cluster,
-                listener,
-                broker,
-                kafka: broker.containers.iter().find(|container| container.name == "kafka")?,
-                template: &spec
-                    .node_pools
-                    .iter()
-                    .find(|pool| Some(&pool.name) == pod.labels().get(POOL))?
-                    .template,
-            })
-        });
-        objects.ok_or_else(|| format!("no broker of ProductionKafka {name} runs: see its status"))
+        let model = brokers.find_map(|pod| Model::of(cluster, pod.labels(), pod.spec.as_ref()?));
+        Ok(Self {
+            name: job::new_name(cluster)?,
+            cluster,
+            listener,
+            model: model.ok_or_else(|| format!("no broker of ProductionKafka {name} runs: see its status"))?,
+        })
     }
 
     pub fn job(&self, minutes: u32) -> Value {
         let secret = names::credentials(&self.name);
-        let seconds = minutes * 60;
-        let broker = self.broker;
-
-        let mut labels = self.template.labels.clone();
-        let mut annotations = self.template.annotations.clone();
-        labels.extend([
-            (LABEL.into(), self.name.clone()),
-            (ISTIO_SIDECAR.into(), "false".into()),
-        ]);
-        annotations.insert(LINKERD_SIDECAR.into(), "disabled".into());
-
-        let container = json!({
-            "name": "tools", "image": self.kafka.image, "command": ["sleep", seconds.to_string()], "workingDir": "/tmp",
-            "env": [
-                {"name": "BOOTSTRAP", "valueFrom": {"secretKeyRef": {"name": secret, "key": "bootstrap.servers"}}},
-                {"name": "CONFIG", "value": "/etc/kafka-credentials/client.properties"},
-                {"name": "KAFKA_HEAP_OPTS", "value": "-Xmx256m"},
-                {"name": "LOG_DIR", "value": "/tmp"},
-                {"name": "HOME", "value": "/tmp"},
+        let additions = Additions {
+            variables: vec![
+                json!({"name": "BOOTSTRAP", "valueFrom": {"secretKeyRef": {"name": secret, "key": "bootstrap.servers"}}}),
+                json!({"name": "CONFIG", "value": "/etc/kafka-credentials/client.properties"}),
             ],
-            "resources": {
-                // The limit for local storage covers `/tmp` and the logs.
-                "requests": {"cpu": "50m", "memory": "256Mi", "ephemeral-storage": "256Mi"},
-                "limits": {"cpu": "2", "memory": "768Mi", "ephemeral-storage": "1280Mi"},
-            },
-            "securityContext": self.kafka.security_context,
-            "volumeMounts": [
-                {"name": "credentials", "mountPath": "/etc/kafka-credentials"},
-                {"name": "tmp", "mountPath": "/tmp"},
-            ],
-        });
-
-        let pod = json!({
-            "restartPolicy": "Never",
-            "terminationGracePeriodSeconds": 1,
-            "automountServiceAccountToken": false,
-            "enableServiceLinks": false,
-            "securityContext": broker.security_context,
-            "imagePullSecrets": broker.image_pull_secrets,
-            "tolerations": broker.tolerations,
-            "nodeSelector": self.template.node_selector,
-            "containers": [container],
-            "volumes": [
-                {"name": "credentials", "secret": {"secretName": secret}},
-                {"name": "tmp", "emptyDir": {"sizeLimit": "1Gi"}},
-            ],
-        });
-
-        json!({
-            "metadata": {"name": self.name, "labels": {LABEL: self.name}},
-            "spec": {
-                "backoffLimit": 0, "activeDeadlineSeconds": seconds, "ttlSecondsAfterFinished": 0,
-                "template": {"metadata": {"labels": labels, "annotations": annotations}, "spec": pod},
-            },
-        })
+            volumes: vec![json!({"name": "credentials", "secret": {"secretName": secret}})],
+            mounts: vec![json!({"name": "credentials", "mountPath": "/etc/kafka-credentials"})],
+            ..Additions::default()
+        };
+        self.model.job(&self.name, minutes, additions)
     }
 
     fn owned(&self, job: &Job, suffix: &str, spec: &Value) -> Value {
@@ -170,6 +109,7 @@ impl<'a> ShellObjects<'a> {
         let brokers = json!({"matchLabels": labels::role_selector(&self.cluster.names(), BROKER)});
 
         let port = self
+            .model
             .kafka
             .ports
             .iter()

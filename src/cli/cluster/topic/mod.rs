@@ -2,6 +2,7 @@
 
 mod consume;
 mod describe;
+mod empty;
 mod leaders;
 pub mod list;
 mod produce;
@@ -16,12 +17,15 @@ pub enum Command {
     Consume(consume::Args),
     /// Write each line of standard input as a record.
     Produce(produce::Args),
+    /// Delete the records of a topic, and keep the topic. Without `--execute`, only show what would go.
+    Empty(empty::Args),
 }
 
 pub async fn run(command: Command) -> CommandResult {
     match command {
         Command::Describe(args) => describe::run(args).await,
         Command::Consume(args) => consume::run(args).await,
+        Command::Empty(args) => empty::run(args).await,
         Command::Produce(args) => produce::run(args).await,
     }
 }
