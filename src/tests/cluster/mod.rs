@@ -11,6 +11,7 @@ mod first_start;
 mod hibernation;
 mod kubernetes;
 mod listeners;
+mod out_of_service;
 mod quorum;
 mod reassignment;
 mod repair;

@@ -15,6 +15,7 @@ mod connect;
 mod ending;
 mod events;
 mod invariants;
+mod out_of_service;
 mod previews;
 pub mod records;
 mod teams;

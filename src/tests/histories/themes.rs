@@ -26,7 +26,7 @@ pub struct History {
     pub steps: BoxedStrategy<Vec<Step>>,
 }
 
-const FAULTS: [Fault; 5] = [
+pub const FAULTS: [Fault; 5] = [
     Fault::KillBefore,
     Fault::KillUnanswered,
     Fault::KillAfter,

@@ -83,6 +83,8 @@ edits:
   isTemporary: true
 - set: {maintenance/hibernated: true}
   isTemporary: true
+- set: {maintenance/outOfService: {"101": Stopped}}
+  isTemporary: true
 - set:
     monitoring/jmxExporter: false
     monitoring/probe: false

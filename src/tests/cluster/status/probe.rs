@@ -130,3 +130,72 @@ fn a_canary_whose_listener_dies_halts_the_rolling_update() {
         assert_eq!(rollout(&simulation)["updated"], json!([canary]));
     });
 }
+
+fn led_by_100(simulation: &Simulation) -> usize {
+    let kafka = simulation.kafka.state();
+    let partitions = kafka.replication.partitions.values();
+    partitions.filter(|partition| partition.leader == Some(100)).count()
+}
+
+const HANGING: Faults = Faults {
+    broker: 100,
+    listener: None,
+    write: Some(ProbeFault::NoAnswer),
+};
+
+#[test]
+fn leaders_go_back_from_a_returning_broker_that_fails_the_probe() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        let mut results = ProbeResults::new(clock::now());
+        simulation
+            .kafka
+            .state()
+            .put_topic("events", vec![vec![100, 101, 102]; 20], [].into());
+        let request = |simulation: &Simulation, entries| {
+            simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
+                cluster["spec"]["maintenance"]["outOfService"] = entries
+            });
+        };
+        play(&mut simulation, &mut results, Faults::default(), 70).await;
+        let led = led_by_100(&simulation);
+
+        request(&simulation, json!({"100": "Demoted"}));
+        play(&mut simulation, &mut results, HANGING, 70).await;
+        let first = simulation.overview().diagnosis;
+        assert_eq!(first.health, Health::Paused, "{first:?}");
+        assert!(first.message.contains("get no answer"), "{first:?}");
+
+        request(&simulation, json!({}));
+        play(&mut simulation, &mut results, HANGING, 70).await;
+        assert_eq!(simulation.overview().diagnosis.reason, "OutOfServiceBlocked");
+        assert_eq!(led_by_100(&simulation), 0);
+
+        while led_by_100(&simulation) == 0 {
+            play(&mut simulation, &mut results, Faults::default(), 1).await;
+        }
+        assert!(led_by_100(&simulation) < led / 2);
+        play(&mut simulation, &mut results, HANGING, 40).await;
+        assert_eq!(led_by_100(&simulation), 0);
+
+        play(&mut simulation, &mut results, Faults::default(), 400).await;
+        assert_eq!(led_by_100(&simulation), led);
+    });
+}
+
+#[test]
+fn a_restarted_broker_that_fails_the_probe_gets_no_partition_back() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        let mut results = ProbeResults::new(clock::now());
+        simulation.kafka.state().replication.keeps_leaders = true;
+        play(&mut simulation, &mut results, Faults::default(), 70).await;
+        assert_ne!(led_by_100(&simulation), 0);
+
+        simulation.rollout_restart("orders-brokers-100");
+        play(&mut simulation, &mut results, HANGING, 200).await;
+
+        assert_eq!(simulation.disruptions().len(), 1);
+        assert_eq!(led_by_100(&simulation), 0);
+    });
+}
