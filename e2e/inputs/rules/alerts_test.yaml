@@ -22,6 +22,32 @@ tests:
         description: For 5 minutes, fewer brokers have been ready than the resource specifies. status.nodes names each broker and the cause.
         runbook_url: RUNBOOKS/broker-failure.md
 
+- name: a stopped broker pages nobody, but a second one that is down does
+  interval: 30s
+  input_series:
+  - {series: 'productionkafka_cluster_brokers_desired{namespace="n", name="c"}', values: '4x60'}
+  - {series: 'productionkafka_cluster_brokers_ready{namespace="n", name="c"}', values: '3x19 2x40'}
+  - {series: 'productionkafka_cluster_brokers_stopped{namespace="n", name="c"}', values: '1x60'}
+  - {series: 'productionkafka_cluster_under_replicated_partitions{namespace="n", name="c"}', values: '6x19 8x40'}
+  - {series: 'productionkafka_cluster_planned_under_replicated_partitions{namespace="n", name="c"}', values: '6x60'}
+  - {series: 'productionkafka_cluster_out_of_service_since_timestamp_seconds{namespace="n", name="c"}', values: '-85800x60'}
+  alert_rule_test:
+  - {eval_time: 9m, alertname: KafkaBrokerDown}
+  - {eval_time: 9m, alertname: KafkaUnderReplicatedPartitions}
+  - {eval_time: 9m, alertname: KafkaNodeOutOfService}
+  - eval_time: 20m
+    alertname: KafkaNodeOutOfService
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: n, name: c}
+      exp_annotations:
+        summary: a node of n/c has been out of service for 1d 0h 10m 0s
+        description: status.outOfService names the node. Bring it back, or replace it.
+        runbook_url: RUNBOOKS/broker-failure.md
+  promql_expr_test:
+  - expr: count(ALERTS{severity="critical", alertstate="firing", name="c"})
+    eval_time: 20m
+    exp_samples: [{labels: '{}', value: 2}]
+
 - name: partitions without a leader, below the minimum, under-replicated
   interval: 30s
   input_series:

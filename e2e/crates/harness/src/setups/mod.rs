@@ -12,6 +12,7 @@ pub mod own_cluster;
 pub mod pipelines;
 pub mod power_loss;
 pub mod readme;
+pub mod sick_broker;
 pub mod six_nodes;
 pub mod stand_ins;
 pub mod strimzi;

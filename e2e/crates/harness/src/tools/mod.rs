@@ -1,6 +1,7 @@
 //! Programs and processes that several suites look at, or look with.
 
 pub mod dashboard_queries;
+pub mod machine;
 pub mod openssl;
 pub mod operator_kills;
 pub mod operator_process;

@@ -113,6 +113,19 @@ impl<'a> Client<'a> {
             .transpose()?)
     }
 
+    /// The seconds from `since` to the end of the first success after the last failure. `None` if it still fails.
+    pub fn seconds_until_working(&self, since: jiff::Timestamp) -> Result<Option<Second>> {
+        let mut probes = self.probes()?;
+        let last_failure = probes
+            .iter()
+            .rposition(|probe| matches!(probe.outcome, Outcome::Failed(_)));
+        let successes = probes.split_off(last_failure.map_or(0, |index| index + 1));
+
+        // A probe ends when the next one begins, less the second between them.
+        let ended = successes.get(1).map(|next| next.begun - 1);
+        Ok(ended.map(|ended| (ended - since.as_second()).max(0)))
+    }
+
     fn outages_since(&self, since: jiff::Timestamp) -> Result<Vec<Vec<Second>>> {
         let probes = self.probes()?;
         let of_listener = |listener: &String| timeline::outages(&probes, listener, since.as_second());

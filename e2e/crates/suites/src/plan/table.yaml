@@ -162,12 +162,12 @@ suites:
       examples/gitops, e2e/inputs/gitops, e2e/programs/go/gitops]
 
   grey-failures:
-    minutes: 18
-    estimated: true
+    minutes: 25
     code: [operations/grey_failures]
-    harness: [setups/three_nodes.rs, witness]
+    harness: [setups/sick_broker, setups/three_nodes.rs, witness]
     sources: [crates/decisions/src/planner/cluster/probe, crates/decisions/src/planner/topics/probe_topic.rs,
-      crates/kafka-client/src/probe, src/agent/probe, src/controller/probe, charts/productionkafka/rules]
+      crates/kafka-client/src/probe, src/agent/probe, src/controller/probe, charts/productionkafka/rules,
+      crates/decisions/src/planner/out_of_service, crates/decisions/src/planner/cluster/out_of_service]
 
   hardening:
     minutes: 19
@@ -307,6 +307,14 @@ suites:
     code: [protection/operator_rbac.rs]
     sources: [charts/productionkafka/templates, e2e/crates/harness/src/permissions.rs, docs/security.md]
 
+  out-of-service:
+    minutes: 12
+    code: [operations/out_of_service]
+    harness: [setups/sick_broker, setups/three_nodes.rs, tools/machine.rs, witness]
+    sources: [crates/decisions/src/planner/out_of_service, crates/decisions/src/planner/cluster/out_of_service,
+      src/cli/cluster/edit, src/cli/cluster/replace.rs, src/cli/cluster/shell, src/cli/cluster/topic/empty.rs,
+      docs/runbooks/quorum-loss.md]
+
   own-certificates:
     minutes: 11
     estimated: true
@@ -365,7 +373,7 @@ suites:
   rolling-updates:
     minutes: 18
     code: [operations/rolling_updates]
-    harness: [setups/six_nodes, tools/operator_kills.rs, test_cluster]
+    harness: [setups/six_nodes, tools/machine.rs, tools/operator_kills.rs, test_cluster]
     sources: [src/agent/probe, src/controller/cluster/execute, src/controller/cluster/pod_templates.rs,
       crates/decisions/src/planner/settings/broker_config.rs, crates/decisions/src/planner/settings/broker_config_difference.rs,
       crates/decisions/src/planner/cluster/feature_levels.rs,

@@ -19,7 +19,9 @@ use environments::{applications, neighbours, networks, platforms, scale};
 use installation::{defaults, gitops, install, kafka_settings, manifests, release};
 use migration::{bitnami, hardening, strimzi};
 use monitoring::{clients, observability, plugin, traffic};
-use operations::{balance, capacity, chaos, grey_failures, incidents, quorum, rolling_updates, tiered_storage};
+use operations::{
+    balance, capacity, chaos, grey_failures, incidents, out_of_service, quorum, rolling_updates, tiered_storage,
+};
 use protection::{access, certificates, operator_rbac, own_certificates, safe_defaults, security, teams};
 
 pub use installation::readme;
@@ -90,6 +92,7 @@ pub const ALL: &[Suite] = &[
     incidents::ONE_BROKER,
     incidents::ADVICE,
     grey_failures::SUITE,
+    out_of_service::SUITE,
     capacity::SUITE,
     capacity::protection::SUITE,
     tiered_storage::SUITE,

@@ -5,6 +5,7 @@ pub mod capacity;
 pub mod chaos;
 pub mod grey_failures;
 pub mod incidents;
+pub mod out_of_service;
 pub mod quorum;
 pub mod rolling_updates;
 pub mod tiered_storage;

@@ -1,8 +1,8 @@
 //! Compares the seconds in which the probe says that clients have failed with those of the witness.
 
-use super::faults;
-use super::fixture::{Fixture, NAMESPACE};
 use anyhow::{Context as _, Result, ensure};
+use e2e_harness::setups::sick_broker::faults;
+use e2e_harness::setups::sick_broker::fixture::Fixture;
 use e2e_harness::{install, say};
 use jiff::Timestamp;
 use std::thread::sleep;
@@ -95,7 +95,7 @@ impl<'a, 'context> BadSeconds<'a, 'context> {
 
 fn counter(fixture: &Fixture<'_>) -> Result<f64> {
     let metrics = install::metrics(fixture.context)?;
-    let namespace = format!("namespace=\"{NAMESPACE}\"");
+    let namespace = format!("namespace=\"{}\"", fixture.namespace);
     let is_wanted = |line: &&str| line.starts_with(COUNTER) && line.contains(&namespace) && line.contains("\"bad\"");
 
     let line = metrics

@@ -1,7 +1,6 @@
 //! Measures the CPU time that the probe costs an idle broker. The probe is turned on and off in turns, because a JVM
 //! gets cheaper as it ages.
 
-use super::fixture::NAMESPACE;
 use anyhow::{Context as _, Result, ensure};
 use e2e_harness::setups::three_nodes::{self, BROKERS, CLUSTER};
 use e2e_harness::{Context, Figures, Measurement, Processes, TestCluster, resources};
@@ -9,6 +8,7 @@ use serde_json::json;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
+const NAMESPACE: &str = "grey-failures";
 const ROUNDS: usize = 3;
 const WARM_UP: Duration = Duration::from_mins(1);
 /// For the probe's topic and connections to come or go.

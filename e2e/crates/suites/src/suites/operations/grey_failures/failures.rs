@@ -1,54 +1,93 @@
 //! One test for each failure, and one for a rolling restart, which is none. A test ends its fault and waits for the
 //! recovery before it complains, so that the next one finds a healthy cluster.
 
-use super::faults::{self, Fault};
-use super::fixture::{Fixture, NAMESPACE, TIMEOUT};
-use super::observation::{self, NAMING_SECONDS, Observation, Subject};
 use anyhow::{Result, ensure};
 use e2e_harness::objects::Pod;
 use e2e_harness::say;
+use e2e_harness::setups::sick_broker::cure;
+use e2e_harness::setups::sick_broker::faults::{self, Cause, Fault};
+use e2e_harness::setups::sick_broker::fixture::{Fixture, TIMEOUT};
+use e2e_harness::setups::sick_broker::observation::{self, NAMING_SECONDS, Observation, Subject};
 use e2e_harness::setups::three_nodes::{self, BROKERS, CLUSTER};
 use e2e_harness::test_cluster::ROLLED;
-use e2e_harness::witness::{self, Expected, Health, Outcome, View};
+use e2e_harness::witness::{self, Expected, Health, View};
 use jiff::Timestamp;
 use std::time::Duration;
 
 /// Time in which the operator would give a restarted broker its partitions back.
-const LEADERS_RETURN: Duration = Duration::from_secs(45);
+const LEADERS_RETURN_SECONDS: i64 = 45;
 /// The operator waits for each of its requests to the controllers.
 const QUORUM_NAMED: Duration = Duration::from_secs(75);
 
-type Cause = fn(&Fixture<'_>, i32) -> Result<Fault>;
+#[derive(Clone, Copy)]
+enum AfterCure {
+    /// So a broker that is brought back too early would fail again.
+    FaultStays,
+    /// Or no other pod can start before it ends.
+    FaultEndsWithPod,
+}
 
 pub fn dead_listener(fixture: &Fixture<'_>) -> Result<()> {
-    is_noticed(fixture, faults::silence_listener, Subject::ListenerOf)
+    is_noticed(
+        fixture,
+        faults::silence_listener,
+        Subject::ListenerOf,
+        AfterCure::FaultStays,
+    )
 }
 
 pub fn isolated_leader(fixture: &Fixture<'_>) -> Result<()> {
-    is_noticed(fixture, faults::isolate_from_followers, Subject::FailingLeader)
+    is_noticed(
+        fixture,
+        faults::isolate_from_followers,
+        Subject::FailingLeader,
+        AfterCure::FaultStays,
+    )
 }
 
 pub fn packet_loss(fixture: &Fixture<'_>) -> Result<()> {
-    is_noticed(fixture, faults::lose_packets, Subject::Broker)
+    is_noticed(
+        fixture,
+        faults::lose_packets,
+        Subject::Broker,
+        AfterCure::FaultEndsWithPod,
+    )
 }
 
 pub fn starved_broker(fixture: &Fixture<'_>) -> Result<()> {
-    is_noticed(fixture, faults::starve, Subject::Broker)
+    is_noticed(fixture, faults::starve, Subject::Broker, AfterCure::FaultEndsWithPod)
 }
 
 pub fn hanging_disk(fixture: &Fixture<'_>) -> Result<()> {
-    is_noticed(fixture, faults::freeze_volume, Subject::FailingLeader)
+    is_noticed(
+        fixture,
+        faults::freeze_volume,
+        Subject::FailingLeader,
+        AfterCure::FaultEndsWithPod,
+    )
 }
 
-fn is_noticed(fixture: &Fixture<'_>, cause: Cause, subject: fn(i32) -> Subject) -> Result<()> {
+fn is_noticed(fixture: &Fixture<'_>, cause: Cause, subject: fn(i32) -> Subject, after_cure: AfterCure) -> Result<()> {
     let broker = fixture.prepare()?;
 
     let fault = cause(fixture, broker)?;
     let begun = Timestamp::now();
     let observation = fixture.observe(subject(broker), begun, Observation::is_named_and_alerted)?;
-    drop(fault);
 
-    conclude(fixture, begun, observation.complaints())
+    let cured = cure::follow_advice(fixture).and_then(|()| match after_cure {
+        AfterCure::FaultStays => cure::return_is_refused(fixture, broker),
+        AfterCure::FaultEndsWithPod => Ok(()),
+    });
+    drop(fault);
+    let returned = cure::bring_back(fixture, broker);
+
+    let mut complaints = observation.complaints();
+    complaints.extend(
+        [cured, returned]
+            .into_iter()
+            .filter_map(|result| Some(format!("{:#}", result.err()?))),
+    );
+    conclude(fixture, begun, complaints)
 }
 
 pub fn read_only_disk(fixture: &Fixture<'_>) -> Result<()> {
@@ -115,7 +154,7 @@ pub fn hanging_majority(fixture: &Fixture<'_>) -> Result<()> {
     conclude(fixture, begun, complaint.into_iter().collect())
 }
 
-/// The restart moves the leaders away. The new process can still fetch, so it catches up and may get them back.
+/// The restart moves the leaders away. The new process can still fetch, so it catches up, but must not get them back.
 pub fn forced_restart(fixture: &Fixture<'_>) -> Result<()> {
     let broker = fixture.prepare()?;
     let subject = Subject::FailingLeader(broker);
@@ -126,7 +165,7 @@ pub fn forced_restart(fixture: &Fixture<'_>) -> Result<()> {
         seen.is_named() || seen.seconds() > NAMING_SECONDS
     })?;
 
-    let returned = restart_by_force(fixture, broker).and_then(|()| returning_outage(fixture, subject));
+    let returned = restart_by_force(fixture, broker).and_then(|()| leaders_stay(fixture, subject));
     drop(fault);
 
     let complaint = returned.err().map(|error| format!("{error:#}"));
@@ -137,7 +176,10 @@ fn restart_by_force(fixture: &Fixture<'_>, broker: i32) -> Result<()> {
     let uid = fixture.pod(broker)?.metadata.uid;
 
     // With the exit code 3 it is requested, too.
-    let restart = format!("kubectl productionkafka -n {NAMESPACE} restart {CLUSTER} --node {broker} --force");
+    let restart = format!(
+        "kubectl productionkafka -n {} restart {CLUSTER} --node {broker} --force",
+        fixture.namespace
+    );
     fixture.plugin.sh(&format!("{restart} || [ $? -eq 3 ]"))?;
 
     fixture.context.wait_until("the broker has restarted", TIMEOUT, || {
@@ -151,27 +193,26 @@ fn restart_by_force(fixture: &Fixture<'_>, broker: i32) -> Result<()> {
     })
 }
 
-/// Fails if the witness's outage comes back and lasts, and the first line doesn't name its cause.
-fn returning_outage(fixture: &Fixture<'_>, subject: Subject) -> Result<()> {
-    let client = fixture.client()?;
+/// Kafka's own election of preferred leaders may bring the outage back, so only the operator's are counted.
+fn leaders_stay(fixture: &Fixture<'_>, subject: Subject) -> Result<()> {
     let restarted = Timestamp::now();
-
-    let failure = || client.first_failure_since(restarted);
-    let Ok(returned) = fixture.context.wait_until("the witness fails", LEADERS_RETURN, failure) else {
-        say("the outage hasn't come back");
-        return Ok(());
+    let elections = || {
+        fixture.kubectl(&[
+            "get",
+            "events",
+            "--field-selector=reason=RestoringLeaders",
+            "-o",
+            "name",
+        ])
     };
-    say(&format!(
-        "the outage is back {} s after the restart",
-        returned.duration_since(restarted).as_secs()
-    ));
+    let before = elections()?;
 
-    let observation = fixture.observe(subject, returned, Observation::is_named)?;
-    let has_ended = client.outcomes_since(returned)?.last() == Some(&Outcome::Worked);
+    let observation = fixture.observe(subject, restarted, |seen| seen.seconds() > LEADERS_RETURN_SECONDS)?;
     ensure!(
-        observation.is_named() || has_ended,
-        "the first line hasn't named the leader again"
+        elections()? == before,
+        "the operator has given the broker its partitions back"
     );
+    ensure!(observation.is_named(), "the first line hasn't named the leader again");
     Ok(())
 }
 

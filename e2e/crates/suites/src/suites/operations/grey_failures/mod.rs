@@ -1,25 +1,24 @@
-//! Failures that leave Kafka's processes running: the first line of the status must name the cause, and an alert must
-//! fire. The suite knows the product only through kubectl, the plugin and the metrics.
+//! Failures that leave Kafka's processes running: the first line of the status must name the cause, an alert must fire,
+//! and the command that the status advises must cure it. The suite knows the product only through kubectl, the plugin and the metrics.
 
 mod availability;
 mod bench;
 mod failures;
-mod faults;
-mod fixture;
-mod observation;
 
 use anyhow::Result;
 use availability::BadSeconds;
+use e2e_harness::setups::sick_broker::fixture::Fixture;
 use e2e_harness::suite::Suite;
 use e2e_harness::witness::Witness;
 use e2e_harness::{Context, Report, resources};
-use fixture::{Fixture, NAMESPACE};
 use local_cluster::versions::DEFAULT_KAFKA;
 use std::time::Duration;
 
+const NAMESPACE: &str = "grey-failures";
+
 pub const SUITE: Suite = Suite {
     name: "grey-failures",
-    about: "the status and the alerts name a broker that runs, but doesn't serve",
+    about: "the status names a broker that runs but doesn't serve, and its advice cures that",
     nodes: 3,
     kafka: &[DEFAULT_KAFKA],
     operator: true,
@@ -35,18 +34,21 @@ type Test = fn(&Fixture<'_>) -> Result<()>;
 
 /// Tests that restart a broker come last, because the next test must wait until its process isn't new any more.
 const TESTS: [(&str, Test); 10] = [
-    ("a dead listener is named", failures::dead_listener),
+    ("a dead listener is named and cured", failures::dead_listener),
     (
-        "a leader that its followers can't reach is named",
+        "a leader that its followers can't reach is named and cured",
         failures::isolated_leader,
     ),
-    ("a broker that loses packets is named", failures::packet_loss),
+    ("a broker that loses packets is named and cured", failures::packet_loss),
     ("no broker is blamed while DNS is down", failures::dns_down),
-    ("a broker without CPU time is named", failures::starved_broker),
-    ("a broker with a hanging disk is named", failures::hanging_disk),
+    ("a broker without CPU time is named and cured", failures::starved_broker),
+    (
+        "a broker with a hanging disk is named and cured",
+        failures::hanging_disk,
+    ),
     ("a majority that hangs is a lost quorum", failures::hanging_majority),
     (
-        "an outage that returns after a forced restart is named",
+        "a forced restart gives an isolated leader no partition back",
         failures::forced_restart,
     ),
     ("a broker with a read-only disk is named", failures::read_only_disk),
@@ -69,7 +71,7 @@ fn run(context: &Context) -> Result<Report> {
     let witness = Witness::observing_every(context, VIEW_INTERVAL);
     let mut started = None;
     report.setup("three nodes are Ready, and have a witness", || {
-        started = Some(Fixture::start(context, &witness)?);
+        started = Some(Fixture::start(context, NAMESPACE, &witness)?);
         Ok(())
     });
 

@@ -1,18 +1,14 @@
 //! A Kubernetes node fails with a controller and a broker on it. The operator must not delete pods by force or
 //! restart others. It must report what the user can do, and everything must recover afterwards.
 
-use anyhow::{Context as _, Result, ensure};
-use e2e_harness::objects::Pod;
+use anyhow::{Result, ensure};
 use e2e_harness::setups::six_nodes::{NAMESPACE, test_cluster};
 use e2e_harness::test_cluster::ROLLED;
-use e2e_harness::{Context, Report, install, say};
+use e2e_harness::tools::machine::{Machine, OUT_OF_SERVICE};
+use e2e_harness::{Context, Report, say};
 use jiff::Timestamp;
 use std::time::Duration;
 
-/// Taint that tells Kubernetes that a node is shut down, so that it deletes the node's pods.
-const OUT_OF_SERVICE: &str = "node.kubernetes.io/out-of-service";
-/// Leaves out the pods of finished Jobs.
-const RUNNING: &str = "--field-selector=status.phase=Running";
 /// The local cluster reports a kubelet as lost after 20 s of silence, and a pod as overdue one minute after its grace period.
 const NOTICED: Duration = Duration::from_mins(4);
 
@@ -31,7 +27,7 @@ fn lost(context: &Context) -> Result<()> {
     let since = Timestamp::now();
 
     cluster.under_load("lost", |_| {
-        let mut machine = Machine::pick(context)?;
+        let mut machine = Machine::pick(context, NAMESPACE)?;
         let pods = machine.kafka_pods()?;
         say(&format!("{} is lost with {}", machine.name, pods.join(", ")));
         machine.stop()?;
@@ -72,87 +68,4 @@ fn lost(context: &Context) -> Result<()> {
         "pods taken away: {taken:?}"
     );
     Ok(())
-}
-
-/// A Kubernetes node of the local cluster that can be switched off.
-struct Machine<'a> {
-    context: &'a Context,
-    name: String,
-    is_off: bool,
-}
-
-impl<'a> Machine<'a> {
-    /// Chooses a Kubernetes node without pods of the load and of the operator.
-    fn pick(context: &'a Context) -> Result<Self> {
-        let busy = [
-            (install::NAMESPACE, "app.kubernetes.io/name"),
-            (NAMESPACE, "!productionkafka.dev/node-id"),
-        ];
-        let mut taken = Vec::new();
-        for (namespace, selector) in busy {
-            let pods: Vec<Pod> = context.list(namespace, &["pods", "-l", selector, RUNNING])?;
-            taken.extend(pods.into_iter().filter_map(|pod| pod.spec.node_name));
-        }
-
-        let name = (1..=3)
-            .map(|number| format!("node-{number}"))
-            .find(|name| !taken.contains(name));
-        Ok(Self {
-            context,
-            name: name.context("a machine without load and operator")?,
-            is_off: false,
-        })
-    }
-
-    fn kafka_pods(&self) -> Result<Vec<String>> {
-        let field = format!("spec.nodeName={}", self.name);
-        let words = ["pods", "-l", "productionkafka.dev/node-id", "--field-selector", &field];
-        let pods: Vec<Pod> = self.context.list(NAMESPACE, &words)?;
-        Ok(pods.into_iter().map(|pod| pod.metadata.name).collect())
-    }
-
-    /// Stops the kubelet, and kills all processes of its pods.
-    fn stop(&mut self) -> Result<()> {
-        self.is_off = true;
-        self.kubelet("STOP")?;
-        let groups = format!(
-            "*/productionkafka-{}/{}/kubepods/*",
-            self.context.target().name,
-            self.name
-        );
-        let line = format!(
-            "find /sys/fs/cgroup -path '{groups}' -name cgroup.procs -exec cat {{}} + | sort -u | xargs -r kill -9; true"
-        );
-        self.context.sh(&line).map(drop)
-    }
-
-    fn declare_off(&self) -> Result<()> {
-        let taint = format!("{OUT_OF_SERVICE}=nodeshutdown:NoExecute");
-        self.context.kubectl(&["taint", "node", &self.name, &taint]).map(drop)
-    }
-
-    /// Continues the kubelet, and removes the taint.
-    fn start(&mut self) -> Result<()> {
-        self.is_off = false;
-        self.kubelet("CONT")?;
-        let taint = format!("{OUT_OF_SERVICE}-");
-        // Fails if the node has no such taint, which is fine.
-        let _ = self.context.kubectl(&["taint", "node", &self.name, &taint]);
-        Ok(())
-    }
-
-    fn kubelet(&self, signal: &str) -> Result<()> {
-        // The brackets prevent the pattern from matching the shell that runs this command.
-        let line = format!("pkill -{signal} -f 'hostname-overrid[e]={} --node-ip'", self.name);
-        self.context.sh(&line).map(drop)
-    }
-}
-
-impl Drop for Machine<'_> {
-    fn drop(&mut self) {
-        if self.is_off {
-            // The test has already failed. Other tests need this node.
-            let _ = self.start();
-        }
-    }
 }

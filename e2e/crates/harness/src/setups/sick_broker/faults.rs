@@ -1,16 +1,19 @@
 //! Faults of a broker's network, CPU time and volume. Each is held by a shell that undoes it when its input closes or
 //! a signal arrives. So a fault also ends if the test fails or its process is killed.
 
-use super::fixture::{Fixture, NAMESPACE};
+use super::fixture::Fixture;
+use crate::objects::Pod;
+use crate::setups::three_nodes::{self, BROKERS, INTERNAL_PORT, LISTENER_PORT};
+use crate::{Context, Processes, install, say};
 use anyhow::{Context as _, Result, ensure};
-use e2e_harness::objects::Pod;
-use e2e_harness::setups::three_nodes::{self, BROKERS, INTERNAL_PORT, LISTENER_PORT};
-use e2e_harness::{Context, Processes, install, say};
 use std::io::{BufRead as _, BufReader};
 use std::process::{Child, Stdio};
 
 /// 1.5 % of a core, in microseconds of the default period of 100 ms.
 const STARVED_QUOTA: u32 = 1500;
+
+/// Causes a fault of one broker.
+pub type Cause = fn(&Fixture<'_>, i32) -> Result<Fault>;
 
 /// It ends when this is dropped.
 #[must_use = "the fault ends when it is dropped"]
@@ -153,7 +156,7 @@ fn own_file_system(fixture: &Fixture<'_>, broker: i32) -> Result<String> {
 }
 
 fn process<'a>(fixture: &Fixture<'a>, broker: i32) -> Result<Processes<'a>> {
-    Processes::of(fixture.context, NAMESPACE, &[&three_nodes::pod(broker)])
+    Processes::of(fixture.context, fixture.namespace, &[&three_nodes::pod(broker)])
 }
 
 fn pod_network(fixture: &Fixture<'_>, broker: i32) -> Result<String> {

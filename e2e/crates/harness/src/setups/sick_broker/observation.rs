@@ -1,7 +1,7 @@
 //! What people have seen during a fault, and whether it was right and in time. Pure.
 
-use e2e_harness::setups::three_nodes::{BROKERS, LISTENER};
-use e2e_harness::witness::{self, Alert, Health, View};
+use crate::setups::three_nodes::{BROKERS, LISTENER};
+use crate::witness::{self, Alert, Health, View};
 
 /// Seconds from the fault until the first line must name its cause.
 pub const NAMING_SECONDS: i64 = 45;

@@ -1,11 +1,11 @@
-//! The cluster that the tests in this folder share, and the steps before, during and after each fault.
+//! The cluster, and the steps before, during and after each fault.
 
 use super::observation::{self, ALERT_SECONDS, Observation, Subject};
+use crate::objects::Pod;
+use crate::setups::three_nodes::{self, BROKERS, LISTENER, ThreeNodes};
+use crate::witness::{Client, Health, Outcome, View, Witness};
+use crate::{Context, say};
 use anyhow::{Context as _, Result, bail, ensure};
-use e2e_harness::objects::Pod;
-use e2e_harness::setups::three_nodes::{self, BROKERS, LISTENER, ThreeNodes};
-use e2e_harness::witness::{Client, Health, Outcome, View, Witness};
-use e2e_harness::{Context, say};
 use jiff::{SignedDuration, Timestamp};
 use serde_json::json;
 use std::collections::BTreeSet;
@@ -13,7 +13,6 @@ use std::ops::Deref;
 use std::thread::sleep;
 use std::time::Duration;
 
-pub const NAMESPACE: &str = "grey-failures";
 pub const TIMEOUT: Duration = Duration::from_mins(2);
 
 /// Each volume of this StorageClass is a file system of its own, so a fault of one leaves all others alone.
@@ -37,8 +36,8 @@ impl<'a> Deref for Fixture<'a> {
 }
 
 impl<'a> Fixture<'a> {
-    pub fn start(context: &'a Context, witness: &Witness<'a>) -> Result<Self> {
-        let cluster = three_nodes::start_cluster(context, NAMESPACE, Some(CLASS))?;
+    pub fn start(context: &'a Context, namespace: &'a str, witness: &Witness<'a>) -> Result<Self> {
+        let cluster = three_nodes::start_cluster(context, namespace, Some(CLASS))?;
         let pods = cluster.pods()?.into_iter();
         let machines: BTreeSet<String> = pods.filter_map(|pod| pod.spec.node_name).collect();
         ensure!(machines.len() == BROKERS.len(), "the brokers share {machines:?}");
@@ -58,15 +57,15 @@ impl<'a> Fixture<'a> {
     }
 
     pub fn client(&self) -> Result<Client<'a>> {
-        self.witness.client(NAMESPACE)
+        self.witness.client(self.namespace)
     }
 
     pub fn pod(&self, broker: i32) -> Result<Pod> {
-        self.context.get(NAMESPACE, &["pod", &three_nodes::pod(broker)])
+        self.context.get(self.namespace, &["pod", &three_nodes::pod(broker)])
     }
 
     pub fn views_since(&self, since: Timestamp) -> Result<Vec<View>> {
-        self.witness.views_since(NAMESPACE, since)
+        self.witness.views_since(self.namespace, since)
     }
 
     /// Waits until nothing is left of earlier faults, and returns the broker for the next one. It leads the witness's

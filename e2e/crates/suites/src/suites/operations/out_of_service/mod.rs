@@ -1,0 +1,71 @@
+//! The commands that take a node out of service, repair or replace it, and bring it back. Kafka's own tools check the
+//! results. The suite `grey-failures` runs them against a sick broker.
+
+mod bench;
+mod commands;
+mod repairs;
+
+use anyhow::Result;
+use commands::NAMESPACE;
+use e2e_harness::setups::sick_broker::fixture::Fixture;
+use e2e_harness::suite::Suite;
+use e2e_harness::witness::Witness;
+use e2e_harness::{Context, Report, resources};
+use local_cluster::versions::DEFAULT_KAFKA;
+
+pub const SUITE: Suite = Suite {
+    name: "out-of-service",
+    about: "nodes are demoted, stopped, repaired, replaced and brought back without losing a record",
+    nodes: 3,
+    kafka: &[DEFAULT_KAFKA],
+    operator: true,
+    namespaces: &[NAMESPACE],
+    run,
+    bench: Some(bench::run),
+};
+
+type Test = fn(&Fixture<'_>) -> Result<()>;
+
+/// The last two change the cluster for good.
+const TESTS: [(&str, Test); 7] = [
+    ("a topic is emptied after a preview", commands::empty_topic),
+    (
+        "a demoted broker leads nothing, and gets every place back",
+        commands::demote,
+    ),
+    ("the active controller stops, and no second node does", commands::stop),
+    (
+        "a shell repairs a full volume, and never shares it with Kafka",
+        repairs::full_volume,
+    ),
+    ("a stopped node gets empty volumes", repairs::replace_stopped_node),
+    (
+        "the last step of the quorum's recovery runs as printed",
+        repairs::metadata_log,
+    ),
+    ("a node on a dead machine comes back elsewhere", repairs::dead_machine),
+];
+
+fn run(context: &Context) -> Result<Report> {
+    let mut report = Report::of(context);
+    if !context.is_local() {
+        report.skip("nodes out of service", "needs the Kubernetes nodes of a local cluster");
+        return Ok(report);
+    }
+
+    let witness = Witness::new(context);
+    let mut started = None;
+    report.setup("three nodes are Ready, and have a witness and records", || {
+        let fixture = started.insert(Fixture::start(context, NAMESPACE, &witness)?);
+        commands::fill_topic(fixture, commands::TOPIC)
+    });
+
+    if let Some(fixture) = started {
+        for (name, test) in TESTS {
+            report.test(name, || test(&fixture));
+        }
+    }
+
+    witness.judge(&mut report);
+    resources::end(context, NAMESPACE, report)
+}
