@@ -7,9 +7,10 @@ use productionkafka_api::{NodeStatus, ProbeFailure, ProbeFault, ProbeStatus, Pro
 
 /// `command`: the command line of a subcommand for one node.
 pub fn notices(status: &ProductionKafkaStatus, command: impl Fn(&str, i32) -> String) -> Vec<Notice> {
-    // Only other brokers can take over, and only from a few.
-    let cure = |subcommand, ids: &[i32]| match ids {
-        [id] if status.brokers.is_none_or(|all| all.desired > 1) => Some(format!("run {}", command(subcommand, *id))),
+    // Only other brokers can take over, and only from a few. A demotion cures none of these faults: writes wait for a
+    // slow follower, followers that are out of sync can't take over, and clients ask any broker for metadata.
+    let cure = |ids: &[i32]| match ids {
+        [id] if status.brokers.is_none_or(|all| all.desired > 1) => Some(format!("run {}", command("stop", *id))),
         _ => None,
     };
     let probe = status.probe.clone().unwrap_or_default();
@@ -21,7 +22,7 @@ pub fn notices(status: &ProductionKafkaStatus, command: impl Fn(&str, i32) -> St
         all.push(Cause::BrokerHangs.with(format!(
             "writes to {} get no answer, as with a hanging disk; {}",
             brokers(hanging),
-            cure("stop", hanging).unwrap_or_else(|| format!("run {}", command("restart", *first)))
+            cure(hanging).unwrap_or_else(|| format!("run {}", command("restart", *first)))
         )));
     }
 
@@ -33,15 +34,13 @@ pub fn notices(status: &ProductionKafkaStatus, command: impl Fn(&str, i32) -> St
         all.push(Cause::LeaderIsolated.with(format!(
             "writes with acks=all to {} fail, because its followers can't reach it; {}",
             brokers(&isolated),
-            // A demotion fails once the followers are out of sync.
-            cure("stop", &isolated).unwrap_or_else(|| "check the network between the brokers".to_owned())
+            cure(&isolated).unwrap_or_else(|| "check the network between the brokers".to_owned())
         )));
     }
 
-    all.extend(of_listeners(&probe, |ids| cure("demote", ids)));
+    all.extend(of_listeners(&probe, cure));
     all.extend(probe.slow_broker.map(|id| {
-        // Writes also wait for it as a follower, so a demotion isn't enough.
-        let advice = cure("stop", &[id]).unwrap_or_else(|| "check its CPU, disk and network".to_owned());
+        let advice = cure(&[id]).unwrap_or_else(|| "check its CPU, disk and network".to_owned());
         Cause::BrokerSlow.with(format!(
             "broker {id} is slow, and writes with acks=all wait for it; {advice}"
         ))

@@ -32,7 +32,7 @@ pub fn dead_listener(fixture: &Fixture<'_>) -> Result<()> {
         fixture,
         faults::silence_listener,
         Subject::ListenerOf,
-        AfterCure::FaultStays,
+        AfterCure::FaultEndsWithPod,
     )
 }
 
