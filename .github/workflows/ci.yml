@@ -32,10 +32,10 @@ jobs:
         with:
           go-version-file: e2e/programs/go/programs/go.mod
           cache: false
-      - name: Install micromamba, so that the programs of Kubernetes needn't be compiled
+      - name: Install Node.js, and micromamba so that the programs of Kubernetes needn't be compiled
         continue-on-error: true
         run: |
-          "$CONDA/bin/conda" create --yes --quiet --prefix "$RUNNER_TEMP/conda" --override-channels --channel conda-forge micromamba
+          "$CONDA/bin/conda" create --yes --quiet --prefix "$RUNNER_TEMP/conda" --override-channels --channel conda-forge micromamba nodejs=26
           echo "$RUNNER_TEMP/conda/bin" >> "$GITHUB_PATH"
       - name: Run the checks and the tour
         if: github.event_name != 'schedule'
@@ -63,7 +63,7 @@ jobs:
       - name: Install micromamba
         continue-on-error: true
         run: |
-          "$CONDA/bin/conda" create --yes --quiet --prefix "$RUNNER_TEMP/conda" --override-channels --channel conda-forge micromamba
+          "$CONDA/bin/conda" create --yes --quiet --prefix "$RUNNER_TEMP/conda" --override-channels --channel conda-forge micromamba nodejs=26
           echo "$RUNNER_TEMP/conda/bin" >> "$GITHUB_PATH"
       - name: Compile the runner and the operators
         # An artifact keeps neither modes nor links, so the files are in an archive.
@@ -101,7 +101,7 @@ jobs:
       - name: Install micromamba
         continue-on-error: true
         run: |
-          "$CONDA/bin/conda" create --yes --quiet --prefix "$RUNNER_TEMP/conda" --override-channels --channel conda-forge micromamba
+          "$CONDA/bin/conda" create --yes --quiet --prefix "$RUNNER_TEMP/conda" --override-channels --channel conda-forge micromamba nodejs=26
           echo "$RUNNER_TEMP/conda/bin" >> "$GITHUB_PATH"
       - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
@@ -138,7 +138,7 @@ jobs:
       - name: Install micromamba
         continue-on-error: true
         run: |
-          "$CONDA/bin/conda" create --yes --quiet --prefix "$RUNNER_TEMP/conda" --override-channels --channel conda-forge micromamba
+          "$CONDA/bin/conda" create --yes --quiet --prefix "$RUNNER_TEMP/conda" --override-channels --channel conda-forge micromamba nodejs=26
           echo "$RUNNER_TEMP/conda/bin" >> "$GITHUB_PATH"
       - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:

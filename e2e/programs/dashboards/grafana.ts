@@ -2,18 +2,15 @@
 // compute the text and colour of each tile.
 
 import { readdirSync, readFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { join } from "node:path";
-import {
-  createDataFrame,
-  createTheme,
-  type FieldConfigSource,
-  FieldType,
-  formattedValueToString,
-  getFieldDisplayValues,
-  type ReduceDataOptions,
-  ThresholdsMode,
-} from "@grafana/data";
-import type { Labels, Query, Series } from "./prometheus";
+import type * as Grafana from "@grafana/data";
+import type { FieldConfigSource, ReduceDataOptions } from "@grafana/data";
+import type { Labels, Query, Series } from "./prometheus.ts";
+
+// The library's ES modules only load through a bundler.
+const grafana: typeof Grafana = createRequire(import.meta.url)("@grafana/data");
+const { createDataFrame, createTheme, FieldType, formattedValueToString, getFieldDisplayValues, ThresholdsMode } = grafana;
 
 export type Target = { expr: string; legendFormat: string; instant?: boolean };
 export type Panel = {

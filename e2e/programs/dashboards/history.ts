@@ -1,8 +1,8 @@
 // The samples that Prometheus has of three clusters, each with a mirror, a backup and Connect. Two clusters share a
 // namespace and two a name, and all have the same node ids, topics and groups.
 
-import type { Dashboard } from "./grafana";
-import type { Labels, Sample } from "./prometheus";
+import type { Dashboard } from "./grafana.ts";
+import type { Labels, Sample } from "./prometheus.ts";
 
 export type Cluster = { namespace: string; name: string };
 

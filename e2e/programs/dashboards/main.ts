@@ -1,10 +1,10 @@
 // Checks that no tile is green without current data, and that no panel mixes up clusters.
 // The arguments are the folder of the dashboards, and the programs `prometheus` and `promtool`.
 
-import { type Dashboard, dashboards, type Line, open, type Panel, type Tile, tiles } from "./grafana";
-import { AFFECTED, type Cluster, CLUSTERS, ofTheGraphs, ofTheOperator, selected } from "./history";
-import { type Query, withPrometheus } from "./prometheus";
-import { HEALTHY, OF_THE_OPERATOR, type Situation, SITUATIONS } from "./situations";
+import { type Dashboard, dashboards, type Line, open, type Panel, type Tile, tiles } from "./grafana.ts";
+import { AFFECTED, type Cluster, CLUSTERS, ofTheGraphs, ofTheOperator, selected } from "./history.ts";
+import { type Query, withPrometheus } from "./prometheus.ts";
+import { HEALTHY, OF_THE_OPERATOR, type Situation, SITUATIONS } from "./situations.ts";
 
 /** Returns what is wrong with a panel. */
 type Judge = (name: string, panel: Panel, lines: Line[]) => string[];

@@ -1,6 +1,6 @@
 // What happens, and what the tiles must show then. A panel is named by its dashboard's file and its title.
 
-import type { Gauges, Period } from "./history";
+import type { Gauges, Period } from "./history.ts";
 
 /** By panel: a colour, or the text of a tile that has no value. */
 type Looks = Record<string, string>;

@@ -89,6 +89,6 @@ mod tests {
         assert_eq!(reported(), ["suite"]);
 
         drop(suite);
-        assert!(reported().is_empty());
+        assert_eq!(reported(), [] as [String; 0]);
     }
 }

@@ -44,8 +44,8 @@ pub const ARGO_CD_PACKAGES: [&str; 2] = ["valkey-server=9.1.0", "kustomize=5.8.1
 /// The S3 server of the suites.
 pub const VERSITYGW: &str = "1.8.0";
 
-/// The emulator of Azure Blob Storage, and a client. Later versions need more than Node.js 20.
-pub const AZURITE: [&str; 2] = ["azurite@3.35.0", "@azure/storage-blob@12.26.0"];
+/// The emulator of Azure Blob Storage, and a client.
+pub const AZURITE: [&str; 2] = ["azurite@3.38.0", "@azure/storage-blob@12.34.0"];
 pub const CERT_MANAGER: &str = "1.21.2";
 /// `cargo-cyclonedx`, which writes the bill of materials of the operator image.
 pub const CYCLONEDX: &str = "0.5.9";
@@ -77,8 +77,12 @@ pub const OLD_SOURCES: [&str; 2] = ["2.8.2", "3.9.1"];
 /// Release of Kafka's `MirrorMaker` 2 that is tested. Only its local image has MirrorMaker.
 pub const MIRROR_MAKER: &str = "4.3.2";
 
-/// Major version of Java in `apache/kafka`.
-pub const JAVA: u32 = 21;
+/// Major version of Java in `apache/kafka`. The suites' Java programs run in that image, so they are compiled for it.
+pub const IMAGE_JAVA: u32 = 21;
+/// The oldest JDK that compiles them.
+pub const JDK: u32 = 25;
+/// The oldest Node.js for the npm packages.
+pub const NODE: u32 = 26;
 
 const LOG4J: &str = "2.25.4";
 
@@ -112,22 +116,21 @@ pub fn kafka(version: &str) -> Option<Kafka> {
 
 /// npm packages for the status page.
 pub const BROWSER_TOOLS: [&str; 5] = [
-    "puppeteer-core@24.22.0",
-    "axe-core@4.10.3",
-    "typescript@5.9.2",
-    "@types/node@22.18.0",
-    "oxlint@1.12.0",
+    "puppeteer-core@26.3.0",
+    "axe-core@4.14.2",
+    "typescript@7.1.2",
+    "@types/node@26.6.13",
+    "oxlint@1.101.0",
 ];
 
-/// The clients of the suite `applications`, and their linters. Spring Boot is in `e2e/programs/applications/pom.xml`, and
-/// franz-go in its `go.mod`.
-pub const CLIENT_PACKAGES: [&str; 4] = [
-    "python=3.13",
-    "python-confluent-kafka=2.14.0",
-    "kafka-python=2.3.0",
-    "nodejs=24",
-];
-pub const PYTHON_LINTERS: [&str; 3] = ["python=3.13", "mypy=1.20.0", "ruff=0.16.9"];
+pub const PYTHON_PACKAGE: &str = "python=3.15";
+pub const NODE_PACKAGE: &str = "nodejs=26";
+
+/// The clients of the suite `applications`, and their linters, from PyPI. Spring Boot is in
+/// `e2e/programs/applications/pom.xml`, and franz-go in its `go.mod`.
+pub const CONFLUENT_KAFKA: &str = "confluent-kafka==2.16.2";
+pub const KAFKA_PYTHON: &str = "kafka-python==3.0.13";
+pub const PYTHON_LINTERS: [&str; 2] = ["mypy==2.5.0", "ruff==0.17.8"];
 pub const KAFKAJS: &str = "kafkajs@2.2.4";
 pub const TRAEFIK_PACKAGE: &str = "traefik=3.7.1";
 pub const MYSQL_PACKAGES: [&str; 2] = ["mysql-server=9.6.0", "mysql-client=9.6.0"];

@@ -1,6 +1,6 @@
 module productionkafka.dev/e2e/actionlint
 
-go 1.26
+go 1.27.0
 
 tool github.com/rhysd/actionlint/cmd/actionlint
 

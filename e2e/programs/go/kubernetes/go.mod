@@ -1,6 +1,6 @@
 module productionkafka.dev/e2e/kubernetes
 
-go 1.26
+go 1.27.0
 
 require (
 	cel.dev/expr v0.24.0 // indirect

@@ -1,6 +1,6 @@
 module productionkafka.dev/e2e/versitygw
 
-go 1.26
+go 1.27.0
 
 tool github.com/versity/versitygw/cmd/versitygw
 

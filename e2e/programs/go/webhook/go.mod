@@ -1,3 +1,3 @@
 module productionkafka.dev/e2e/webhook
 
-go 1.26
+go 1.27.0

@@ -98,7 +98,7 @@ exec '{folder}/bin/buildah' build --format docker --isolation chroot --pull=neve
 
 const CERTIFICATES: &str = "/etc/ssl/certs/ca-certificates.crt";
 
-/// The base image of a stage, such as `rust:1.95.0-bookworm`.
+/// The base image of a stage, such as `rust:1.100.1-bookworm`.
 fn base_of<'a>(dockerfile: &'a str, stage: &str) -> Option<&'a str> {
     let end = format!(" AS {stage}");
     let instruction = dockerfile
@@ -124,7 +124,7 @@ fn jdk_image(dockerfile: &str) -> Result<PathBuf> {
         remove(&layer)?;
         add_packages(&layer, &["libstdc++6", "zlib1g", "busybox-static"])?;
 
-        let mut link = Command::new(jdk::of_image()?.join("bin/jlink"));
+        let mut link = Command::new(jdk::home()?.join("bin/jlink"));
         link.args([
             "--add-modules",
             "java.se,jdk.compiler,jdk.jartool,jdk.httpserver,jdk.zipfs",

@@ -138,12 +138,6 @@ fn java_layer(root: &Path) -> Result<()> {
     let home = root.join("opt/java/openjdk");
     fs::create_dir_all(root.join("opt/java"))?;
 
-    // Before version 21, jlink expects a number.
-    let compress = if jdk::version(&jdk).is_some_and(|version| version >= 21) {
-        "zip-6"
-    } else {
-        "2"
-    };
     let mut link = Command::new(jdk.join("bin/jlink"));
     link.args([
         "--add-modules",
@@ -152,7 +146,7 @@ fn java_layer(root: &Path) -> Result<()> {
         "--no-header-files",
         "--no-man-pages",
     ]);
-    exec::quietly(link.arg(format!("--compress={compress}")).arg("--output").arg(&home))?;
+    exec::quietly(link.args(["--compress=zip-6", "--output"]).arg(&home))?;
 
     // jlink doesn't include the JDK's default class-data archive.
     exec::quietly(Command::new(home.join("bin/java")).arg("-Xshare:dump"))?;

@@ -183,7 +183,7 @@ fn compile_metrics_agent(source: &Path, layer: &Path) -> Result<()> {
     packages::for_maven()?;
     let mut shell = Command::new("sh");
     shell.arg(script).arg(fs::canonicalize(layer)?);
-    exec::quietly(shell.env("JAVA_HOME", jdk::of_image()?)).context("compile the metrics agent")
+    exec::quietly(shell.env("JAVA_HOME", jdk::home()?)).context("compile the metrics agent")
 }
 
 /// Compiles the operator from `source` in the folder `target`, and copies its binary to `to`.
@@ -309,7 +309,7 @@ fn exporter() -> Result<PathBuf> {
             .args([
                 "-B",
                 "-q",
-                "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy",
+                "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy",
             ])
             .env("JAVA_HOME", jdk::home()?);
         maven.arg(format!(

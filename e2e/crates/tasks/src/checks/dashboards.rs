@@ -3,7 +3,7 @@
 
 use anyhow::{Context as _, Result};
 use local_cluster::build::cached;
-use local_cluster::build::toolchains::packages;
+use local_cluster::build::toolchains::npm;
 use local_cluster::{digest, exec, paths};
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -11,17 +11,13 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use tempfile::TempDir;
 
-/// Grafana's library loads ES modules with `require`, which the Node.js of Debian 12 can't do. A bundle has none.
-const BUNDLE: &str = "main.ts --bundle --platform=node --target=node18 --log-level=error --outfile=main.cjs";
-
 /// Checks that no tile is green without current data, and that no panel mixes up clusters.
 pub fn judged(prometheus: &Path, promtool: &Path) -> Result<()> {
     let folder = workspace()?;
-    run(folder.path(), "esbuild", BUNDLE)?;
 
     let dashboards = paths::repository().join("charts/productionkafka/dashboards");
     let mut check = Command::new("node");
-    check.arg(folder.path().join("main.cjs"));
+    check.arg(folder.path().join("main.ts"));
     exec::quietly(check.arg(dashboards).arg(prometheus).arg(promtool))
 }
 
@@ -49,7 +45,7 @@ fn workspace() -> Result<TempDir> {
 
 /// Installs the locked npm packages into the cache, without running their scripts.
 fn libraries() -> Result<PathBuf> {
-    packages::for_npm()?;
+    npm::require_node()?;
 
     let lock = digest::file(&sources().join("package-lock.json"))?;
     let entry = cached(&format!("dashboards-{lock:.12}"), |to| {

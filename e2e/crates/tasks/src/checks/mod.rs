@@ -240,7 +240,10 @@ fn of_prometheus(name: &str, must_compile: bool) -> Result<PathBuf> {
 fn javascript() -> Result<()> {
     let folder = local_cluster::build::test_programs::browser::scripts()?;
     for (program, flags) in [
-        ("tsc", "--noEmit --checkJs --strict --skipLibCheck --module nodenext"),
+        (
+            "tsc",
+            "--noEmit --checkJs --strict --skipLibCheck --module nodenext --types node",
+        ),
         ("oxlint", "--deny-warnings"),
     ] {
         let mut check = Command::new(folder.join("node_modules/.bin").join(program));

@@ -29,7 +29,7 @@ pub fn examples() -> PathBuf {
 pub fn clients_image() -> Result<PathBuf> {
     let [_, streams] = streams::jars()?;
     let parts = [
-        (environment(&versions::CLIENT_PACKAGES)?, "opt/conda"),
+        (all_clients()?, "opt/conda"),
         (node_tools()?.join("node_modules/kafkajs"), "app/node_modules/kafkajs"),
         (jars("spring")?, "app/jars/spring"),
         (streams, "app/jars/streams.jar"),
@@ -39,8 +39,7 @@ pub fn clients_image() -> Result<PathBuf> {
 }
 
 pub fn librdkafka_image() -> Result<PathBuf> {
-    let [python, library, ..] = versions::CLIENT_PACKAGES;
-    image(LIBRDKAFKA, &[(environment(&[python, library])?, "opt/conda")])
+    image(LIBRDKAFKA, &[(python_with_librdkafka()?, "opt/conda")])
 }
 
 pub fn mysql_image() -> Result<PathBuf> {
@@ -84,6 +83,34 @@ pub fn environment(packages: &[&str]) -> Result<PathBuf> {
     Ok(cached(&entry, |to| conda::unpack(packages, to).map(drop))?.join("programs"))
 }
 
+/// Like [`environment`], with Python and its `libraries` from PyPI.
+fn python_environment(packages: &[&str], libraries: &[&str]) -> Result<PathBuf> {
+    let packages = [&[versions::PYTHON_PACKAGE, "pip"], packages].concat();
+    let key = digest::hex([packages.concat(), libraries.concat()].concat().as_bytes());
+
+    let entry = cached(&format!("python-{key:.12}"), |to| {
+        let mut pip = Command::new(conda::unpack(&packages, to)?.join("bin/python"));
+        exec::quietly(
+            pip.args(["-m", "pip", "install", "--only-binary=:all:"])
+                .args(libraries),
+        )
+    })?;
+    Ok(entry.join("programs"))
+}
+
+pub(super) fn python_with_librdkafka() -> Result<PathBuf> {
+    python_environment(&[], &[versions::CONFLUENT_KAFKA])
+}
+
+pub(super) fn python_linters() -> Result<PathBuf> {
+    python_environment(&[], &versions::PYTHON_LINTERS)
+}
+
+fn all_clients() -> Result<PathBuf> {
+    let libraries = [versions::CONFLUENT_KAFKA, versions::KAFKA_PYTHON];
+    python_environment(&[versions::NODE_PACKAGE], &libraries)
+}
+
 fn node_tools() -> Result<PathBuf> {
     let checkers = versions::BROWSER_TOOLS
         .into_iter()
@@ -125,8 +152,8 @@ pub fn compile_java(folder: &Path) -> Result<()> {
 
 /// Runs the linters and type checkers of the examples in Python and JavaScript.
 pub fn lint() -> Result<()> {
-    let linters = environment(&versions::PYTHON_LINTERS)?.join("bin");
-    let python = environment(&versions::CLIENT_PACKAGES)?.join("bin/python");
+    let linters = python_linters()?.join("bin");
+    let python = all_clients()?.join("bin/python");
 
     let mut ruff = Command::new(linters.join("ruff"));
     exec::quietly(
@@ -150,7 +177,10 @@ pub fn lint() -> Result<()> {
     let folder = node_tools()?;
     fs::copy(examples().join(NODE_PROGRAM), folder.join(NODE_PROGRAM))?;
     for (program, flags) in [
-        ("tsc", "--noEmit --checkJs --strict --skipLibCheck --module nodenext"),
+        (
+            "tsc",
+            "--noEmit --checkJs --strict --skipLibCheck --module nodenext --types node",
+        ),
         ("oxlint", "--deny-warnings"),
     ] {
         let mut check = Command::new(folder.join("node_modules/.bin").join(program));

@@ -9,7 +9,7 @@ use anyhow::Result;
 use super::applications;
 use crate::build::cached;
 use crate::build::toolchains::{go, java};
-use crate::versions::{self, DEFAULT_KAFKA};
+use crate::versions::DEFAULT_KAFKA;
 use crate::{digest, exec, paths};
 
 /// `docs/neighbours.md` names these versions.
@@ -21,8 +21,7 @@ pub fn source() -> PathBuf {
 
 /// An interpreter that has confluent-kafka.
 pub fn python() -> Result<PathBuf> {
-    let [python, library, ..] = versions::CLIENT_PACKAGES;
-    Ok(applications::environment(&[python, library])?.join("bin/python"))
+    Ok(applications::python_with_librdkafka()?.join("bin/python"))
 }
 
 /// A folder with `bin/tofu`, and with the Kubernetes provider in `plugins`.
@@ -51,7 +50,7 @@ pub fn keda() -> Result<PathBuf> {
 
 /// Runs the linters and type checkers of the programs in Python and Go.
 pub fn lint() -> Result<()> {
-    let linters = applications::environment(&versions::PYTHON_LINTERS)?.join("bin");
+    let linters = applications::python_linters()?.join("bin");
     let programs = source().join("python");
 
     let mut ruff = Command::new(linters.join("ruff"));

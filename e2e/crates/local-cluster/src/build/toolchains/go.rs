@@ -326,8 +326,8 @@ fn source(folder: &str) -> PathBuf {
     paths::repository().join("e2e/programs/go").join(folder)
 }
 
-/// The Go version in `go/programs/go.mod`, which Prometheus requires.
-const MIN_GO_VERSION: [u32; 3] = [1, 26, 7];
+/// The Go version in `go/programs/go.mod`.
+const MIN_GO_VERSION: [u32; 2] = [1, 27];
 
 fn require_go() -> Result<()> {
     let answer = exec::output(
@@ -336,7 +336,7 @@ fn require_go() -> Result<()> {
             .env("GOTOOLCHAIN", "local")
             .current_dir(env::temp_dir()),
     );
-    let version = answer.context("the local cluster is compiled from Go modules: install Go 1.26.7 or later")?;
+    let version = answer.context("the local cluster is compiled from Go modules: install Go 1.27 or later")?;
     let version = version.trim();
 
     let numbers: Vec<u32> = version
@@ -345,9 +345,9 @@ fn require_go() -> Result<()> {
         .map_while(|number| number.parse().ok())
         .collect();
 
-    // The version of a release candidate, such as 1.27rc1, has only one number here and is accepted.
+    // The version of a release candidate, such as 1.28rc1, has only one number here and is accepted.
     if numbers.len() > 1 && numbers.as_slice() < MIN_GO_VERSION.as_slice() {
-        bail!("Go 1.26.7 or later is needed to compile the local cluster, found {version}");
+        bail!("Go 1.27 or later is needed to compile the local cluster, found {version}");
     }
     Ok(())
 }

@@ -7,7 +7,7 @@ use anyhow::{Context as _, Result};
 
 use super::{jdk, packages};
 use crate::build::{kafka, remove};
-use crate::versions::{self, DEFAULT_KAFKA};
+use crate::versions::{self, DEFAULT_KAFKA, IMAGE_JAVA};
 use crate::{digest, exec};
 
 /// Compiles the Java files in `sources` against the client library of Kafka, and packs them into `jar`.
@@ -37,7 +37,7 @@ pub(crate) fn jar_with_lints(sources: &Path, libraries: &[PathBuf], lints: &str,
     let home = jdk::home()?;
 
     let mut compile = Command::new(home.join("bin/javac"));
-    compile.args(["--release", "17", lints, "-Werror", "-cp"]);
+    compile.args(["--release", &IMAGE_JAVA.to_string(), lints, "-Werror", "-cp"]);
     compile.arg(std::env::join_paths(libraries)?);
     compile.arg("-d").arg(&classes).args(files);
     exec::quietly(&mut compile).context("compile Java")?;

@@ -7,34 +7,44 @@ use anyhow::{Context as _, Result};
 
 use super::conda;
 use crate::build::{cached, remove};
-use crate::versions::JAVA;
+use crate::versions::{IMAGE_JAVA, JDK};
 
-/// Home folder of the newest JDK. Its version is at least 17, and it has `bin/jlink`.
+/// Home folder of the JDK that compiles: the newest of this computer, or one from conda-forge if that is too old.
 pub fn home() -> Result<PathBuf> {
-    let newest = installed().into_iter().filter(|(version, _)| *version >= 17).max();
-    newest
-        .map(|(_, home)| home)
-        .context("no JDK of version 17 or later in JAVA_HOME or /usr/lib/jvm")
+    match installed().into_iter().max() {
+        Some((version, home)) if version >= JDK => Ok(home),
+        _ => download(JDK).with_context(|| {
+            format!("no JDK {JDK} or later is in JAVA_HOME or /usr/lib/jvm: install one, or micromamba")
+        }),
+    }
 }
 
 /// The JDK for the Kafka image: the version of `apache/kafka`, from this computer or from conda-forge. Without both,
 /// the newest one.
 pub fn of_image() -> Result<PathBuf> {
-    if let Some((_, home)) = installed().into_iter().filter(|(version, _)| *version == JAVA).max() {
+    if let Some((_, home)) = installed()
+        .into_iter()
+        .filter(|(version, _)| *version == IMAGE_JAVA)
+        .max()
+    {
         return Ok(home);
     }
 
-    let downloaded = cached(&format!("jdk-{JAVA}"), |entry| {
+    download(IMAGE_JAVA).or_else(|error| {
+        println!(
+            "the Kafka image gets another Java than apache/kafka; install JDK {IMAGE_JAVA} or micromamba: {error:#}"
+        );
+        home()
+    })
+}
+
+fn download(version: u32) -> Result<PathBuf> {
+    cached(&format!("jdk-{version}"), |entry| {
         let unpacked = entry.with_extension("unpacked");
         // Its dependencies are for desktops.
-        let prefix = conda::unpack(&["--no-deps", &format!("openjdk={JAVA}")], &unpacked)?;
+        let prefix = conda::unpack(&["--no-deps", &format!("openjdk={version}")], &unpacked)?;
         fs::rename(prefix.join("lib/jvm"), entry)?;
         remove(&unpacked)
-    });
-
-    downloaded.or_else(|error| {
-        println!("the Kafka image gets another Java than apache/kafka; install JDK {JAVA} or micromamba: {error:#}");
-        home()
     })
 }
 
@@ -60,7 +70,7 @@ pub fn full_version(home: &Path) -> Option<String> {
 }
 
 /// Major version of a JDK, or `None` if it has no `jlink`.
-pub fn version(home: &Path) -> Option<u32> {
+fn version(home: &Path) -> Option<u32> {
     if !home.join("bin/jlink").is_file() {
         return None;
     }

@@ -7,5 +7,5 @@ pub mod debian;
 pub mod go;
 pub mod java;
 pub mod jdk;
-pub(super) mod npm;
+pub mod npm;
 pub mod packages;

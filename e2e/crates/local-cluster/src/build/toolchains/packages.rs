@@ -6,7 +6,6 @@ use std::process::Command;
 
 use anyhow::{Context as _, Result, bail};
 
-use super::jdk;
 use crate::build::lock;
 use crate::{exec, progress};
 
@@ -78,18 +77,8 @@ pub fn for_zsh() -> Result<()> {
     ensure(&[package("zsh", "zsh")])
 }
 
-pub fn for_npm() -> Result<()> {
-    ensure(&[package("npm", "npm")])
-}
-
-/// Installs Maven and a JDK of version 17 or later.
 pub fn for_maven() -> Result<()> {
-    ensure(&[package("maven", "mvn")])?;
-    if jdk::home().is_err() {
-        // Debian 12 has only the first, and Debian 13 only the second.
-        install(&["openjdk-17-jdk-headless"]).or_else(|_| install(&["openjdk-21-jdk-headless"]))?;
-    }
-    Ok(())
+    ensure(&[package("maven", "mvn")])
 }
 
 /// Installs what the suite `release` needs to push an image, and to link for arm64.
