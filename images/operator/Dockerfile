@@ -2,7 +2,7 @@
 # The operator's image: one static binary, and two jars that export Kafka's metrics. Build from the root of the checkout:
 #   docker build -f images/operator/Dockerfile -t localhost/productionkafka/operator:0.6.0 .
 # Add --platform linux/amd64 or linux/arm64 for other nodes than this computer. The compiler runs without emulation.
-FROM --platform=$BUILDPLATFORM rust:1.95.0-bookworm AS build
+FROM --platform=$BUILDPLATFORM rust:1.100.1-bookworm AS build
 ARG BUILDARCH
 ARG TARGETARCH
 RUN [ "$TARGETARCH" = "$BUILDARCH" ] \
@@ -27,7 +27,7 @@ RUN --mount=type=cache,target=/usr/local/cargo/registry,sharing=locked --mount=t
     cargo build --profile "$PROFILE" --locked --package productionkafka --target "$cpu-unknown-linux-gnu" \
  && cp "target/$cpu-unknown-linux-gnu/$PROFILE/productionkafka" productionkafka
 
-FROM --platform=$BUILDPLATFORM eclipse-temurin:21-jdk AS jars
+FROM --platform=$BUILDPLATFORM eclipse-temurin:25-jdk AS jars
 ADD --checksum=sha256:7d61f737fd661610ccc14aea79764faa1ea94a340cbc8f0029b3d2edea3d80c1 \
     https://repo1.maven.org/maven2/io/prometheus/jmx/jmx_prometheus_javaagent/1.0.1/jmx_prometheus_javaagent-1.0.1.jar \
     /jars/jmx_prometheus_javaagent.jar

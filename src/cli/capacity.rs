@@ -81,7 +81,7 @@ pub fn run(args: &Args) -> Result<ExitCode, CapacityError> {
 /// One line for each number, the expected disk usage, and a last line with everything that isn't sufficient.
 fn report_table(report: &Report) -> String {
     let row = |figure: &Figure| {
-        let offered = figure.offered.map(|offered| figure.text(offered)).unwrap_or_default();
+        let offered = figure.offered.map_or_default(|offered| figure.text(offered));
         let verdict = match figure.offered {
             None => "",
             Some(_) if figure.suffices() => "ok",

@@ -178,7 +178,7 @@ fn client_file_text(
         }
     };
 
-    let partitioner = text(LIBRDKAFKA_FILE).map(Partitioner::of_file).unwrap_or_default();
+    let partitioner = text(LIBRDKAFKA_FILE).map_or_default(Partitioner::of_file);
     let mut files = client_files(bootstrap, ca, credentials, cluster.spec.tuning.profile, partitioner);
     Ok(files.remove(args.format.file()).unwrap_or_default())
 }
@@ -224,8 +224,7 @@ fn listener_for_user(
     let status = cluster
         .status
         .as_ref()
-        .map(|status| status.listeners.as_slice())
-        .unwrap_or_default();
+        .map_or_default(|status| status.listeners.as_slice());
     let found = status.iter().find(|listener| listener.name == wanted);
     found
         .cloned()

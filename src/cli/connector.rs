@@ -139,7 +139,7 @@ async fn explain_reset(client: &kube::Client, connector: &KafkaConnector, error:
 
     let name = ConnectNames(&connector.spec.connect).objects();
     let user = get::<KafkaUser>(client, client.default_namespace(), &name).await;
-    let access = user.map(|user| WorkerAccess::of(&user, &[])).unwrap_or_default();
+    let access = user.map_or_default(|user| WorkerAccess::of(&user, &[]));
     if !access.lacks(AclOperation::Delete, AclResourceType::Group, group) {
         return error.into();
     }

@@ -309,7 +309,7 @@ mod tests {
     fn a_command_ends_although_a_lookup_still_hangs() {
         let (answer, lookup) = mpsc::channel();
 
-        block_on(false, async {
+        let code = block_on(false, async {
             let (begins, has_begun) = tokio::sync::oneshot::channel();
             tokio::task::spawn_blocking(move || {
                 begins.send(()).unwrap();
@@ -319,6 +319,7 @@ mod tests {
             ExitCode::SUCCESS
         });
 
+        assert_eq!(code, ExitCode::SUCCESS);
         assert!(answer.send(()).is_ok(), "the command has waited for the lookup");
     }
 }

@@ -113,7 +113,7 @@ pub(super) fn report(cluster: &ClusterKey, status: &ProductionKafkaStatus) -> St
             (None, None) => "says nothing".to_owned(),
         };
 
-        let message = node.message.as_ref().map(|why| format!(" ({why})")).unwrap_or_default();
+        let message = node.message.as_ref().map_or_default(|why| format!(" ({why})"));
         let _ = writeln!(text, "  controller {}: {}{message}, {standing}", node.id, node.phase);
     }
 

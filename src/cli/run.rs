@@ -325,7 +325,7 @@ fn reconciler_context(
         settings: Settings {
             operator_image: args.image.clone(),
             operator_namespace: args.operator_namespace.clone().filter(|name| !name.is_empty()),
-            metrics_from: args.metrics_from.clone().map(|Peers(peers)| peers).unwrap_or_default(),
+            metrics_from: args.metrics_from.clone().map_or_default(|Peers(peers)| peers),
             cluster_domain: args.cluster_domain.clone(),
             may_delete_volumes: args.delete_volumes,
             protects: args.deletion_protection,

@@ -175,11 +175,7 @@ async fn read_cluster_objects(client: &Client, namespace: &str, name: &str) -> R
 
     Ok(LiveObjects {
         resource: value(&resource),
-        namespace: namespaces
-            .get(namespace)
-            .await
-            .map(|found| value(&found))
-            .unwrap_or_default(),
+        namespace: namespaces.get(namespace).await.map_or_default(|found| value(&found)),
         files: read_mounted_config_maps(client, namespace, &pods).await?,
         claims: list::<PersistentVolumeClaim>(client, namespace, &labels).await?,
         budgets: list::<PodDisruptionBudget>(client, namespace, &labels).await?,

@@ -32,7 +32,7 @@ impl Records {
             .flatten()
             .filter_map(|(key, text)| Some((key.clone(), text.as_str()?.to_owned())))
             .collect();
-        let metadata = own.map(|own| own.metadata).unwrap_or_default();
+        let metadata = own.map_or_default(|own| own.metadata);
         Ok(Self {
             name,
             entries,

@@ -58,7 +58,7 @@ fn with_shared_conditions<K: KafkaResource>(
     old: Option<&K::Status>,
     mut new: K::Status,
 ) -> K::Status {
-    let old_conditions = old.map(ResourceStatus::conditions).unwrap_or_default();
+    let old_conditions = old.map_or_default(ResourceStatus::conditions);
     let is_idle = new.is_idle();
     let mut next_action = new.next_action().map(str::to_owned);
 

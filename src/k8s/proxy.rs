@@ -32,7 +32,7 @@ pub fn of_environment(server: &Uri, variable: impl Fn(&str) -> Option<String>) -
     Matcher::builder()
         .https(proxy.clone())
         .no(hosts.join(","))
-        .build()
+        .build_lossy()
         .intercept(server)?;
 
     Some(if proxy.contains("://") {

@@ -91,7 +91,7 @@ async fn ensure_deletion_marker(
     key: &ObjectKey,
 ) -> Result<(), ReconcileError> {
     let namespace = &names.namespace;
-    let uid = kubernetes.applied.get(key).map(|known| known.uid).unwrap_or_default();
+    let uid = kubernetes.applied.get(key).map_or_default(|known| known.uid);
     let seen = kubernetes.objects.child(&marker_key(key));
     if seen.as_ref().is_some_and(|seen| seen.owner_uid.as_ref() == Some(&uid)) {
         return Ok(());

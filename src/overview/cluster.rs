@@ -116,8 +116,7 @@ fn restarts_fact(status: &ProductionKafkaStatus, now: Timestamp) -> Option<Fact>
     let since = rollout
         .since
         .as_ref()
-        .map(|since| format!(" for {}", age(since, now)))
-        .unwrap_or_default();
+        .map_or_default(|since| format!(" for {}", age(since, now)));
     let is_in_headline = matches!(
         Cause::of(status),
         Some(

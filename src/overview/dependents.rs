@@ -68,7 +68,7 @@ impl Dependent {
             .topic_name
             .as_ref()
             .filter(|name| Some(*name) != topic.metadata.name.as_ref());
-        let other_name = other_name.map(|name| format!("topic {name}, ")).unwrap_or_default();
+        let other_name = other_name.map_or_default(|name| format!("topic {name}, "));
         let summary = partitions.map(|partitions| other_name + &count(partitions, "partition"));
         Self::new(
             DependentKind::KafkaTopic,
@@ -133,7 +133,7 @@ impl Row {
 }
 
 pub fn diagnosis(not_ready: &NotReadyStatus) -> Diagnosis {
-    let first = not_ready.examples.first().map(String::as_str).unwrap_or_default();
+    let first = not_ready.examples.first().map_or_default(String::as_str);
 
     let diagnosis = if not_ready.locked_out_users > 0 {
         let users = count(not_ready.locked_out_users, "user");

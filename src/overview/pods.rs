@@ -53,7 +53,7 @@ impl PodSummary {
     /// ` (5 min ago)`, or nothing without a restart.
     pub fn last_restart(&self, now: Timestamp) -> String {
         let ago = |time: Timestamp| format!(" ({} ago)", age(&time.to_string(), now));
-        self.last_restart.map(ago).unwrap_or_default()
+        self.last_restart.map_or_default(ago)
     }
 }
 

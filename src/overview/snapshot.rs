@@ -283,7 +283,7 @@ fn events_of(entry: &Entry, all: &[&Event]) -> Vec<RecentEvent> {
             .map(|time| time.0)
             .or(event.last_timestamp.as_ref().map(|time| time.0));
         RecentEvent {
-            time: time.map(|time| format!("{time:.3}")).unwrap_or_default(),
+            time: time.map_or_default(|time| format!("{time:.3}")),
             warning: event.type_.as_deref() == Some("Warning"),
             reason: event.reason.clone().unwrap_or_default(),
             message: event.message.clone().unwrap_or_default(),

@@ -49,7 +49,7 @@ impl Source {
     }
 
     pub fn take(&mut self, path: &str) -> Value {
-        self.body.pointer_mut(path).map(Value::take).unwrap_or_default()
+        self.body.pointer_mut(path).map_or_default(Value::take)
     }
 
     /// Sets a field unless it has a value.

@@ -159,7 +159,7 @@ fn all_source_files_are_checked() {
     for module in with_rules.chain(["runtime", "controller", "cli", "lib"]) {
         assert!(sources.iter().any(|source| source.layer == module), "{module}");
     }
-    assert!(!named(&sources, "render", &["fn desired_objects"]).is_empty());
+    assert_ne!(named(&sources, "render", &["fn desired_objects"]), [] as [String; 0]);
 }
 
 #[test]

@@ -80,7 +80,7 @@ fn acls_that_somebody_has_deleted_come_back() {
     on_one_thread(async {
         let mut simulation = with_mirror().await;
         let before = altered(&simulation, AclPermission::Allow);
-        assert!(!before.is_empty());
+        assert_ne!(before, [] as [String; 0]);
 
         let is_of_mirror = |acl: &productionkafka_kafka_client::AclBinding| acl.principal.contains("kafka-mirror");
         simulation.kafka.state().acls.retain(|acl| !is_of_mirror(acl));

@@ -156,7 +156,7 @@ fn a_mistake_in_the_template_of_the_brokers_reaches_no_other_pod() {
         says(simulation, "kafkausers", "newcomer", "Ready").await;
 
         let jobs = simulation.api.state().list("jobs");
-        assert!(!jobs.is_empty());
+        assert_ne!(jobs, []);
         for (key, job) in jobs {
             assert_eq!(
                 job["spec"]["template"]["spec"]["priorityClassName"],
@@ -203,7 +203,7 @@ fn a_template_is_inherited_once_a_broker_runs_with_it_as_the_plan_says() {
         };
         assert!(simulation.until(is_inherited).await);
         simulation.settle().await.unwrap();
-        assert!(simulation.plan(simulation.file()).await.other_restarts.is_empty());
+        assert_eq!(simulation.plan(simulation.file()).await.other_restarts, []);
     });
 }
 

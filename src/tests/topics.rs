@@ -211,8 +211,7 @@ fn the_replication_factor_follows_the_resource() {
             state
                 .topics
                 .get("sized")
-                .map(|topic| topic.replicas.iter().map(Vec::len).collect())
-                .unwrap_or_default()
+                .map_or_default(|topic| topic.replicas.iter().map(Vec::len).collect())
         };
         assert!(
             simulation

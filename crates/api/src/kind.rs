@@ -34,7 +34,7 @@ pub trait KafkaResource:
 
     /// Empty until the operator has written a status.
     fn conditions(&self) -> &[Condition] {
-        self.status().map(ResourceStatus::conditions).unwrap_or_default()
+        self.status().map_or_default(ResourceStatus::conditions)
     }
 
     fn condition(&self, kind: ConditionType) -> Option<&Condition> {

@@ -218,7 +218,8 @@ async fn acls_are_created_before_others_are_deleted_and_unmanaged_principals_are
 async fn a_second_run_changes_nothing() {
     let store = Store::holding(&[]);
     let job = Job::new(&store).await;
-    job.run(&["User:app"], &[("User:app", "new")]).await;
+    let (first, _) = job.run(&["User:app"], &[("User:app", "new")]).await;
+    assert!(is_success(first));
 
     let (code, report) = job.run(&["User:app"], &[("User:app", "new")]).await;
     assert!(is_success(code));
@@ -241,7 +242,7 @@ async fn changed_documents_cannot_grant_permissions() {
 
     let (code, report) = job.run(&["User:app"], &[("User:app", "orders")]).await;
     assert!(!is_success(code) && report.error.unwrap().contains("somebody has changed"));
-    assert!(store.lock().unwrap().log.is_empty());
+    assert_eq!(store.lock().unwrap().log, [] as [String; 0]);
 
     let (code, report) = job.run(&["User:app"], &[]).await;
     assert!(is_success(code), "{report:?}");

@@ -65,7 +65,7 @@ pub async fn run(args: Args) -> CommandResult {
     let names: Vec<String> = claims.iter().map(PersistentVolumeClaim::name_any).collect();
     let pod = pod.as_ref().map(|pod| &pod.name);
     let how = if deletion.is_machine_lost { ", by force" } else { "" };
-    let and_pod = pod.map(|pod| format!(" and pod {pod}{how}")).unwrap_or_default();
+    let and_pod = pod.map_or_default(|pod| format!(" and pod {pod}{how}"));
     let objects = format!("PVC {}{and_pod}", names.join(", "));
     let when = if cluster.is_stopped(args.node) {
         "After `bring-back`, the"
@@ -111,7 +111,7 @@ async fn read_chosen_pvcs(
     } else {
         let set = cluster.stateful_set(args.node).await?;
         let template = set.spec.and_then(|spec| spec.template.spec);
-        template.as_ref().map(pod::claims).unwrap_or_default()
+        template.as_ref().map_or_default(pod::claims)
     };
 
     let is_chosen = |name: &str| {

@@ -290,6 +290,6 @@ mod tests {
         let chosen = [0, 1, 2].map(|turn| ready_brokers(&pods, turn)[0].name_any());
 
         assert_eq!(chosen, ["b", "c", "b"]);
-        assert!(ready_brokers(&[], 1).is_empty());
+        assert_eq!(ready_brokers(&[], 1), Vec::<&Pod>::new());
     }
 }

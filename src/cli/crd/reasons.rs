@@ -45,7 +45,7 @@ fn section<R>(title: &str, note: Option<&str>) -> String
 where
     R: IntoEnumIterator + EnumMessage + Into<&'static str>,
 {
-    let note = note.map(|text| format!("{text}\n\n")).unwrap_or_default();
+    let note = note.map_or_default(|text| format!("{text}\n\n"));
     let rows: String = R::iter().map(row).collect();
 
     format!("\n## {title}\n\n{note}| reason | what it means, and what to do |\n|---|---|\n{rows}")

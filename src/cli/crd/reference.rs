@@ -153,10 +153,7 @@ fn allowed_values(schema: &Value) -> String {
     }
 
     match word("type") {
-        Some("array") => format!(
-            "list of {}",
-            schema.get("items").map(allowed_values).unwrap_or_default()
-        ),
+        Some("array") => format!("list of {}", schema.get("items").map_or_default(allowed_values)),
         Some("object") if schema.get("additionalProperties").is_some() => "map".to_owned(),
         Some("integer") => {
             let bound = |field: &str| schema.get(field).and_then(Value::as_f64);

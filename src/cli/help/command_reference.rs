@@ -76,9 +76,6 @@ fn argument_row(argument: &Arg) -> String {
 
     parts.extend(argument.get_env().map(|name| format!("Variable: `{}`", name.display())));
 
-    let short = argument
-        .get_short()
-        .map(|short| format!("`-{short}`, "))
-        .unwrap_or_default();
+    let short = argument.get_short().map_or_default(|short| format!("`-{short}`, "));
     format!("| {short}`{argument}` | {} |\n", parts.join(". "))
 }

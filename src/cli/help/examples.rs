@@ -94,7 +94,7 @@ pub fn added_to_help(parent: Command, path: &str) -> Command {
             return command;
         }
 
-        let notes = command.get_after_help().map(ToString::to_string).unwrap_or_default();
+        let notes = command.get_after_help().map_or_default(ToString::to_string);
         let examples: Vec<String> = examples.iter().map(|example| indented(example)).collect();
         let help = format!("Examples:\n{}\n\n{notes}", examples.join("\n"));
         command.after_help(help.trim_end().to_owned())

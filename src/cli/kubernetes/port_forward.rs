@@ -36,7 +36,7 @@ pub fn nodes_of(cluster: &str) -> ListParams {
 /// Empty if the Secret has no such key.
 pub fn bytes(secret: &Secret, key: &str) -> Vec<u8> {
     let value = secret.data.as_ref().and_then(|data| data.get(key));
-    value.map(|value| value.0.clone()).unwrap_or_default()
+    value.map_or_default(|value| value.0.clone())
 }
 
 /// The certificate `NAME.crt` of a Secret with its key, for a client that trusts `ca`.

@@ -222,10 +222,7 @@ fn schema_warnings(resource: &mut Value) -> Vec<String> {
         .map(|spec| SchemaCheck::of(spec, schema, "spec", &mut Patterns::default()).unknown);
 
     let describe = |field: UnknownField| {
-        let hint = field
-            .meant
-            .map(|meant| format!(" (is {meant} meant?)"))
-            .unwrap_or_default();
+        let hint = field.meant.map_or_default(|meant| format!(" (is {meant} meant?)"));
         format!("{}{hint} doesn't exist and is ignored", field.path)
     };
     let mut warnings: Vec<String> = unknown.into_iter().flatten().map(describe).collect();

@@ -264,7 +264,7 @@ pub fn of_user(live: Option<&KafkaUser>, wanted: &KafkaUser) -> ResourceChange {
         ..ResourceChange::default()
     };
 
-    let old = live.map(|live| bindings(&live.spec, "")).unwrap_or_default();
+    let old = live.map_or_default(|live| bindings(&live.spec, ""));
     let new = bindings(&wanted.spec, "");
     let describe = |acl: &AclBinding| lines(&[acl.clone()].into(), 1).concat();
     for acl in old.symmetric_difference(&new) {
@@ -344,7 +344,7 @@ mod tests {
             let change = of_topic(&topic(old), &topic(new), &brokers);
 
             assert_eq!(!change.destructive.is_empty(), is_destructive, "{old} → {new}");
-            assert!(change.findings.is_empty());
+            assert_eq!(change.findings, []);
         }
 
         for rejected in ["partitions: 5", "topicName: b"] {
@@ -403,7 +403,10 @@ mod tests {
         assert_eq!(change.destructive, ["loses the ACL Allow Write Topic a from *"]);
         assert_eq!(change.changes, ["gets the ACL Allow Read Topic a from *"]);
         assert!(of_user(Some(&user("Read")), &user("Read")).is_empty());
-        assert!(of_user(Some(&user("Read")), &user("All")).destructive.is_empty());
+        assert_eq!(
+            of_user(Some(&user("Read")), &user("All")).destructive,
+            [] as [String; 0]
+        );
     }
 
     #[test]
@@ -417,7 +420,7 @@ mod tests {
         let generated = user("");
         let provided = user("passwordFrom: {secretName: a}");
 
-        assert!(!of_user(Some(&generated), &provided).destructive.is_empty());
+        assert_ne!(of_user(Some(&generated), &provided).destructive, [] as [String; 0]);
     }
 
     #[test]

@@ -80,7 +80,7 @@ mod tests {
     fn a_larger_volume_and_removed_quotas_are_named() {
         let mut live = valid_resource().spec;
         let mut wanted = live.clone();
-        assert!(between(&live, &wanted).is_empty());
+        assert_eq!(between(&live, &wanted), [] as [String; 0]);
 
         wanted.node_pools[0].storage.volumes[0].size = Quantity("9Ti".into());
         live.default_user_quotas = serde_json::from_str(r#"{"producerByteRate": 1}"#).unwrap();
@@ -101,6 +101,6 @@ mod tests {
             .insert("offsets.retention.minutes".into(), "60".into());
 
         assert_eq!(between(&default, &short).len(), 1);
-        assert!(between(&short, &default).is_empty());
+        assert_eq!(between(&short, &default), [] as [String; 0]);
     }
 }

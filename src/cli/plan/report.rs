@@ -277,7 +277,7 @@ fn object(change: &ObjectChange) -> String {
 fn setting(change: &SettingChange) -> String {
     let old = change.old.as_deref().unwrap_or("(not set)");
     let new = change.new.as_deref().unwrap_or("(not set)");
-    let why = change.why.map(|why| format!(" ({why})")).unwrap_or_default();
+    let why = change.why.map_or_default(|why| format!(" ({why})"));
     format!(
         "{} {} → {}{why}",
         change.key,

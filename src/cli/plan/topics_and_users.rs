@@ -79,11 +79,7 @@ pub async fn compare(
 }
 
 fn name(resources: &Resources, id: ResourceId) -> String {
-    resources
-        .identities
-        .get(id)
-        .map(ToString::to_string)
-        .unwrap_or_default()
+    resources.identities.get(id).map_or_default(ToString::to_string)
 }
 
 pub(super) async fn list<K: KafkaResource>(client: &kube::Client, namespace: &str) -> Result<Vec<K>, ReconcileError> {

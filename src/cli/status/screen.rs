@@ -121,7 +121,7 @@ fn facts_table(entry: &Entry, overview: &Overview, needs_diagnosis: bool) -> Str
 
     for fact in &entry.facts {
         let mut details = fact.details.iter();
-        let first = details.next().map(|detail| format!("; {detail}")).unwrap_or_default();
+        let first = details.next().map_or_default(|detail| format!("; {detail}"));
         rows.push([bold(fact.topic), plain(format_args!("{}{first}", fact.value))]);
         rows.extend(
             details
@@ -152,8 +152,7 @@ fn nodes_table(entry: &Entry, overview: &Overview) -> String {
             .status
             .message
             .as_ref()
-            .map(|why| format!(": {}", shortened(why, 400)))
-            .unwrap_or_default();
+            .map_or_default(|why| format!(": {}", shortened(why, 400)));
         let pod = overview.pod_of(entry, node);
         let restarts = pod.map(|pod| format!("{}{}", pod.restarts, pod.last_restart(overview.time)));
         [

@@ -134,7 +134,7 @@ async fn rules(client: &Client, namespace: &str) -> Result<Vec<Rule>, kube::Erro
         resources: rule.resources.unwrap_or_default(),
         verbs: rule.verbs,
     };
-    let rules = answer.status.map(|status| status.resource_rules).unwrap_or_default();
+    let rules = answer.status.map_or_default(|status| status.resource_rules);
     Ok(rules.into_iter().map(rule).collect())
 }
 

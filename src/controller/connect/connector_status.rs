@@ -156,7 +156,7 @@ impl ObservedConnector<'_> {
             state: self
                 .live
                 .map(|live| self.state_of(live.failure().unwrap_or(&live.instance))),
-            tasks: self.live.map(|live| self.tasks(live)).unwrap_or_default(),
+            tasks: self.live.map_or_default(|live| self.tasks(live)),
             on_denied_write: self
                 .live
                 .and_then(|live| writers::on_denied_write(live.is_sink, &live.config.0)),

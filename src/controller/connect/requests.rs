@@ -139,7 +139,7 @@ async fn send_connector_action(client: ConnectClient, name: String, action: Acti
 }
 
 async fn validate(client: &ConnectClient, config: &Config) -> Result<(), Refusal> {
-    let class = config.0.get("connector.class").map(String::as_str).unwrap_or_default();
+    let class = config.0.get("connector.class").map_or_default(String::as_str);
     let problems = client.validate(class, config).await?;
     if problems.is_empty() {
         Ok(())

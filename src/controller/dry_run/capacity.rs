@@ -8,7 +8,7 @@ use productionkafka_decisions::planner::capacity::{Supply, estimate};
 /// Returns `None` if the capacity stays the same and is sufficient for the workload.
 pub(crate) fn change(before: Option<&Cluster>, after: &Cluster) -> Option<CapacityChange> {
     let supply = Supply::of(after);
-    let old = before.map(|cluster| numbers(&Supply::of(cluster))).unwrap_or_default();
+    let old = before.map_or_default(|cluster| numbers(&Supply::of(cluster)));
     let new = numbers(&supply);
 
     let changed = new.into_iter().filter_map(|(what, value)| {
@@ -25,9 +25,7 @@ pub(crate) fn change(before: Option<&Cluster>, after: &Cluster) -> Option<Capaci
     let workload = after.workload.as_ref();
     let change = CapacityChange {
         changes: changed.collect(),
-        shortages: workload
-            .map(|workload| estimate(workload, &supply).shortages())
-            .unwrap_or_default(),
+        shortages: workload.map_or_default(|workload| estimate(workload, &supply).shortages()),
     };
     (change != CapacityChange::default()).then_some(change)
 }

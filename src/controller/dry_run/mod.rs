@@ -208,9 +208,7 @@ async fn fill_preview(
 
     if let Some(why) = &draft.why_unreachable {
         kafka::add_status(&draft.input, why, &forecast, preview);
-        preview.settings = before
-            .map(|before| settings::of_specs(before, spec))
-            .unwrap_or_default();
+        preview.settings = before.map_or_default(|before| settings::of_specs(before, spec));
         // The disruption budgets close while Kafka is unknown, but the operator knows it.
         draft.input.snapshot.kafka.clone_from(&end.snapshot.kafka);
     } else {

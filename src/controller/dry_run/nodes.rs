@@ -66,7 +66,7 @@ fn node_change_text(draft: &Draft<'_>, node: &Node<'_>, joins: bool) -> Option<S
 
     let mut parts = Vec::new();
     if draft.is_new(node.id) {
-        let rack = node.rack.map(|rack| format!(", rack {rack}")).unwrap_or_default();
+        let rack = node.rack.map_or_default(|rack| format!(", rack {rack}"));
         parts.push(format!(
             "is added as {} of pool {}{rack}",
             node.roles.display(),

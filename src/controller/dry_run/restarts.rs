@@ -47,7 +47,7 @@ impl PodComparison<'_> {
 
     async fn preview_pod_restart(&self, chosen: &PodToRestart) -> Result<PodRestart, ReconcileError> {
         let node = self.draft.input.node(chosen.node);
-        let set = node.map(|node| node.names.stateful_set).unwrap_or_default();
+        let set = node.map_or_default(|node| node.names.stateful_set);
         let pod = format!("{set}-0");
 
         let live = self.live.iter().find(|live| live.name_any() == pod);

@@ -57,9 +57,7 @@ fn can_log_in(user: &KafkaUser, cluster: &ProductionKafkaSpec) -> bool {
         UserAuthenticationType::Mtls => AuthenticationType::Mtls,
         UserAuthenticationType::External => return true,
     };
-    let of_team = teams::team_of(user, &cluster.teams)
-        .map(|team| team.listeners.as_slice())
-        .unwrap_or_default();
+    let of_team = teams::team_of(user, &cluster.teams).map_or_default(|team| team.listeners.as_slice());
 
     cluster.listeners.iter().any(|listener| {
         let is_named = user.spec.listener.as_ref().is_none_or(|name| *name == listener.name);

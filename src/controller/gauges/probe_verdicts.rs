@@ -28,7 +28,7 @@ fn series(clusters: &[ClusterFacts], labels: fn(&ProbeStatus) -> Vec<Vec<String>
     let mut all = Vec::new();
     for cluster in clusters {
         let probe = cluster.observed_status().and_then(|status| status.probe.as_ref());
-        for own in probe.map(labels).unwrap_or_default() {
+        for own in probe.map_or_default(labels) {
             all.push(([cluster.labels(), own].concat(), 1));
         }
     }

@@ -70,10 +70,7 @@ impl<T: Copy + Default> ByUid<T> {
         let mut pairs = Vec::new();
         for resource in all() {
             let noted = former.remove_entry(&resource.uid().unwrap_or_default());
-            pairs.push((
-                resource,
-                noted.as_ref().map(|(_, reading)| *reading).unwrap_or_default(),
-            ));
+            pairs.push((resource, noted.as_ref().map_or_default(|(_, reading)| *reading)));
             readings.extend(noted);
         }
         pairs

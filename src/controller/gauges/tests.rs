@@ -135,7 +135,7 @@ fn a_cluster_has_series_from_its_first_reconciliation_until_its_deletion() {
     assert!(numbers("cluster_ready").is_empty(), "the stored status may be old");
 
     reconcile("of a deleted cluster with this name");
-    assert!(numbers("cluster_ready").is_empty());
+    assert_eq!(numbers("cluster_ready"), [] as [i64; 0]);
 
     reconcile("ProductionKafka");
     assert_eq!(numbers("cluster_ready"), [1]);
@@ -143,5 +143,5 @@ fn a_cluster_has_series_from_its_first_reconciliation_until_its_deletion() {
 
     let deleted = Event::Delete(DeserializeGuard(Ok(cluster.clone())));
     stores.clusters.event(&None, deleted);
-    assert!(numbers("cluster_ready").is_empty());
+    assert_eq!(numbers("cluster_ready"), [] as [i64; 0]);
 }

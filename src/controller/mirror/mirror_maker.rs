@@ -55,7 +55,7 @@ pub async fn apply(
 
     workload::certificate(context, cluster, &group, &mut cache.rest_certificate).await?;
     let leaf = cached.pod.client_certificate.as_ref();
-    let certificate_files = leaf.map(|leaf| leaf.data.0.clone()).unwrap_or_default();
+    let certificate_files = leaf.map_or_default(|leaf| leaf.data.0.clone());
     let bootstrap = cluster.internal_bootstrap(state);
     let logins = Logins::new(&mirror.spec.source, &input.source.0, &bootstrap, &certificate_files);
     let problem = match &logins {
@@ -69,7 +69,7 @@ pub async fn apply(
     let settings = WorkerSettings {
         workers: (0..spec.pods.replicas).map(|number| address(&group, number)).collect(),
         tls: WORKERS.into(),
-        logins: logins.map(|logins| logins.references(&group)).unwrap_or_default(),
+        logins: logins.map_or_default(|logins| logins.references(&group)),
     };
     let workers_exist = workload::exists(context, &group);
     let is_rejected = problem.as_ref().is_some_and(ReadyState::is_refused);

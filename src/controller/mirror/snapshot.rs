@@ -71,8 +71,8 @@ impl MirrorSnapshot {
             };
         }
 
-        let phase = report.as_ref().map(|report| report.phase).unwrap_or_default();
-        let text = report.as_ref().map(|report| report.next.clone()).unwrap_or_default();
+        let phase = report.as_ref().map_or_default(|report| report.phase);
+        let text = report.as_ref().map_or_default(|report| report.next.clone());
         let is_settled = match mirror.spec.role {
             MirrorRole::Standby => phase == MirrorPhase::Mirroring,
             MirrorRole::Primary => phase == MirrorPhase::Primary,

@@ -83,7 +83,7 @@ fn mirror_status(
         counted_at: numbers.and_then(|report| report.counted_at).map(rfc3339),
         copied: report.and_then(|report| report.copied),
         owned_topics: Some(owner.topics.clone()),
-        behind: numbers.map(|report| report.behind.clone()).unwrap_or_default(),
+        behind: numbers.map_or_default(|report| report.behind.clone()),
         problems: problems(seen),
         source_cluster_id: report
             .map(|report| report.source_id.clone())

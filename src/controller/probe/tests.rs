@@ -104,8 +104,8 @@ async fn a_leader_that_moves_is_followed_and_the_series_end_with_their_broker() 
 
     let writes = r#"probe_write_duration_seconds_count{namespace="kafka",name="orders",broker="0"}"#;
     until(|| has(writes) && !has(&format!("{writes} 0"))).await;
-    assert!(!brokers[0].asked::<ProduceRequest>().is_empty());
-    assert!(!brokers[1].asked::<FetchRequest>().is_empty());
+    assert_ne!(brokers[0].asked::<ProduceRequest>(), [] as [i16; 0]);
+    assert_ne!(brokers[1].asked::<FetchRequest>(), [] as [i16; 0]);
     assert!(probe.shared.state().results.brokers[&0].write.failure.is_none());
     assert!(has(
         r#"productionkafka_probe_seconds_total{namespace="kafka",name="orders",result="bad"} 0"#

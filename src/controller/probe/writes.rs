@@ -179,7 +179,7 @@ mod tests {
         let first = ([0, 0, 0], false);
 
         let moved = [first, ([3000, 3000, 3010], true), ([3000, 3200, 3210], false)];
-        assert!(bad_milliseconds(&moved).is_empty());
+        assert_eq!(bad_milliseconds(&moved), [] as [[u128; 2]; 0]);
 
         let slow = [first, ([3000, 3000, 4500], false), ([7500, 7500, 7510], false)];
         assert_eq!(bad_milliseconds(&slow), [[4000, 4500]]);

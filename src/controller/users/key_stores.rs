@@ -69,7 +69,7 @@ fn still_valid(existing: &SecretData, texts: &BTreeMap<String, String>) -> Optio
 }
 
 fn create(texts: &BTreeMap<String, String>) -> Result<Files, PkiError> {
-    let trusted = texts.get(CA).map(String::as_str).unwrap_or_default();
+    let trusted = texts.get(CA).map_or_default(String::as_str);
     let trust_store = pki::trust_store(trusted, STORE_PASSWORD)?;
     let mut stores = Files::from([(TRUST_STORE.to_owned(), trust_store.expose().to_vec())]);
 

@@ -95,7 +95,7 @@ async fn ensure_guard_credential(
     mechanism: ScramMechanism,
     snapshot: &mut UsersSnapshot,
 ) -> Result<(), ReconcileError> {
-    let known = snapshot.scram.get(GUARD).map(Vec::as_slice).unwrap_or_default();
+    let known = snapshot.scram.get(GUARD).map_or_default(Vec::as_slice);
     if known.iter().any(|credential| credential.mechanism == mechanism) {
         return Ok(());
     }

@@ -275,8 +275,7 @@ impl WatchCache {
     pub fn requested_teams(&self, cluster: &ClusterKey) -> Vec<Team> {
         self.clusters
             .get(&cluster.namespace, &cluster.name)
-            .map(|resource| resource.spec.teams.clone())
-            .unwrap_or_default()
+            .map_or_default(|resource| resource.spec.teams.clone())
     }
 
     /// The users that a cluster allows.

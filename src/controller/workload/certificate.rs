@@ -114,7 +114,7 @@ fn renewed_secret_files(
     before: Duration,
     now: Timestamp,
 ) -> Result<Option<BTreeMap<String, Vec<u8>>>, PkiError> {
-    let text = |key: &str| stored.0.get(key).map(String::as_str).unwrap_or_default();
+    let text = |key: &str| stored.0.get(key).map_or_default(String::as_str);
     let ca = CertificateAuthority::from_pem(text("ca.crt"), text("ca.key")).or_else(|_missing| {
         let request = AuthorityRequest {
             common_name: format!("{} CA", wanted.common_name),

@@ -67,6 +67,7 @@ mod tests {
         let escaped = escaped(&object.to_string());
 
         assert!(!escaped.contains(char::is_control));
-        assert!(serde_json::from_str::<Value>(&escaped).unwrap() == object);
+        let read: Value = serde_json::from_str(&escaped).unwrap();
+        assert!(read == object, "the escapes have changed the text");
     }
 }

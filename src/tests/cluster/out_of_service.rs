@@ -13,10 +13,8 @@ async fn with_topic() -> Simulation {
     let orders = [[100, 101, 102], [101, 102, 100], [102, 100, 101], [101, 100, 102]];
     let replicas = orders.iter().cycle().take(12).map(|order| order.to_vec()).collect();
 
-    let mut kafka = simulation.kafka.state();
-    kafka.put_topic("events", replicas, BTreeMap::new());
-    kafka.replication.keeps_leaders = true;
-    drop(kafka);
+    simulation.kafka.state().put_topic("events", replicas, BTreeMap::new());
+    simulation.kafka.state().replication.keeps_leaders = true;
 
     Simulation::pass_time(30);
     simulation.settle().await.unwrap();
@@ -25,7 +23,7 @@ async fn with_topic() -> Simulation {
 
 fn request(simulation: &Simulation, entries: Value) {
     simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
-        cluster["spec"]["maintenance"]["outOfService"] = entries
+        cluster["spec"]["maintenance"]["outOfService"] = entries;
     });
 }
 
@@ -226,7 +224,7 @@ fn no_rebalance_or_removal_gives_work_to_a_demoted_broker() {
         let mut simulation = with_topic().await;
         let edit_pool = |simulation: &Simulation, pool: Value| {
             simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
-                json_patch::merge(&mut cluster["spec"]["nodePools"][1], &pool)
+                json_patch::merge(&mut cluster["spec"]["nodePools"][1], &pool);
             });
         };
         edit_pool(&simulation, json!({"replicas": 4}));

@@ -279,10 +279,7 @@ impl Checker {
             return Ok(());
         };
 
-        let conditions = cluster["status"]["conditions"]
-            .as_array()
-            .map(Vec::as_slice)
-            .unwrap_or_default();
+        let conditions = cluster["status"]["conditions"].as_array().map_or_default(Vec::as_slice);
         let condition = |kind: &str| {
             conditions
                 .iter()

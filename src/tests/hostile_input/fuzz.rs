@@ -170,11 +170,11 @@ fn damaged_resources_are_rejected_with_findings_or_can_be_rendered() {
         match validate(&resource, &facts()) {
             Ok(cluster) => {
                 accepted += 1;
-                assert!(!World::of(cluster).children().is_empty());
+                assert_ne!(World::of(cluster).children(), []);
             }
             Err(findings) => {
                 refused += 1;
-                assert!(!findings.0.is_empty());
+                assert_ne!(findings.0, []);
                 assert!(findings.summary(1_000).len() <= 1_000, "seed {seed}");
             }
         }

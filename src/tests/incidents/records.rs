@@ -60,7 +60,7 @@ fn the_last_leader_waits_with_an_empty_or_older_volume_also_if_it_starts_first()
             simulation.kafka.state().dead = [101, 102].into();
             power_failure(&simulation, 0, fate);
             ticks(&mut simulation, 20).await;
-            assert!(simulation.kafka.brokers_up().is_empty());
+            assert_eq!(simulation.kafka.brokers_up(), [] as [i32; 0]);
 
             simulation.kafka.state().dead.clear();
             wait_for(&mut simulation, "FewerRecords").await;
@@ -169,7 +169,7 @@ fn the_wait_for_a_machine_that_stays_dead_ends_by_itself() {
         let nodes = status(&simulation)["nodes"].to_string();
         assert!(nodes.contains("BrokerAbsent { broker: 100, limit: Long }"), "{nodes}");
         assert!(nodes.contains(r#""reason":"BrokerAbsent""#), "{nodes}");
-        assert!(simulation.kafka.brokers_up().is_empty());
+        assert_eq!(simulation.kafka.brokers_up(), [] as [i32; 0]);
         assert_eq!(ends(&simulation, &[101]), ends(&simulation, &[102]));
 
         Simulation::pass_time(300);

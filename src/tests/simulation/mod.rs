@@ -79,7 +79,7 @@ static SAMPLE_SEED: LazyLock<usize> = LazyLock::new(|| {
     let mut git = std::process::Command::new("git");
     git.args(["rev-parse", "HEAD:src", "HEAD:crates"])
         .current_dir(env!("CARGO_MANIFEST_DIR"));
-    let hashes = git.output().map(|output| output.stdout).unwrap_or_default();
+    let hashes = git.output().map_or_default(|output| output.stdout);
     String::from_utf8_lossy(&hashes)
         .lines()
         .filter_map(|hash| usize::from_str_radix(hash.get(..6)?, 16).ok())

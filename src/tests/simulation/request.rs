@@ -87,7 +87,7 @@ impl Call {
         Self {
             key,
             subresource,
-            query: parts.uri.query().map(pairs).unwrap_or_default(),
+            query: parts.uri.query().map_or_default(pairs),
             content_type: header(http::header::CONTENT_TYPE),
             metadata_only: accept.contains("as=PartialObjectMetadata"),
             body: serde_json::from_slice(&bytes).unwrap_or(Value::Null),
@@ -105,7 +105,7 @@ impl Call {
     }
 
     pub fn manager(&self) -> &str {
-        self.query.get("fieldManager").map(String::as_str).unwrap_or_default()
+        self.query.get("fieldManager").map_or_default(String::as_str)
     }
 }
 

@@ -64,7 +64,7 @@ impl Rights {
         let is_custom = call.key.plural.contains("kafka");
         let creates = verb == "patch" && !exists && call.subresource.is_none() && !is_custom;
 
-        let allowed = self.0.get(&resource).map(String::as_str).unwrap_or_default();
+        let allowed = self.0.get(&resource).map_or_default(String::as_str);
         let mut needed = [Some(verb), creates.then_some("create")].into_iter().flatten();
         let missing = needed.find(|verb| !allowed.split(' ').any(|granted| granted == *verb))?;
         Some(format!("{call}: the chart gives no right to {missing} {resource}"))

@@ -191,7 +191,7 @@ pub fn problems(state: &State, kafka: &KafkaState) -> Vec<String> {
         }
 
         let texts = texts(&secret);
-        let text = |key: &str| texts.get(key).map(String::as_str).unwrap_or_default();
+        let text = |key: &str| texts.get(key).map_or_default(String::as_str);
         let mut expect = |holds: bool, what: &str| {
             if !holds {
                 problems.push(format!("{key}: {what}"));

@@ -174,7 +174,7 @@ fn acls_and_quotas_are_applied_and_removed_with_the_user() {
         });
         assert!(gone.await);
 
-        assert!(rights_of(&simulation, "User:app").is_empty());
+        assert_eq!(rights_of(&simulation, "User:app"), [] as [String; 0]);
         assert!(!simulation.kafka.state().quotas.contains_key(&own));
         assert!(!simulation.kafka.state().scram.keys().any(|(user, _)| user == "app"));
         simulation.assert_no_violations();
@@ -283,7 +283,7 @@ fn a_user_without_a_finalizer_is_reported_and_does_not_block_others() {
         hosts(&simulation, &["10.0.0.0/8"]);
         simulation.told_not_held("kafkausers", "loose").await;
         hosts(&simulation, &["*"]);
-        assert!(rights_of(&simulation, "User:loose").is_empty());
+        assert_eq!(rights_of(&simulation, "User:loose"), [] as [String; 0]);
 
         simulation.deny("kafkausers", "loose", false);
         until_ready(&mut simulation, "loose").await;

@@ -27,7 +27,7 @@ impl Application {
     }
 
     fn text(&self, key: &str) -> &str {
-        self.texts.get(key).map(String::as_str).unwrap_or_default()
+        self.texts.get(key).map_or_default(String::as_str)
     }
 
     /// The principal that Kafka sees, if the application can log in.

@@ -47,7 +47,7 @@ fn a_declared_topic_with_the_prefix_of_streams_needs_a_role_of_its_own() {
         assert_eq!(denials(&simulation), expected);
 
         until_deleted(&mut simulation, "streams").await;
-        assert!(rights_of(&simulation, "User:streams").is_empty());
+        assert_eq!(rights_of(&simulation, "User:streams"), [] as [String; 0]);
         simulation.assert_no_violations();
     });
 }

@@ -303,7 +303,7 @@ fn an_upgrade_of_the_operator_changes_no_user_in_kafka() {
         simulation.stay_quiet().await.unwrap();
 
         until_gone(&mut simulation, "billing").await;
-        assert!(rights_of(&simulation, "User:billing").is_empty());
+        assert_eq!(rights_of(&simulation, "User:billing"), [] as [String; 0]);
         assert!(!simulation.kafka.state().scram.keys().any(|(user, _)| user == "billing"));
         simulation.assert_no_violations();
     });

@@ -284,7 +284,7 @@ fn removing_the_finalizer_does_not_keep_the_access() {
         });
         minutes(&mut simulation).await;
 
-        assert!(rights_of(&simulation, "User:shop-app").is_empty());
+        assert_eq!(rights_of(&simulation, "User:shop-app"), [] as [String; 0]);
         simulation.stay_quiet().await.unwrap();
     });
 }

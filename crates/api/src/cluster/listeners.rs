@@ -233,7 +233,7 @@ impl Exposure {
             return None;
         }
 
-        Some(port.map(|port| port.address_type).unwrap_or_default())
+        Some(port.map_or_default(|port| port.address_type))
     }
 
     /// The same, but only if the operator has to read the address from the Kubernetes node.

@@ -74,8 +74,7 @@ impl CertificateAuthority {
             .facts
             .organisation
             .as_ref()
-            .map(|name| format!("O={name}, "))
-            .unwrap_or_default();
+            .map_or_default(|name| format!("O={name}, "));
 
         subject == certificate.issuer()
             && subject.to_string() == format!("{organisation}CN={}", self.facts.subject_cn)

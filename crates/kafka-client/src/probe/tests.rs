@@ -297,6 +297,6 @@ async fn neither_disks_nor_reassignments_show_the_topic_of_the_probe() {
     client.use_brokers(vec![broker.endpoint(Some(0), HOST)]);
 
     let directories = client.admin.describe_log_dirs(vec![0]).await.unwrap();
-    assert!(directories[&0].as_ref().unwrap()[0].replicas.is_empty());
+    assert_eq!(directories[&0].as_ref().unwrap()[0].replicas, []);
     assert!(client.admin.list_partition_reassignments().await.unwrap().is_empty());
 }

@@ -293,8 +293,8 @@ async fn the_age_is_that_of_the_first_unread_record_with_a_credible_timestamp() 
 async fn a_group_that_is_caught_up_costs_no_request_and_one_that_stands_still_one_fetch() {
     let mut fixture = Fixture::start(Kafka::with_group(500, &[(20, minutes_ago(55))])).await;
     assert_eq!(fixture.lag().await, GroupLag::default());
-    assert!(fixture.broker.asked::<MetadataRequest>().is_empty());
-    assert!(fixture.broker.asked::<ListOffsetsRequest>().is_empty());
+    assert_eq!(fixture.broker.asked::<MetadataRequest>(), [] as [i16; 0]);
+    assert_eq!(fixture.broker.asked::<ListOffsetsRequest>(), [] as [i16; 0]);
 
     fixture.kafka.lock().unwrap().offsets = [("app".into(), 20), ("twin".into(), 20)].into();
     fixture.read().await;

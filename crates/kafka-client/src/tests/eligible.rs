@@ -54,7 +54,7 @@ fn begins(cursor: Option<&From>) -> i32 {
 /// Answers with three pages.
 fn pages(answered_by: i32) -> impl Fn(DescribeTopicPartitionsRequest, usize) -> Step<DescribeTopicPartitionsResponse> {
     move |request, _| {
-        assert!(request.topics.is_empty());
+        assert_eq!(request.topics, []);
         let first = begins(request.cursor.as_ref());
         let next = (first + 1 < 3).then_some(first + 1);
         Step::Reply(page(first, answered_by, next))

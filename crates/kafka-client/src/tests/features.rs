@@ -108,7 +108,7 @@ async fn an_old_broker_never_gets_a_dry_run() {
         matches!(&error, KafkaError::Protocol { what, .. } if *what == unencodable),
         "{error:?}"
     );
-    assert!(broker.asked::<UpdateFeaturesRequest>().is_empty());
+    assert_eq!(broker.asked::<UpdateFeaturesRequest>(), [] as [i16; 0]);
 
     assert!(client.update_features(changes, false).await.unwrap()["metadata.version"].is_ok());
 }

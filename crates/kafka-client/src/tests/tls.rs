@@ -37,7 +37,7 @@ async fn a_server_certificate_of_another_ca_is_rejected() {
         source.to_string().contains("UnknownIssuer") || source.to_string().contains("BadSignature"),
         "{source}"
     );
-    assert!(broker.asked::<DescribeClusterRequest>().is_empty());
+    assert_eq!(broker.asked::<DescribeClusterRequest>(), [] as [i16; 0]);
 }
 
 #[tokio::test]
@@ -72,7 +72,7 @@ async fn the_server_rejects_a_client_certificate_of_another_ca() {
     let client = over_tls(&theirs.client_trusting(&ours), broker.endpoint(Some(100), HOST));
 
     client.describe_cluster(false).await.unwrap_err();
-    assert!(broker.asked::<DescribeClusterRequest>().is_empty());
+    assert_eq!(broker.asked::<DescribeClusterRequest>(), [] as [i16; 0]);
 }
 
 #[test]

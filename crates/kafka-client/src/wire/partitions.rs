@@ -72,7 +72,7 @@ impl Api for Partitions {
         view.partitions.reserve_exact(check_names(names)?);
 
         for topic in &response.topics {
-            let name = topic.name.as_ref().map(|name| name.to_string()).unwrap_or_default();
+            let name = topic.name.as_ref().map_or_default(|name| name.to_string());
             if self.hides(&name) {
                 continue;
             }
@@ -131,7 +131,7 @@ impl Api for PartitionPages {
 
         let mut view = PartitionsView::default();
         for topic in &response.topics {
-            let name = topic.name.as_ref().map(|name| name.to_string()).unwrap_or_default();
+            let name = topic.name.as_ref().map_or_default(|name| name.to_string());
             if name == PROBE_TOPIC {
                 continue;
             }
@@ -180,11 +180,7 @@ fn partition_with_elr(
     topic: &DescribeTopicPartitionsResponseTopic,
     partition: &DescribeTopicPartitionsResponsePartition,
 ) -> PartitionState {
-    let elr = partition
-        .eligible_leader_replicas
-        .as_deref()
-        .map(ids)
-        .unwrap_or_default();
+    let elr = partition.eligible_leader_replicas.as_deref().map_or_default(ids);
     PartitionState {
         topic: name.to_owned(),
         topic_id: TopicId(topic.topic_id),

@@ -76,7 +76,7 @@ fn positions<'a>(error: i16, entries: impl Iterator<Item = Entry<'a>>) -> Result
         let epoch = epoch(entry.epoch);
         let position = CommittedOffset {
             next: LogPosition { offset, epoch },
-            note: entry.note.map(ToString::to_string).unwrap_or_default(),
+            note: entry.note.map_or_default(ToString::to_string),
         };
         positions.insert(TopicPartition::new(entry.topic.to_string(), entry.partition), position);
     }

@@ -184,7 +184,7 @@ impl Api for CommitInTransaction {
             .with_group_id(GroupId(text(&self.group)))
             .with_producer_id(ProducerId(self.producer.id))
             .with_producer_epoch(self.producer.epoch)
-            .with_generation_id(NO_GENERATION)
+            .with_generation_id_or_member_epoch(NO_GENERATION)
             .with_topics(topics.collect()))
     }
 

@@ -49,7 +49,7 @@ async fn a_beat_makes_a_stale_heartbeat_fresh() {
     assert_eq!(health.failing_liveness().len(), 1);
 
     heartbeat.beat();
-    assert!(health.failing_liveness().is_empty());
+    assert_eq!(health.failing_liveness(), [] as [String; 0]);
 }
 
 #[tokio::test]

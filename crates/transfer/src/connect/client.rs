@@ -198,7 +198,7 @@ impl ConnectClient {
             .uri(path)
             .header(header::HOST, &self.host)
             .header(header::CONTENT_TYPE, "application/json")
-            .body(body.map(|body| Bytes::from(body.to_string())).unwrap_or_default())
+            .body(body.map_or_default(|body| Bytes::from(body.to_string())))
             .map_err(io::Error::other)?;
 
         let response = self.transport.send(request).await?;

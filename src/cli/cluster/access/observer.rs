@@ -216,7 +216,7 @@ impl<'a> Observer<'a> {
         for address in workload::addresses(pod) {
             let holder = Holder {
                 workload: Workload::of(pod),
-                started_at: started.map(|time| time.0).unwrap_or_default(),
+                started_at: started.map_or_default(|time| time.0),
                 seen_at: Timestamp::now(),
             };
             self.observed.borrow_mut().add_holder(address, holder);

@@ -256,7 +256,7 @@ fn partition_table(partitions: &[&OfflinePartition], waits: &[BrokerWait]) -> St
     let rows = partitions.iter().map(|row| {
         let ends = row.end_offsets.iter().map(|(broker, end)| {
             let epoch = row.epochs.get(broker).copied().flatten();
-            let epoch = epoch.map(|epoch| format!(" (epoch {epoch})")).unwrap_or_default();
+            let epoch = epoch.map_or_default(|epoch| format!(" (epoch {epoch})"));
             format!("{broker}: {}{epoch}", or_unknown(*end))
         });
         [

@@ -64,7 +64,7 @@ pub async fn run(mut args: Args) -> CommandResult {
     let session = Session::open(&args.session).await?;
     let group = describe::read(&session, &name).await?;
     let kind = group_type(&name, group.as_ref(), args.kind)?;
-    let prior = group.as_ref().map(|group| group.offsets.clone()).unwrap_or_default();
+    let prior = group.as_ref().map_or_default(|group| group.offsets.clone());
     let new = new_offsets(&session, &name, &args, &prior).await?;
 
     let has_members = group.as_ref().is_some_and(|group| group.has_members);

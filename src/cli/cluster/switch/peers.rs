@@ -140,9 +140,7 @@ async fn find_client_sources(old: &OldCluster, members: BTreeSet<IpAddr>) -> Res
                 .iter()
                 .find(|namespace| namespace.metadata.name == pod.metadata.namespace);
             sources.push(Source::Pod {
-                namespace_labels: namespace
-                    .map(|namespace| namespace.labels().clone())
-                    .unwrap_or_default(),
+                namespace_labels: namespace.map_or_default(|namespace| namespace.labels().clone()),
                 pod: Box::new(pod),
             });
         }

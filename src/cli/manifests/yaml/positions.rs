@@ -32,9 +32,9 @@ impl Node {
             };
 
             match event {
-                Event::Scalar(text, ..) => node.text = Some(text.into_owned()),
-                Event::Alias(_) => {}
-                Event::SequenceStart(..) => {
+                Event::Scalar { value, .. } => node.text = Some(value.into_owned()),
+                Event::Alias { .. } => {}
+                Event::SequenceStart { .. } => {
                     while let Some(item) = Self::parse_next(events) {
                         node.children.push(Self {
                             key: node.children.len().to_string(),
@@ -42,7 +42,7 @@ impl Node {
                         });
                     }
                 }
-                Event::MappingStart(..) => {
+                Event::MappingStart { .. } => {
                     while let Some(key) = Self::parse_next(events) {
                         node.children.push(Self {
                             key: key.text.unwrap_or_default(),
@@ -51,7 +51,7 @@ impl Node {
                         });
                     }
                 }
-                Event::SequenceEnd | Event::MappingEnd => return None,
+                Event::SequenceEnd { .. } | Event::MappingEnd { .. } => return None,
                 _ => continue,
             }
             return Some(node);

@@ -109,7 +109,7 @@ impl CertificateExpiry {
 
         for (name, facts) in &mut self.secrets {
             match request::get(context, &secrets::secret_key(namespace, name)).await {
-                Ok(secret) => *facts = secret.as_ref().map(SecretFacts::of).unwrap_or_default(),
+                Ok(secret) => *facts = secret.as_ref().map_or_default(SecretFacts::of),
                 Err(error) => {
                     // Each further request could take as long as its timeout.
                     self.problem = Some(error.chain());

@@ -332,9 +332,7 @@ fn keep<T>(result: Result<T, KafkaError>, problem: &mut Option<String>) -> Optio
     match result {
         Ok(value) => Some(value),
         Err(error) => {
-            let cause = std::error::Error::source(&error)
-                .map(|cause| format!(": {cause}"))
-                .unwrap_or_default();
+            let cause = std::error::Error::source(&error).map_or_default(|cause| format!(": {cause}"));
             problem.get_or_insert(format!("{error}{cause}"));
             None
         }

@@ -236,7 +236,7 @@ async fn read_named_secrets(
         let Some(SecretData(data)) = data else { continue };
 
         if named.keys == listeners::CERTIFICATE {
-            let text = |key: &str| data.get(key).map(String::as_str).unwrap_or_default();
+            let text = |key: &str| data.get(key).map_or_default(String::as_str);
             if let Some(problem) = pki::own_certificate_problem(text("tls.crt"), text("tls.key"), context.now()) {
                 unusable.insert(name.clone(), problem);
             } else {

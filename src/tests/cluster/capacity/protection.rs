@@ -60,7 +60,7 @@ fn writes_are_denied_only_while_full_volumes_would_cause_an_outage() {
 
         find_filled(&mut simulation, &BROKERS, 89).await;
         assert_eq!(status(&simulation)["capacity"]["writes"], "Open");
-        assert!(denied_topics(&simulation).is_empty());
+        assert_eq!(denied_topics(&simulation), [] as [String; 0]);
         simulation.assert_no_violations();
     });
 }
@@ -113,7 +113,7 @@ fn volumes_that_fill_fast_are_protected_earlier_and_stay_so_until_there_is_more_
 
         fill(&simulation, &BROKERS, 50);
         readings(&mut simulation, 1).await;
-        assert!(denied_topics(&simulation).is_empty());
+        assert_eq!(denied_topics(&simulation), [] as [String; 0]);
     });
 }
 
@@ -340,7 +340,7 @@ fn a_user_keeps_the_throttle_until_its_end_and_then_gets_its_edited_quota() {
         fill(&simulation, &BROKERS, 50);
         readings(&mut simulation, 2).await;
         assert_eq!(quota(&simulation), "60000000");
-        assert!(throttles(&simulation).is_empty());
+        assert_eq!(throttles(&simulation), [] as [f64; 0]);
     });
 }
 
@@ -467,7 +467,7 @@ fn a_quota_stops_only_the_connectors_that_would_drop_delayed_records() {
         let mut simulation = with_connectors().await;
         find_filled(&mut simulation, &BROKERS, 97).await;
         readings(&mut simulation, 1).await;
-        assert!(!throttles(&simulation).is_empty());
+        assert_ne!(throttles(&simulation), [] as [f64; 0]);
         assert_eq!(connector_states(&simulation), ["RUNNING", "RUNNING"]);
 
         simulation.edit(CONNECTORS, "tolerant", |connector| {
@@ -495,7 +495,7 @@ fn a_denial_waits_for_a_connector_that_would_drop_records_and_names_the_way_out(
             next.contains("KafkaConnector tolerant") && next.contains("scale them to 0"),
             "{next}"
         );
-        assert!(denied_topics(&simulation).is_empty());
+        assert_eq!(denied_topics(&simulation), [] as [String; 0]);
 
         simulation.edit("kafkaconnects", "pipes", |connect| {
             connect["spec"]["replicas"] = json!(0);

@@ -327,7 +327,7 @@ fn a_plan_uses_the_status_if_kafka_is_unreachable() {
             plan.holds
         );
         assert_eq!(plan.verdict(), Verdict::Held);
-        assert!(!restarts(&plan).is_empty());
+        assert_ne!(restarts(&plan), [] as [String; 0]);
     });
 }
 

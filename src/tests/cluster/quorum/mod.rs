@@ -229,7 +229,7 @@ fn a_static_quorum_becomes_dynamic_on_request() {
                 .contains("kraft.version")
         };
         assert!(simulation.until(refused).await);
-        assert!(simulation.kafka.state().votes.is_empty());
+        assert_eq!(simulation.kafka.state().votes, [] as [String; 0]);
 
         edit(&simulation, |pools| pools[0]["replicas"] = json!(3));
         simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
@@ -456,7 +456,7 @@ fn a_lost_majority_waits_for_the_decision_of_a_user() {
             next.contains("wait: delete pod orders-controllers-0-0: ") && next.contains("denied the request")
         };
         assert!(simulation.until(frozen).await);
-        assert!(simulation.kafka.state().votes.is_empty());
+        assert_eq!(simulation.kafka.state().votes, [] as [String; 0]);
 
         simulation.deny("pods", "orders-controllers-0-0", false);
         until_voting(&mut simulation, &[0, 1, 2]).await.unwrap();

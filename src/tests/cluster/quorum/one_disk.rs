@@ -97,6 +97,6 @@ fn a_recovery_abandons_no_volume_that_may_still_have_records() {
             "{}",
             status(&simulation)["nextAction"]
         );
-        assert!(simulation.kafka.state().votes.is_empty());
+        assert_eq!(simulation.kafka.state().votes, [] as [String; 0]);
     });
 }

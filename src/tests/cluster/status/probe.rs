@@ -154,7 +154,7 @@ fn leaders_go_back_from_a_returning_broker_that_fails_the_probe() {
             .put_topic("events", vec![vec![100, 101, 102]; 20], [].into());
         let request = |simulation: &Simulation, entries| {
             simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
-                cluster["spec"]["maintenance"]["outOfService"] = entries
+                cluster["spec"]["maintenance"]["outOfService"] = entries;
             });
         };
         play(&mut simulation, &mut results, Faults::default(), 70).await;

@@ -339,10 +339,7 @@ impl KafkaAdmin for Admin {
             }
 
             ClusterView {
-                cluster_id: processes
-                    .first()
-                    .map(|process| process.disk.cluster.clone())
-                    .unwrap_or_default(),
+                cluster_id: processes.first().map_or_default(|process| process.disk.cluster.clone()),
                 controller_id: None,
                 brokers: known
                     .into_iter()
@@ -368,10 +365,7 @@ impl KafkaAdmin for Admin {
             }
 
             Some(Some(ClusterView {
-                cluster_id: processes
-                    .first()
-                    .map(|process| process.disk.cluster.clone())
-                    .unwrap_or_default(),
+                cluster_id: processes.first().map_or_default(|process| process.disk.cluster.clone()),
                 // Without a majority, controllers still return the last leader.
                 controller_id: leader.or(former.filter(|former| target != Target::Controller(*former))),
                 brokers: kafka

@@ -111,10 +111,7 @@ impl KafkaState {
     fn is_throttled(&self, id: &TopicPartition, sources: &[i32], adding: &[i32], brokers: &[i32]) -> bool {
         let config = &self.topics[&id.topic].config;
         let listed = |key: &str, ids: &[i32]| {
-            let list: Vec<&str> = config
-                .get(key)
-                .map(|list| list.split(',').collect())
-                .unwrap_or_default();
+            let list: Vec<&str> = config.get(key).map_or_default(|list| list.split(',').collect());
             ids.iter()
                 .all(|broker| list.contains(&format!("{}:{broker}", id.partition).as_str()))
         };

@@ -166,7 +166,7 @@ mod tests {
     fn a_bound_counts_only_in_the_releases_that_have_it() {
         let settings = "group.share.partition.max.record.locks=9000";
 
-        assert!(conflicts(settings, "4.2.2").is_empty());
+        assert_eq!(conflicts(settings, "4.2.2"), [] as [String; 0]);
         assert_eq!(conflicts(settings, "4.3.2").len(), 1);
     }
 }

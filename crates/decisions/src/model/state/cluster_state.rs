@@ -123,11 +123,7 @@ impl ClusterState {
     /// no record: its `metadata.version` already prevents a downgrade.
     pub fn record_formats(&mut self, last: &Self, version: KafkaVersion) {
         for (id, disks) in &self.disks {
-            let previous = last
-                .disks
-                .get(id)
-                .map(|disks| disks.disks.as_slice())
-                .unwrap_or_default();
+            let previous = last.disks.get(id).map_or_default(|disks| disks.disks.as_slice());
             if disks.disks.iter().all(|disk| previous.contains(disk)) {
                 continue;
             }

@@ -137,7 +137,7 @@ impl RemainingObjects<'_> {
     /// Directory ids of the voters, from the status.
     fn directory_ids(&self) -> Result<BTreeMap<i32, KafkaUuid>, String> {
         let quorum = self.status.and_then(|status| status.quorum.as_ref());
-        let voters = quorum.map(|quorum| quorum.voters.as_slice()).unwrap_or_default();
+        let voters = quorum.map_or_default(|quorum| quorum.voters.as_slice());
         if voters.is_empty() {
             return Err("the status doesn't name the voters".to_owned());
         }

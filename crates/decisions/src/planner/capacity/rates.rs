@@ -188,7 +188,7 @@ impl PartitionRates {
         input.is_traffic_known = self.is_known();
         for partition in &mut input.partitions {
             let rate = self.get(&partition.id.topic, partition.id.partition);
-            partition.traffic = rate.map(PartitionRate::traffic).unwrap_or_default();
+            partition.traffic = rate.map_or_default(PartitionRate::traffic);
         }
     }
 

@@ -72,7 +72,7 @@ fn explain(broker: i32, before: &CopySample, current: &CopySample) -> String {
     // Retention can hide the growth of a log, so suggest at least twice the current throttle. Rounding to a power of
     // two keeps the message from changing with each reading.
     let needed = (replication_rate.max(current.throttle) / MIB * 2).next_power_of_two();
-    let partition = current.partitions.first().map(ToString::to_string).unwrap_or_default();
+    let partition = current.partitions.first().map_or_default(ToString::to_string);
     format!(
         "the copy of {partition} to broker {broker} doesn't gain at {}/s; if the brokers are healthy, set the \
          annotation {REBALANCE_THROTTLE}={needed}Mi",

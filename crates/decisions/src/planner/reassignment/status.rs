@@ -42,7 +42,7 @@ pub fn begun(asked: &RequestedGoal, last: Option<&RebalanceStatus>, now: Timesta
         since: rfc3339(now),
         answered: last.and_then(|last| last.answered.clone()),
         leaving,
-        partitions: open.map(|last| last.partitions.clone()).unwrap_or_default(),
+        partitions: open.map_or_default(|last| last.partitions.clone()),
         ..RebalanceStatus::default()
     }
 }

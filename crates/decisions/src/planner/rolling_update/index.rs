@@ -18,10 +18,7 @@ impl<'a> Index<'a> {
     pub fn of(input: &'a PlannerInput<'a>) -> Self {
         Self {
             input,
-            health: input
-                .kafka
-                .map(|kafka| unhealthy_brokers(input, kafka))
-                .unwrap_or_default(),
+            health: input.kafka.map_or_default(|kafka| unhealthy_brokers(input, kafka)),
             hosted: OnceCell::new(),
         }
     }

@@ -258,7 +258,7 @@ impl Simulation {
 
 /// A ready pod that runs what the node wants.
 fn up_to_date_pod(node: &Node, before: Option<&Pod>, now: Timestamp, since: Timestamp) -> Pod {
-    let before = before.map(|pod| pod.uid.as_str()).unwrap_or_default();
+    let before = before.map_or_default(|pod| pod.uid.as_str());
     Pod {
         uid: format!("{before}+"),
         created: now,

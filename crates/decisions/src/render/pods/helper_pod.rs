@@ -37,7 +37,7 @@ pub fn inherited(cluster: &Cluster, state: &ClusterState) -> PodTemplate {
 /// What the pods inherit once a broker runs with the spec.
 pub fn of_spec(cluster: &Cluster) -> PodTemplate {
     let brokers = cluster.pools.iter().find(|pool| pool.roles.broker && pool.replicas > 0);
-    brokers.map(|pool| inheritable(&pool.template)).unwrap_or_default()
+    brokers.map_or_default(|pool| inheritable(&pool.template))
 }
 
 /// The metadata and the scheduling, without the rules that relate brokers to other pods.

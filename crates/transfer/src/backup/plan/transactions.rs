@@ -72,7 +72,7 @@ impl CutSearch {
         // All groups go back, because any of them may have written the transactions that are left out.
         for (name, topic) in &mut plan.topics {
             let saved = checkpoint.topics.get(name).filter(|saved| saved.id == topic.id);
-            topic.groups = saved.map(|saved| saved.groups.clone()).unwrap_or_default();
+            topic.groups = saved.map_or_default(|saved| saved.groups.clone());
         }
 
         if time != plan.checkpoint {

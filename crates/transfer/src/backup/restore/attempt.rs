@@ -111,8 +111,7 @@ impl Attempt<'_> {
         preview
             .topics
             .get(name)
-            .map(|topic| topic.preparation.clone())
-            .unwrap_or_default()
+            .map_or_default(|topic| topic.preparation.clone())
     }
 
     fn block_on_error(&self, name: &str, result: Result<(), BackupError>) {

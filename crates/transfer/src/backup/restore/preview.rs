@@ -179,9 +179,7 @@ impl Previewer<'_> {
 
         if self.report.finished.contains(&saved.id) {
             let reported = self.report.topics.iter().find(|reported| reported.topic_id == saved.id);
-            topic.status.differences = reported
-                .map(|reported| reported.differences.clone())
-                .unwrap_or_default();
+            topic.status.differences = reported.map_or_default(|reported| reported.differences.clone());
             topic.status.phase = Some(RestorePhase::Succeeded);
         } else if let Some(hint) = self.plan.empty_successors.get(name) {
             topic.obstacles.push(format!(

@@ -20,7 +20,7 @@ pub enum CutError {
     TopicChanged(String),
     #[error("Kafka has repeated or skipped a step in a commit of producer {0}")]
     Irregular(i64),
-    #[error("commits in {} didn't end, or were too fast to follow", .0.first().map(ToString::to_string).unwrap_or_default())]
+    #[error("commits in {} didn't end, or were too fast to follow", .0.first().map_or_default(ToString::to_string))]
     Unaligned(BTreeSet<TopicPartition>),
     #[error("transactions that depend on each other were committed while the brokers answered")]
     Dependent,

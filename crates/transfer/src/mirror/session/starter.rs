@@ -371,7 +371,7 @@ impl Starter {
         newest: Option<i64>,
     ) -> StoredPosition {
         let log_start_offset = candidate.source_range.start;
-        let map = inherited.map(|stored| stored.map.reversed()).unwrap_or_default();
+        let map = inherited.map_or_default(|stored| stored.map.reversed());
         let mut next = match map.end() {
             Some(end) => end.from,
             None => newest.unwrap_or(log_start_offset),

@@ -334,7 +334,7 @@ fn text(value: &str) -> StrBytes {
 }
 
 fn position(offset: i64, note: Option<StrBytes>) -> CommittedOffset {
-    let note = note.map(|note| note.to_string()).unwrap_or_default();
+    let note = note.map_or_default(|note| note.to_string());
     let next = LogPosition::at(offset);
     CommittedOffset { next, note }
 }

@@ -113,9 +113,9 @@ pub fn seen(bytes: &[u8]) -> Result<Vec<Seen>> {
 }
 
 fn parse_rows<T>(bytes: &[u8], read: impl Fn(&mut Row<'_>) -> Result<T>) -> Result<Vec<T>> {
-    let rows = bytes.chunks_exact(ROW_BYTES);
-    ensure!(rows.remainder().is_empty(), "the last row is cut off");
-    rows.map(|row| read(&mut Row(row))).collect()
+    let (rows, rest) = bytes.as_chunks::<ROW_BYTES>();
+    ensure!(rest.is_empty(), "the last row is cut off");
+    rows.iter().map(|row| read(&mut Row(row))).collect()
 }
 
 /// The fields of a row that aren't read yet.

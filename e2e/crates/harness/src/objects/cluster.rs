@@ -64,18 +64,14 @@ impl ClusterStatus {
 
     /// Empty if no quorum is reported.
     pub fn voters(&self) -> &[Voter] {
-        self.quorum
-            .as_ref()
-            .map(|quorum| quorum.voters.as_slice())
-            .unwrap_or_default()
+        self.quorum.as_ref().map_or_default(|quorum| quorum.voters.as_slice())
     }
 
     /// Empty if no quorum is reported.
     pub fn survivors(&self) -> &[Survivor] {
         self.quorum
             .as_ref()
-            .map(|quorum| quorum.survivors.as_slice())
-            .unwrap_or_default()
+            .map_or_default(|quorum| quorum.survivors.as_slice())
     }
 
     pub fn rollout_phase(&self) -> Option<&str> {
@@ -86,16 +82,14 @@ impl ClusterStatus {
     pub fn rollout_blocked_by(&self) -> &[String] {
         self.rollout
             .as_ref()
-            .map(|rollout| rollout.blocked_by.as_slice())
-            .unwrap_or_default()
+            .map_or_default(|rollout| rollout.blocked_by.as_slice())
     }
 
     /// Empty without a rebalance.
     pub fn rebalance_blocked_by(&self) -> &[String] {
         self.rebalance
             .as_ref()
-            .map(|rebalance| rebalance.blocked_by.as_slice())
-            .unwrap_or_default()
+            .map_or_default(|rebalance| rebalance.blocked_by.as_slice())
     }
 
     pub fn finished_rebalance(&self) -> Option<&Rebalance> {

@@ -182,7 +182,7 @@ mod tests {
 
         assert_eq!(outages(&probes, "a", 0), [12, 4]);
         assert_eq!(outages(&probes, "a", 15), [4]);
-        assert!(outages(&probes, "b", 0).is_empty());
+        assert_eq!(outages(&probes, "b", 0), [] as [i64; 0]);
     }
 
     #[test]

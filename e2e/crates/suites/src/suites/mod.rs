@@ -45,7 +45,7 @@ const GROUPS: [(&str, &[&str]); 2] = [
 /// The suite with this name, or the suites of this group. Empty if the name is unknown.
 pub fn find(name: &str) -> Vec<&'static Suite> {
     let group = GROUPS.iter().find(|(group, _)| *group == name);
-    let members = group.map(|(_, members)| *members).unwrap_or_default();
+    let members = group.map_or_default(|(_, members)| *members);
 
     ALL.iter()
         .filter(|suite| suite.name == name || members.contains(&suite.name))
@@ -150,7 +150,7 @@ mod tests {
     #[test]
     fn a_suite_is_found_by_its_whole_name() {
         assert_eq!(names("mirror"), ["mirror"]);
-        assert!(names("nothing").is_empty());
+        assert_eq!(names("nothing"), [] as [&str; 0]);
     }
 
     #[test]

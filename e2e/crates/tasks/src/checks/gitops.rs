@@ -130,7 +130,7 @@ impl Checkout {
             "--values",
             "-",
         ]);
-        exec::output_with_input(&mut helm, &release.values.map(Value::to_string).unwrap_or_default())
+        exec::output_with_input(&mut helm, &release.values.map_or_default(Value::to_string))
     }
 
     /// Checks that the operator's pod gets a short toleration for each taint of a lost node that the values don't cover.
@@ -234,7 +234,7 @@ fn objects(yaml: &str) -> Result<Vec<Value>> {
 fn has_valid_names(yaml: &str) -> Result<()> {
     let mut seen = BTreeSet::new();
     for object in objects(yaml)? {
-        let text = |field: &str| object.pointer(field).map(Value::to_string).unwrap_or_default();
+        let text = |field: &str| object.pointer(field).map_or_default(Value::to_string);
         let kind = text("/kind");
         let name = text("/metadata/name");
 

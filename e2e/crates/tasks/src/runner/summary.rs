@@ -115,7 +115,7 @@ mod tests {
     #[test]
     fn a_suite_without_a_test_fails_the_run_unless_others_have_run_on_the_callers_cluster() {
         assert_eq!(summary().missing_tests(&[], true), ["suite scale has run no test"]);
-        assert!(summary().missing_tests(&[], false).is_empty());
+        assert_eq!(summary().missing_tests(&[], false), [] as [String; 0]);
 
         let mut nothing = Summary::default();
         nothing.add("scale", with_setup_only(), Duration::ZERO);

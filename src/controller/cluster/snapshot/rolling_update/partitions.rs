@@ -37,7 +37,7 @@ pub async fn observe(admin: &dyn KafkaAdmin, now: Timestamp, error: &mut Option<
         return None;
     }
 
-    let topics = partitions.as_ref().map(topics).unwrap_or_default();
+    let topics = partitions.as_ref().map_or_default(topics);
     let minimums = if topics.is_empty() {
         Ok(BTreeMap::new())
     } else {
@@ -84,7 +84,7 @@ fn view_of(taken_at: Timestamp, answers: Answers) -> KafkaView {
     let answered = quorum.is_ok() && cluster.is_ok() && partitions.is_ok() && moving.is_ok();
     let mut complete = answered && !has_topic_errors && minimums.is_ok();
 
-    let found = partitions.map(|view| view.partitions).unwrap_or_default();
+    let found = partitions.map_or_default(|view| view.partitions);
     let mut all = Vec::with_capacity(found.len());
     for state in found {
         let minimum = minimums
@@ -98,11 +98,11 @@ fn view_of(taken_at: Timestamp, answers: Answers) -> KafkaView {
         all.push(partition(state, minimum.copied().unwrap_or(usize::MAX), reassignment));
     }
 
-    let brokers = cluster.map(|view| brokers(&view)).unwrap_or_default();
+    let brokers = cluster.map_or_default(|view| brokers(&view));
     KafkaView {
         taken_at,
         complete,
-        quorum: quorum.map(|view| voters(&view, &brokers)).unwrap_or_default(),
+        quorum: quorum.map_or_default(|view| voters(&view, &brokers)),
         brokers,
         partitions: all,
     }
@@ -118,7 +118,7 @@ fn partition(state: PartitionState, min_isr: usize, reassignment: Option<&Reassi
         min_isr,
         leader: state.leader,
         reassigning: reassignment.is_some(),
-        adding: reassignment.map(|ongoing| ongoing.adding.clone()).unwrap_or_default(),
+        adding: reassignment.map_or_default(|ongoing| ongoing.adding.clone()),
     }
 }
 

@@ -255,7 +255,7 @@ const ANSWERED: &str = "answered";
 const NEXT_IS_EXTERNAL: &str = "next-is-external";
 
 fn parse_ca_secret(data: &SecretData) -> Result<CaRotation, String> {
-    let text = |key: &str| data.0.get(key).map(String::as_str).unwrap_or_default();
+    let text = |key: &str| data.0.get(key).map_or_default(String::as_str);
     let signer = CertificateAuthority::from_pem(text("ca.crt"), text("ca.key"));
     let signer = signer.map_err(|error| format!("can't be used ({error})"))?;
 

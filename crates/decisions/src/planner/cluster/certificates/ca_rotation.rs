@@ -337,7 +337,7 @@ fn waits_for(ca: &StoredCa, role: CaRole, cluster: &Cluster, now: Timestamp) -> 
         ),
         OtherCa::Former { cert_pem, since } => format!(
             "the {what} CA is being replaced: the new CA {signer} signs, and \"{:.64}\" is no longer trusted {}",
-            inspect(cert_pem).map(|former| former.subject_cn).unwrap_or_default(),
+            inspect(cert_pem).map_or_default(|former| former.subject_cn),
             when(*since, overlap.after, "no node uses its certificates")
         ),
     })

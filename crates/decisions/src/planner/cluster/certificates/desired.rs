@@ -38,7 +38,7 @@ impl Layout {
 
     /// Certificate and private key in a Secret.
     pub fn pem_of(self, data: &SecretData) -> (&str, &str) {
-        let text = |key: &str| data.0.get(key).map(String::as_str).unwrap_or_default();
+        let text = |key: &str| data.0.get(key).map_or_default(String::as_str);
         let (cert, key) = self.keys();
         (text(cert), text(key))
     }

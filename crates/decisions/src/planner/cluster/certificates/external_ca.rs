@@ -42,7 +42,7 @@ pub(super) fn read_at_any_age(
 /// Parses a CA with its chain. `ca.crt` is appended unless the chain contains it: cert-manager also writes it for a
 /// self-signed CA.
 fn parse(data: &SecretData) -> Result<CertificateAuthority, String> {
-    let text = |key: &str| data.0.get(key).map(|text| text.trim()).unwrap_or_default();
+    let text = |key: &str| data.0.get(key).map_or_default(|text| text.trim());
     let chain = text("tls.crt");
     let root = text("ca.crt");
     let full_chain = if chain.contains(root) {

@@ -54,7 +54,7 @@ pub fn parse_leaf(layout: Layout, data: SecretData) -> StoredLeaf {
     let facts = inspect(layout.pem_of(&data).0).ok();
     StoredLeaf {
         not_after: facts.as_ref().map_or(Timestamp::UNIX_EPOCH, |facts| facts.not_after),
-        serial: facts.map(|facts| facts.serial_hex).unwrap_or_default(),
+        serial: facts.map_or_default(|facts| facts.serial_hex),
         data,
     }
 }

@@ -99,7 +99,7 @@ pub(crate) fn of_replaced(input: &ClusterInput, node: &Node<'_>) -> Vec<String> 
     }
 
     let known = input.state.disks.get(&node.id);
-    known.map(|known| former(&node.names, known)).unwrap_or_default()
+    known.map_or_default(|known| former(&node.names, known))
 }
 
 /// `Retain` also counts in an edit that is rejected for another field.

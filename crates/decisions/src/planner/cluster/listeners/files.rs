@@ -166,7 +166,7 @@ pub fn plan_files(
     }
 
     let unusable = unusable_sources(view, before.as_ref(), live)?;
-    let mut before = before.map(|SecretData(data)| data).unwrap_or_default();
+    let mut before = before.map_or_default(|SecretData(data)| data);
     let salt = match before.remove(SALT) {
         Some(salt) if !salt.is_empty() => salt,
         _ => live.random_text()?,
@@ -237,7 +237,7 @@ fn is_unusable(
     let Some(SecretData(data)) = live.secret(source.secret())? else {
         return Ok(false);
     };
-    let text = |key: &str| data.get(key).map(String::as_str).unwrap_or_default();
+    let text = |key: &str| data.get(key).map_or_default(String::as_str);
 
     Ok(match source {
         // The removal of the last user must take effect, too.
@@ -339,7 +339,7 @@ struct ListenerFiles {
 
 impl ListenerFiles {
     fn add_source(&mut self, listener: &str, source: &Source<'_>, found: &BTreeMap<String, String>) {
-        let text = |key: &str| found.get(key).map(String::as_str).unwrap_or_default();
+        let text = |key: &str| found.get(key).map_or_default(String::as_str);
         match source {
             Source::PlainUsers(_) => {
                 let sections = self.files.entry(JAAS.to_owned()).or_default();

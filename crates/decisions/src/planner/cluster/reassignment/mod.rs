@@ -71,7 +71,7 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     };
 
     // Moves that nobody asks for any more are cancelled before another goal begins.
-    let own = last.map(|last| last.partitions.clone()).unwrap_or_default();
+    let own = last.map_or_default(|last| last.partitions.clone());
     let is_withdrawn = !own.is_empty()
         && input.state.leaving.is_empty()
         && last.is_some_and(|last| match last.goal {

@@ -43,8 +43,7 @@ impl KafkaSnapshot {
     pub fn stale_brokers(&self) -> BTreeSet<i32> {
         self.quorum
             .as_ref()
-            .map(|quorum| quorum.with_stale_metadata(self.all_serving()))
-            .unwrap_or_default()
+            .map_or_default(|quorum| quorum.with_stale_metadata(self.all_serving()))
     }
 
     /// Memory of the partitions, in bytes.

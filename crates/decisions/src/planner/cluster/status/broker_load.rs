@@ -19,7 +19,7 @@ pub fn status(input: &ClusterInput, probe: Option<&ProbeStatus>) -> Option<Broke
         .and_then(|status| status.broker_load.clone())
         .unwrap_or_default();
 
-    let awaited = probe.map(awaited_brokers).unwrap_or_default();
+    let awaited = probe.map_or_default(awaited_brokers);
     let past_incident = last_incident(input).filter(|_| awaited.is_empty());
 
     let mut status = BrokerLoadStatus::default();

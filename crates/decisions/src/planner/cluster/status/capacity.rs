@@ -44,9 +44,7 @@ pub fn status(input: &ClusterInput, old: Option<&CapacityStatus>) -> Option<Capa
                 _ => days,
             }),
         shortages: shortages(input),
-        largest_topics: usage
-            .map(|usage| topic_shares(usage, &old.largest_topics))
-            .unwrap_or_default(),
+        largest_topics: usage.map_or_default(|usage| topic_shares(usage, &old.largest_topics)),
         imbalance: balance::imbalance(input, old.imbalance),
         producer_byte_rate: throttled.map(|throttled| throttled.bytes_per_second.into()),
         writes: match input.state.observed.writes {
@@ -103,7 +101,7 @@ fn topic_shares(usage: &Usage, old: &[TopicShare]) -> Vec<TopicShare> {
 fn shortages(input: &ClusterInput) -> Vec<String> {
     let workload = input.cluster.workload.as_ref();
     let estimate = workload.map(|workload| estimate(workload, &Supply::of(&input.cluster)));
-    estimate.map(|estimate| estimate.shortages()).unwrap_or_default()
+    estimate.map_or_default(|estimate| estimate.shortages())
 }
 
 /// Determines `CapacitySufficient`. Observed problems take precedence over calculated ones.

@@ -76,9 +76,7 @@ fn node_status(input: &ClusterInput, node: &Node<'_>) -> NodeStatus {
         message,
         reason: pod.and_then(|pod| node_reason(input, pod)),
         revision: pod.and_then(|pod| pod.revision.clone()),
-        pending_reasons: pod
-            .map(|pod| pending_restart_reasons(input, node, pod))
-            .unwrap_or_default(),
+        pending_reasons: pod.map_or_default(|pod| pending_restart_reasons(input, node, pod)),
         volumes: node.disks.iter().enumerate().map(volume).collect(),
         load: balance::of_broker(input, node.id),
     }

@@ -205,7 +205,7 @@ fn an_ongoing_move_to_a_drained_broker_gets_no_second_target() {
         partitions: 1,
         bytes: 10,
     };
-    assert!(next_batch(&plan, &input, limits).is_empty());
+    assert_eq!(next_batch(&plan, &input, limits), Vec::<&Move>::new());
 
     // The planner waits for a copy that is wanted, although another replica of the partition must move, too.
     let plan = planned(&input, &drain(&[1, 0]));
@@ -213,7 +213,7 @@ fn an_ongoing_move_to_a_drained_broker_gets_no_second_target() {
     let mut target = plan.moves[0].to.clone();
     target.sort_unstable();
     assert_eq!(target, [2, 3]);
-    assert!(next_batch(&plan, &input, limits).is_empty());
+    assert_eq!(next_batch(&plan, &input, limits), Vec::<&Move>::new());
 }
 
 #[test]

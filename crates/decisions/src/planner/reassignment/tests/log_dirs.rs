@@ -57,5 +57,5 @@ fn an_ongoing_copy_counts_as_done_and_two_run_at_a_time() {
 fn a_single_large_replica_stays_where_it_is() {
     let mut input = with_new_volume(1_000, 800);
     input.log_dirs.get_mut(&1).unwrap()[0].replicas = [(id("t", 0), 600)].into();
-    assert!(log_dirs::plan(&input).is_empty());
+    assert_eq!(log_dirs::plan(&input), []);
 }

@@ -513,7 +513,7 @@ fn nodes_with_expired_certificates_restart_together_only_if_kafka_is_unreachable
 
     case.node(102).ended = true;
     case.policy.paused = true;
-    assert!(case.restarted().is_empty());
+    assert_eq!(case.restarted(), [] as [i32; 0]);
 
     case.policy.paused = false;
     assert_eq!(case.restarted(), all);

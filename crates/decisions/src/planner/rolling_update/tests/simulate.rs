@@ -36,7 +36,7 @@ fn a_healthy_cluster_restarts_in_the_order_of_the_planner() {
     let update = simulated(&all_due());
     assert_eq!(order(&update), WHOLE);
     assert_eq!(holds(&update), []);
-    assert!(update.left.is_empty());
+    assert_eq!(update.left, []);
 
     let why: Vec<RestartReason> = update.steps[0].pods[0].why.clone();
     assert_eq!(why, [RestartReason::ConfigChanged]);
@@ -132,7 +132,7 @@ fn pods_that_stay_blocked_are_listed() {
     let mut case = Case::of(&[0, 1], &[100, 101, 102]);
     case.want(&[0], "2");
     let update = simulated(&case);
-    assert!(update.steps.is_empty());
+    assert_eq!(update.steps, []);
     assert_eq!(update.left.iter().map(|chosen| chosen.node).collect::<Vec<_>>(), [0]);
     assert!(holds(&update)[0].1.contains("majority 2"));
 }

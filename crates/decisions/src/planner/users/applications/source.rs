@@ -30,7 +30,7 @@ impl Source {
             };
         };
 
-        let secrets = pod.spec.as_ref().map(secrets_of).unwrap_or_default();
+        let secrets = pod.spec.as_ref().map_or_default(secrets_of);
         let own = users
             .iter()
             .filter(|user| user.metadata.namespace == pod.metadata.namespace && has_secret_in(user, &secrets));

@@ -51,7 +51,7 @@ pub fn scram_change(user: &KafkaUser, secret: &KnownSecret, snapshot: &UsersSnap
     }
 
     let is_generated = user.spec.authentication.password_from.is_none();
-    let actual = snapshot.scram.get(&name).map(Vec::as_slice).unwrap_or_default();
+    let actual = snapshot.scram.get(&name).map_or_default(Vec::as_slice);
     let mut change = ScramChange::default();
     let mut want = |mechanism, key| {
         let Some((password, iterations)) = own.text(key).zip(own.iterations(key, is_generated)) else {
@@ -103,7 +103,7 @@ const fn mechanisms(second: bool) -> (ScramMechanism, ScramMechanism) {
 
 /// The deletions that remove all credentials of a user.
 pub fn scram_removal(user: &str, snapshot: &UsersSnapshot) -> Vec<ScramDeletion> {
-    let known = snapshot.scram.get(user).map(Vec::as_slice).unwrap_or_default();
+    let known = snapshot.scram.get(user).map_or_default(Vec::as_slice);
     let deletion = |credential: &ScramCredential| ScramDeletion {
         user: user.to_owned(),
         mechanism: credential.mechanism,

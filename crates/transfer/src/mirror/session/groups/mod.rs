@@ -188,7 +188,7 @@ impl Groups {
 
         // Each broker lists only the groups that it coordinates.
         let listing = self.shared.state().source.clone();
-        let brokers = listing.map(|listing| listing.brokers.clone()).unwrap_or_default();
+        let brokers = listing.map_or_default(|listing| listing.brokers.clone());
         let mut requests = Vec::new();
         for broker in &brokers {
             requests.push(self.shared.clients.source.list_groups(*broker));

@@ -62,5 +62,5 @@ pub fn wait_certificates_current(context: &Context) -> Result<()> {
 
 pub fn reason(resource: &Cluster, kind: &str) -> String {
     let condition = resource.last_condition(kind);
-    condition.map(|condition| condition.reason.clone()).unwrap_or_default()
+    condition.map_or_default(|condition| condition.reason.clone())
 }

@@ -37,7 +37,7 @@ pub fn deny(loss: &Loss<'_>, throttled: &ThrottledWrites, plan: &mut Plan) {
 
     let before = input.state.observed.writes.denied();
     let mut denied = DeniedWrites {
-        topics: before.map(|denied| denied.topics.clone()).unwrap_or_default(),
+        topics: before.map_or_default(|denied| denied.topics.clone()),
         throttled: throttled.clone(),
     };
 

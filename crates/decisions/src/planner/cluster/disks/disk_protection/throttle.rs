@@ -72,9 +72,7 @@ pub fn adjust(loss: &Loss<'_>, plan: &mut Plan) -> Option<ThrottledWrites> {
 
     // If the quotas can't be read, the denial must still follow.
     let existing = plan.read(Read::Quotas, input.live.quotas.as_ref());
-    let changes = existing
-        .map(|existing| quotas::lower(&mut throttled, existing))
-        .unwrap_or_default();
+    let changes = existing.map_or_default(|existing| quotas::lower(&mut throttled, existing));
 
     if before.is_none() {
         plan.events.push(Event {

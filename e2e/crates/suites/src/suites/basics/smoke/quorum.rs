@@ -74,10 +74,7 @@ fn status_voters(text: &str) -> Result<BTreeMap<String, String>> {
     let voters: Vec<Value> = serde_json::from_str(line.context("a line CurrentVoters")?.trim())?;
     let voter = |voter: &Value| {
         let directory = voter.get("directoryId").and_then(Value::as_str).unwrap_or_default();
-        (
-            voter.get("id").map(Value::to_string).unwrap_or_default(),
-            directory.to_owned(),
-        )
+        (voter.get("id").map_or_default(Value::to_string), directory.to_owned())
     };
     Ok(voters.iter().map(voter).collect())
 }

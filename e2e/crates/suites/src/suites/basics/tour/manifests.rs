@@ -42,8 +42,7 @@ pub fn take_effect(context: &Context, application: &Application<'_>) -> Result<(
     let config = |config| cluster.change(&json!({"tuning": {"config": config}}));
     let rejected = config(json!({"min.insync.replicas": 1}))
         .err()
-        .map(|error| error.to_string())
-        .unwrap_or_default();
+        .map_or_default(|error| error.to_string());
     ensure!(
         rejected.contains("use highAvailability.minInSyncReplicas"),
         "a contradiction gives: {rejected}"

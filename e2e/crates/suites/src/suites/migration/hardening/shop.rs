@@ -102,10 +102,7 @@ impl<'a> Shop<'a> {
     pub fn work(&self) -> Result<()> {
         let mut before = BTreeMap::new();
         for name in NAMES {
-            before.insert(
-                name,
-                self.printed(name).map(|printed| printed.wrote).unwrap_or_default(),
-            );
+            before.insert(name, self.printed(name).map_or_default(|printed| printed.wrote));
         }
 
         for (name, before) in &before {

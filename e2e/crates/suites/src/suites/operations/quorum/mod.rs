@@ -105,7 +105,7 @@ fn addressed(context: &Context) -> Result<()> {
         context.kubectl(&["-n", NAMESPACE, "patch", "pk", CLUSTER, "--type=json", "-p", &change])
     };
     begin_at(0).context("name the ids that the pool has")?;
-    let refused = begin_at(20).err().map(|error| format!("{error:#}")).unwrap_or_default();
+    let refused = begin_at(20).err().map_or_default(|error| format!("{error:#}"));
     ensure!(refused.contains("firstNodeId is part of the names"), "{refused}");
     Ok(())
 }
@@ -224,7 +224,7 @@ fn given_up(context: &Context) -> Result<()> {
             explained(context, &["--go-on-with", &id]).is_err(),
             "it was given up without the flag"
         );
-        let other = lost.first().map(ToString::to_string).unwrap_or_default();
+        let other = lost.first().map_or_default(ToString::to_string);
         let wrong = explained(context, &["--go-on-with", &other, "--accept-metadata-loss"]);
         ensure!(wrong.is_err(), "an empty disk was chosen");
 

@@ -79,7 +79,7 @@ fn grows(context: &Context) -> Result<()> {
 
     // The API server must reject this change, so that Kafka never gets it.
     let refused = change(context, &format!("pkt/{TOPIC}"), &json!({"partitions": 5}));
-    let why = refused.err().map(|error| format!("{error:#}")).unwrap_or_default();
+    let why = refused.err().map_or_default(|error| format!("{error:#}"));
     ensure!(why.contains("partitions can't be lowered"), "fewer partitions: {why:?}");
     client.delete()?;
     cluster.kubectl(&["delete", "pkt", TOPIC]).map(drop)

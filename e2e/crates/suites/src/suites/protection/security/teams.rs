@@ -60,8 +60,7 @@ fn tries(context: &Context) -> Result<()> {
     for (object, because) in &refused {
         let said = create(context, object)
             .err()
-            .map(|error| format!("{error:#}"))
-            .unwrap_or_default();
+            .map_or_default(|error| format!("{error:#}"));
         ensure!(said.contains(because), "{object}: not {because:?} but {said:?}");
     }
 
