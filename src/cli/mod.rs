@@ -78,7 +78,7 @@ enum Command {
     Rebalance(edit::RebalanceArgs),
     /// Renew the certificates of client listeners, without a restart.
     Renew(EditArgs),
-    /// Give a node empty volumes, also after the loss of its machine, if the other nodes have all its data.
+    /// Give a node empty volumes, also after the loss of its Kubernetes node, if the other nodes have all its data.
     Replace(cluster::replace::Args),
     /// Compare the replicas of offline partitions, and elect those with the most records.
     Elect(cluster::elect::Args),

@@ -1,6 +1,6 @@
 //! `replace`: deletes the PVCs and then the pod of a node, so that it starts with empty disks.
 //!
-//! A pod on a dead Kubernetes node is deleted by force. That is safe even if the machine only seems dead: the next pod
+//! A pod on a dead Kubernetes node is deleted by force. That is safe even if that only seems dead: the next pod
 //! shares no volume with it, and Kafka lets only one process register with a node id.
 
 use super::selected::{ClusterArgs, SelectedCluster};
@@ -41,11 +41,11 @@ pub async fn run(args: Args) -> CommandResult {
     let pod = cluster.pod(args.node).ok();
     let claims = read_chosen_pvcs(&cluster, pod.as_ref(), &args).await?;
     let deletion = Deletion {
-        is_machine_lost: is_machine_lost(&cluster, pod.as_ref()),
+        is_host_lost: is_host_lost(&cluster, pod.as_ref()),
         claims: &claims,
         pod: pod.as_ref(),
     };
-    if deletion.is_machine_lost && pod.as_ref().is_some_and(|pod| claims.len() < pod.claims.len()) {
+    if deletion.is_host_lost && pod.as_ref().is_some_and(|pod| claims.len() < pod.claims.len()) {
         return Err(CommandError::Failed(format!(
             "the Kubernetes node of node {} doesn't answer, and may still write to the other volumes: leave out --volume",
             args.node
@@ -55,7 +55,7 @@ pub async fn run(args: Args) -> CommandResult {
     // A missing permission or deletion protection must not stop it halfway.
     deletion.send(&cluster, true).await?;
 
-    let obstacles = find_replacement_obstacles(&cluster, args.node, deletion.is_machine_lost).await?;
+    let obstacles = find_replacement_obstacles(&cluster, args.node, deletion.is_host_lost).await?;
     let is_deleted = args.yes && obstacles.is_empty();
     if is_deleted {
         deletion.send(&cluster, false).await?;
@@ -64,7 +64,7 @@ pub async fn run(args: Args) -> CommandResult {
 
     let names: Vec<String> = claims.iter().map(PersistentVolumeClaim::name_any).collect();
     let pod = pod.as_ref().map(|pod| &pod.name);
-    let how = if deletion.is_machine_lost { ", by force" } else { "" };
+    let how = if deletion.is_host_lost { ", by force" } else { "" };
     let and_pod = pod.map_or_default(|pod| format!(" and pod {pod}{how}"));
     let objects = format!("PVC {}{and_pod}", names.join(", "));
     let when = if cluster.is_stopped(args.node) {
@@ -94,7 +94,7 @@ pub async fn run(args: Args) -> CommandResult {
 }
 
 /// The operator has read the Node object, which needs a permission that few users have.
-fn is_machine_lost(cluster: &SelectedCluster, pod: Option<&KafkaPod>) -> bool {
+fn is_host_lost(cluster: &SelectedCluster, pod: Option<&KafkaPod>) -> bool {
     let mut nodes = cluster.resource.status.iter().flat_map(|status| &status.nodes);
     pod.is_some_and(|pod| {
         !pod.ready && nodes.any(|node| node.pod == pod.name && node.reason == Some(NodeReason::KubernetesNodeLost))
@@ -136,7 +136,7 @@ async fn read_chosen_pvcs(
 async fn find_replacement_obstacles(
     cluster: &SelectedCluster,
     node: i32,
-    is_machine_lost: bool,
+    is_host_lost: bool,
 ) -> Result<Vec<String>, CommandError> {
     let kafka = cluster.kafka_avoiding(Some(node)).await?;
     let topics: BTreeSet<String> = kafka
@@ -172,12 +172,12 @@ async fn find_replacement_obstacles(
 
     let mut obstacles: Vec<String> = replacement.obstacles().iter().map(ToString::to_string).collect();
     obstacles.extend(bucket_problem);
-    if is_machine_lost {
+    if is_host_lost {
         let brokers = kafka.describe_cluster(false).await?.brokers;
         if replacement.is_caught_up() || brokers.iter().any(|broker| broker.id == node) {
             obstacles.push(format!(
                 "the Kubernetes node doesn't answer, but Kafka still hears from node {node}: repair the kubelet, or switch the \
-                 machine off"
+                 Kubernetes node off"
             ));
         }
     }
@@ -248,7 +248,7 @@ struct Deletion<'a> {
     claims: &'a [PersistentVolumeClaim],
     pod: Option<&'a KafkaPod>,
     /// No kubelet would confirm the end of the pod.
-    is_machine_lost: bool,
+    is_host_lost: bool,
 }
 
 impl Deletion<'_> {
@@ -273,7 +273,7 @@ impl Deletion<'_> {
 
         let Some(pod) = self.pod else { return Ok(()) };
         let params = DeleteParams {
-            grace_period_seconds: self.is_machine_lost.then_some(0),
+            grace_period_seconds: self.is_host_lost.then_some(0),
             ..only_with_uid(Some(pod.uid.clone()))
         };
         cluster.objects::<Pod>().delete_named(&pod.name, &params).await
