@@ -28,8 +28,9 @@ const LONGEST_THROTTLE: Duration = Duration::from_mins(1);
 pub(crate) trait Api: Send + Sync {
     const NAME: &'static str;
     const REPEAT: Repeat;
-    /// The newest version of the request that this client uses, if it's not the newest that the codec knows.
-    const NEWEST: i16 = i16::MAX;
+    /// The newest version that `request` and `read` are written for. It doesn't follow the codec, because a later version can
+    /// drop a field, as when topics are named by their ids.
+    const NEWEST: i16;
     type Request: Request<Response: Send + Throttled> + Send + Sync;
     type Output: Send;
 
@@ -281,13 +282,14 @@ impl Caller {
     ) -> Result<A::Output, KafkaError> {
         connection.resumed().await;
 
-        let version = connection
-            .versions()
-            .best_until::<A::Request>(A::NEWEST)
-            .ok_or_else(|| KafkaError::UnsupportedApi {
-                api: A::NAME,
-                address: endpoint.address.clone(),
-            })?;
+        let version =
+            connection
+                .versions()
+                .best::<A::Request>(A::NEWEST)
+                .ok_or_else(|| KafkaError::UnsupportedApi {
+                    api: A::NAME,
+                    address: endpoint.address.clone(),
+                })?;
 
         let request = api.request(version).map_err(|what| connection.fault(A::NAME, what))?;
         let answer = timeout(self.limits.attempt, connection.exchange(A::NAME, &request, version)).await;

@@ -72,5 +72,6 @@ with_throttle_time! {
     ShareGroupDescribeResponse,
     TxnOffsetCommitResponse,
     UnregisterBrokerResponse,
+    UnregisterControllerResponse,
     UpdateFeaturesResponse,
 }

@@ -9,21 +9,22 @@ use crate::errors::{BrokerError, ErrorCode, KafkaError, ProtocolFault};
 use crate::views::{FeatureLevels, FeaturesView};
 use bytes::Buf;
 use kafka_protocol::messages::{ApiVersionsRequest, ApiVersionsResponse};
-use kafka_protocol::protocol::{Message, StrBytes};
+use kafka_protocol::protocol::StrBytes;
 
 pub(crate) const API: &str = "ApiVersions";
 /// First version with the client's name and version in the request and features in the response (KIP-511, KIP-584).
 const FIRST_WITH_FEATURES: i16 = 3;
+/// A later one would cost a second round trip before Kafka 4.4.
+const NEWEST: i16 = 4;
 
 /// Asks the node which versions of each request it supports.
 pub(crate) async fn negotiate(connection: &Connection) -> Result<NodeVersions, KafkaError> {
-    let newest = <ApiVersionsRequest as Message>::VERSIONS.max;
-    match request_api_versions(connection, newest).await? {
+    match request_api_versions(connection, NEWEST).await? {
         Answer::Supported(response) => Ok(node_versions(&response)),
         Answer::Unsupported(offer) => {
             let version = node_versions(&offer)
-                .best::<ApiVersionsRequest>()
-                .filter(|best| *best < newest)
+                .best::<ApiVersionsRequest>(NEWEST)
+                .filter(|best| *best < NEWEST)
                 .unwrap_or(0);
 
             match request_api_versions(connection, version).await? {

@@ -14,14 +14,9 @@ pub(crate) struct NodeVersions {
 }
 
 impl NodeVersions {
-    /// The highest version of `R` that the node and this client both support. Versions without the flexible encoding
+    /// The highest version of `R` up to `newest` that the node supports. Versions without the flexible encoding
     /// are not used, because the memory that their responses take can't be checked while they are decoded.
-    pub(crate) fn best<R: Request>(&self) -> Option<i16> {
-        self.best_until::<R>(i16::MAX)
-    }
-
-    /// Like [`Self::best`], but no version after `newest`.
-    pub(crate) fn best_until<R: Request>(&self, newest: i16) -> Option<i16> {
+    pub(crate) fn best<R: Request>(&self, newest: i16) -> Option<i16> {
         let (min, max) = self.ranges.get(&R::KEY)?;
         let ours = <R as Message>::VERSIONS;
         let best = ours.max.min(*max).min(newest);

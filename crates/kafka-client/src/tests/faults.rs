@@ -15,8 +15,8 @@ use super::super::log::Leader;
 use super::super::log::log_client::Log;
 use super::super::test_support::scripted::{Script, ScriptedBroker, Step};
 use super::super::topics::topic_id::TopicId;
-use super::super::wire::registrations::UnregisterControllerRequest;
 use super::*;
+use kafka_protocol::messages::UnregisterControllerRequest;
 
 #[tokio::test]
 async fn a_timeout_error_names_the_request() {

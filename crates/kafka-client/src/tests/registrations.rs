@@ -2,12 +2,12 @@
 
 use bytes::BytesMut;
 use kafka_protocol::messages::{
-    ControllerRegistrationRequest, ControllerRegistrationResponse, UnregisterBrokerResponse,
+    ControllerRegistrationRequest, ControllerRegistrationResponse, UnregisterControllerRequest,
+    UnregisterControllerResponse,
 };
 use kafka_protocol::protocol::Encodable;
 
 use super::super::test_support::scripted::{Script, ScriptedBroker, Step};
-use super::super::wire::registrations::UnregisterControllerRequest;
 use super::*;
 
 /// The expected bytes follow the schema in Kafka 4.4: key 94, version 0, an id and no tagged fields.
@@ -17,7 +17,7 @@ async fn a_controller_is_unregistered_by_its_id() {
         let mut bytes = BytesMut::new();
         request.encode(&mut bytes, 0).unwrap();
         let right = bytes[..] == [0, 0, 0, 4, 0];
-        Step::Reply(UnregisterBrokerResponse::default().with_error_code(if right { 136 } else { 42 }))
+        Step::Reply(UnregisterControllerResponse::default().with_error_code(if right { 136 } else { 42 }))
     });
     let broker = ScriptedBroker::plain(script).await;
 

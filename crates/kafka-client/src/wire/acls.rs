@@ -28,6 +28,7 @@ pub(crate) struct DeleteAcls {
 impl Api for DescribeAcls {
     const NAME: &'static str = "DescribeAcls";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 3;
     type Request = DescribeAclsRequest;
     type Output = Vec<AclBinding>;
 
@@ -82,6 +83,7 @@ fn acl_from_wire(resource: &DescribeAclsResource, acl: &AclDescription) -> Resul
 impl Api for CreateAcls {
     const NAME: &'static str = "CreateAcls";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 3;
     type Request = CreateAclsRequest;
     type Output = Outcomes<AclBinding>;
 
@@ -112,6 +114,7 @@ impl Api for CreateAcls {
 impl Api for DeleteAcls {
     const NAME: &'static str = "DeleteAcls";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 3;
     type Request = DeleteAclsRequest;
     type Output = Outcomes<AclBinding>;
 

@@ -20,6 +20,7 @@ pub(crate) enum DescribeCluster {
 impl Api for DescribeCluster {
     const NAME: &'static str = "DescribeCluster";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 2;
     type Request = DescribeClusterRequest;
     type Output = ClusterView;
 

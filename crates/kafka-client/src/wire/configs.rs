@@ -37,6 +37,7 @@ type ResourceConfigs = BTreeMap<ConfigResource, Result<Vec<ConfigEntry>, BrokerE
 impl Api for DescribeConfigs {
     const NAME: &'static str = "DescribeConfigs";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 4;
     type Request = DescribeConfigsRequest;
     type Output = ResourceConfigs;
 
@@ -110,6 +111,7 @@ fn resource(resource_type: i8, name: &str) -> Result<ConfigResource, ProtocolFau
 impl Api for AlterConfigs {
     const NAME: &'static str = "IncrementalAlterConfigs";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 1;
     type Request = IncrementalAlterConfigsRequest;
     type Output = Outcomes<ConfigResource>;
 

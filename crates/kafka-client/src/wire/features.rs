@@ -25,6 +25,7 @@ pub(crate) struct UpdateFeatures {
 impl Api for DescribeFeatures {
     const NAME: &'static str = api_versions::API;
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 4;
     type Request = ApiVersionsRequest;
     type Output = FeaturesView;
 
@@ -41,6 +42,7 @@ impl Api for DescribeFeatures {
 impl Api for UpdateFeatures {
     const NAME: &'static str = "UpdateFeatures";
     const REPEAT: Repeat = Repeat::IfNotDone;
+    const NEWEST: i16 = 2;
     type Request = UpdateFeaturesRequest;
     type Output = Outcomes<String>;
 

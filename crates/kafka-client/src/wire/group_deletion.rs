@@ -11,6 +11,7 @@ pub(crate) struct DeleteGroup(pub String);
 impl Api for DeleteGroup {
     const NAME: &'static str = "DeleteGroups";
     const REPEAT: Repeat = Repeat::IfNotDone;
+    const NEWEST: i16 = 2;
     type Request = DeleteGroupsRequest;
     type Output = ();
 

@@ -86,6 +86,7 @@ pub(crate) struct LogOffsets {
 impl Api for ListGroups {
     const NAME: &'static str = "ListGroups";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 5;
     type Request = ListGroupsRequest;
     type Output = Vec<ListedGroup>;
 
@@ -139,6 +140,7 @@ pub(super) fn list_offsets(edge: Edge, partitions: &[TopicPartition], version: i
 impl Api for LogOffsets {
     const NAME: &'static str = "ListOffsets";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 10;
     type Request = ListOffsetsRequest;
     type Output = BTreeMap<TopicPartition, Result<i64, BrokerError>>;
 

@@ -17,6 +17,7 @@ pub(crate) struct ReadLayout(pub Partitions);
 impl Api for ReadLayout {
     const NAME: &'static str = Partitions::NAME;
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 13;
     type Request = MetadataRequest;
     type Output = ClusterMetadata;
 

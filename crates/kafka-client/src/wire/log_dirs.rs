@@ -28,6 +28,7 @@ pub(crate) struct AlterLogDirs {
 impl Api for DescribeLogDirs {
     const NAME: &'static str = "DescribeLogDirs";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 4;
     type Request = DescribeLogDirsRequest;
     type Output = Vec<LogDir>;
 
@@ -69,6 +70,7 @@ fn log_dir(dir: &DescribeLogDirsResult) -> LogDir {
 impl Api for AlterLogDirs {
     const NAME: &'static str = "AlterReplicaLogDirs";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 2;
     type Request = AlterReplicaLogDirsRequest;
     type Output = Outcomes<TopicPartition>;
 

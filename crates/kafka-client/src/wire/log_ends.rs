@@ -47,6 +47,7 @@ pub(crate) struct LogSizes(pub Vec<TopicPartition>);
 impl Api for ListEnds<'_> {
     const NAME: &'static str = "ListOffsets";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 10;
     type Request = ListOffsetsRequest;
     type Output = LogEnds;
 
@@ -89,6 +90,7 @@ impl Api for ListEnds<'_> {
 impl Api for ReplicaOffsets {
     const NAME: &'static str = LogOffsets::NAME;
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 10;
     type Request = ListOffsetsRequest;
     type Output = <LogOffsets as Api>::Output;
 
@@ -104,6 +106,7 @@ impl Api for ReplicaOffsets {
 impl Api for EpochEnds {
     const NAME: &'static str = "OffsetForLeaderEpoch";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 4;
     type Request = OffsetForLeaderEpochRequest;
     type Output = BTreeMap<TopicPartition, i64>;
 
@@ -143,6 +146,7 @@ impl Api for EpochEnds {
 impl Api for LogSizes {
     const NAME: &'static str = "DescribeLogDirs";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 4;
     type Request = DescribeLogDirsRequest;
     type Output = BTreeMap<TopicPartition, i64>;
 

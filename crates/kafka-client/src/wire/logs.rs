@@ -63,6 +63,7 @@ pub(crate) type Parts = Vec<(TopicPartition, Result<FetchedPartition, BrokerErro
 impl Api for Fetch {
     const NAME: &'static str = "Fetch";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 18;
     type Request = FetchRequest;
     type Output = Parts;
 
@@ -121,6 +122,7 @@ impl Api for Fetch {
 impl Api for FetchUncommitted {
     const NAME: &'static str = Fetch::NAME;
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 18;
     type Request = FetchRequest;
     type Output = <Fetch as Api>::Output;
 
@@ -226,6 +228,7 @@ impl Api for ProduceOnce {
 impl Api for DeleteRecords {
     const NAME: &'static str = "DeleteRecords";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 2;
     type Request = DeleteRecordsRequest;
     type Output = BTreeMap<TopicPartition, Result<i64, BrokerError>>;
 

@@ -71,6 +71,7 @@ macro_rules! assigned_by_broker {
 impl Api for DescribeConsumerGroups {
     const NAME: &'static str = "ConsumerGroupDescribe";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 1;
     type Request = ConsumerGroupDescribeRequest;
     type Output = MembersByGroup;
 
@@ -86,6 +87,7 @@ impl Api for DescribeConsumerGroups {
 impl Api for DescribeShareGroups {
     const NAME: &'static str = "ShareGroupDescribe";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 1;
     type Request = ShareGroupDescribeRequest;
     type Output = MembersByGroup;
 
@@ -101,6 +103,7 @@ impl Api for DescribeShareGroups {
 impl Api for DescribeClassicGroups {
     const NAME: &'static str = "DescribeGroups";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 6;
     type Request = DescribeGroupsRequest;
     type Output = MembersByGroup;
 

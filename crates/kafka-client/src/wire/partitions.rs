@@ -52,6 +52,7 @@ impl Partitions {
 impl Api for Partitions {
     const NAME: &'static str = "Metadata";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 13;
     type Request = MetadataRequest;
     type Output = PartitionsView;
 
@@ -106,6 +107,7 @@ fn partition(name: &str, topic: &MetadataResponseTopic, partition: &MetadataResp
 impl Api for PartitionPages {
     const NAME: &'static str = "DescribeTopicPartitions";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 0;
     type Request = DescribeTopicPartitionsRequest;
     type Output = PartitionPage;
 

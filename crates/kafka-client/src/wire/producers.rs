@@ -38,6 +38,7 @@ pub type TransactionStarts = BTreeMap<(TopicPartition, i64), i64>;
 impl Api for ListCommittingProducers {
     const NAME: &'static str = "ListTransactions";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 2;
     type Request = ListTransactionsRequest;
     type Output = Vec<i64>;
 
@@ -56,6 +57,7 @@ impl Api for ListCommittingProducers {
 impl Api for ListTransactionsOf {
     const NAME: &'static str = ListCommittingProducers::NAME;
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 2;
     type Request = ListTransactionsRequest;
     type Output = Vec<String>;
 
@@ -75,6 +77,7 @@ impl Api for ListTransactionsOf {
 impl Api for DescribeTransactions {
     const NAME: &'static str = "DescribeTransactions";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 0;
     type Request = DescribeTransactionsRequest;
     type Output = Vec<TransactionState>;
 
@@ -97,6 +100,7 @@ impl Api for DescribeTransactions {
 impl Api for ReadTransactionStarts {
     const NAME: &'static str = "DescribeProducers";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 0;
     type Request = DescribeProducersRequest;
     type Output = TransactionStarts;
 

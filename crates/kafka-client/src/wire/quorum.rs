@@ -16,6 +16,7 @@ pub(crate) struct DescribeQuorum;
 impl Api for DescribeQuorum {
     const NAME: &'static str = "DescribeQuorum";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 2;
     type Request = DescribeQuorumRequest;
     type Output = QuorumView;
 

@@ -32,6 +32,7 @@ pub(crate) struct AlterQuotas {
 impl Api for DescribeQuotas {
     const NAME: &'static str = "DescribeClientQuotas";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 1;
     type Request = DescribeClientQuotasRequest;
     type Output = BTreeMap<QuotaEntity, QuotaValues>;
 
@@ -87,6 +88,7 @@ fn entity<'a>(dimensions: impl Iterator<Item = (&'a StrBytes, Option<&'a StrByte
 impl Api for AlterQuotas {
     const NAME: &'static str = "AlterClientQuotas";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 1;
     type Request = AlterClientQuotasRequest;
     type Output = Outcomes<QuotaEntity>;
 

@@ -49,6 +49,7 @@ pub(crate) struct ElectLeaders {
 impl Api for AlterReassignments {
     const NAME: &'static str = "AlterPartitionReassignments";
     const REPEAT: Repeat = Repeat::IfNotDone;
+    const NEWEST: i16 = 1;
     type Request = AlterPartitionReassignmentsRequest;
     type Output = Outcomes<TopicPartition>;
 
@@ -93,6 +94,7 @@ impl Api for AlterReassignments {
 impl Api for ListReassignments {
     const NAME: &'static str = "ListPartitionReassignments";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 0;
     type Request = ListPartitionReassignmentsRequest;
     type Output = BTreeMap<TopicPartition, Reassignment>;
 
@@ -128,6 +130,7 @@ fn reassignment(partition: &OngoingPartitionReassignment) -> Reassignment {
 impl Api for ElectLeaders {
     const NAME: &'static str = "ElectLeaders";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 2;
     type Request = ElectLeadersRequest;
     type Output = Outcomes<TopicPartition>;
 

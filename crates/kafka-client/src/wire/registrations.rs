@@ -4,9 +4,8 @@
 use kafka_protocol::messages::controller_registration_request::{Feature, Listener};
 use kafka_protocol::messages::{
     ControllerRegistrationRequest, ControllerRegistrationResponse, UnregisterBrokerRequest, UnregisterBrokerResponse,
+    UnregisterControllerRequest, UnregisterControllerResponse,
 };
-use kafka_protocol::protocol::buf::{ByteBuf, ByteBufMut};
-use kafka_protocol::protocol::{Decodable, Encodable, HeaderVersion, Message, Request, VersionRange};
 
 use super::{text, verdict};
 use crate::client::call::{Api, Refusal, Repeat};
@@ -31,6 +30,7 @@ pub(crate) struct RegisterController {
 impl Api for UnregisterBroker {
     const NAME: &'static str = "UnregisterBroker";
     const REPEAT: Repeat = Repeat::IfNotDone;
+    const NEWEST: i16 = 0;
     type Request = UnregisterBrokerRequest;
     type Output = ();
 
@@ -46,15 +46,15 @@ impl Api for UnregisterBroker {
 impl Api for UnregisterController {
     const NAME: &'static str = "UnregisterController";
     const REPEAT: Repeat = Repeat::IfNotDone;
+    const NEWEST: i16 = 0;
     type Request = UnregisterControllerRequest;
     type Output = ();
 
     fn request(&self, _version: i16) -> Result<UnregisterControllerRequest, ProtocolFault> {
-        let same_fields = UnregisterBrokerRequest::default().with_broker_id(self.controller_id.into());
-        Ok(UnregisterControllerRequest(same_fields))
+        Ok(UnregisterControllerRequest::default().with_controller_id(self.controller_id))
     }
 
-    fn read(&self, response: UnregisterBrokerResponse) -> Result<(), Refusal> {
+    fn read(&self, response: UnregisterControllerResponse) -> Result<(), Refusal> {
         Ok(verdict(response.error_code, response.error_message.as_ref())?)
     }
 }
@@ -62,6 +62,7 @@ impl Api for UnregisterController {
 impl Api for RegisterController {
     const NAME: &'static str = "ControllerRegistration";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 0;
     type Request = ControllerRegistrationRequest;
     type Output = ();
 
@@ -89,41 +90,4 @@ impl Api for RegisterController {
     fn read(&self, response: ControllerRegistrationResponse) -> Result<(), Refusal> {
         Ok(verdict(response.error_code, response.error_message.as_ref())?)
     }
-}
-
-/// `UnregisterController` (key 94, version 0), which kafka-protocol doesn't support yet. The request and the response
-/// have the same fields as those of `UnregisterBroker`: an id; a throttle time, an error code and a message.
-#[derive(Debug, Clone, PartialEq)]
-pub(crate) struct UnregisterControllerRequest(UnregisterBrokerRequest);
-
-impl Encodable for UnregisterControllerRequest {
-    fn encode<B: ByteBufMut>(&self, buffer: &mut B, version: i16) -> anyhow::Result<()> {
-        self.0.encode(buffer, version)
-    }
-
-    fn compute_size(&self, version: i16) -> anyhow::Result<usize> {
-        self.0.compute_size(version)
-    }
-}
-
-impl Decodable for UnregisterControllerRequest {
-    fn decode<B: ByteBuf>(buffer: &mut B, version: i16) -> anyhow::Result<Self> {
-        UnregisterBrokerRequest::decode(buffer, version).map(Self)
-    }
-}
-
-impl Message for UnregisterControllerRequest {
-    const VERSIONS: VersionRange = UnregisterBrokerRequest::VERSIONS;
-    const DEPRECATED_VERSIONS: Option<VersionRange> = None;
-}
-
-impl HeaderVersion for UnregisterControllerRequest {
-    fn header_version(version: i16) -> i16 {
-        UnregisterBrokerRequest::header_version(version)
-    }
-}
-
-impl Request for UnregisterControllerRequest {
-    const KEY: i16 = 94;
-    type Response = UnregisterBrokerResponse;
 }

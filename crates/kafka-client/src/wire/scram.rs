@@ -29,6 +29,7 @@ type Credentials = BTreeMap<String, Vec<ScramCredential>>;
 impl Api for DescribeScram {
     const NAME: &'static str = "DescribeUserScramCredentials";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 0;
     type Request = DescribeUserScramCredentialsRequest;
     type Output = Credentials;
 
@@ -64,6 +65,7 @@ impl Api for DescribeScram {
 impl Api for AlterScram {
     const NAME: &'static str = "AlterUserScramCredentials";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 0;
     type Request = AlterUserScramCredentialsRequest;
     type Output = Outcomes<String>;
 

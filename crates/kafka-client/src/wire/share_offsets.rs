@@ -63,6 +63,7 @@ pub(super) fn of_all_topics(groups: &[String]) -> DescribeShareGroupOffsetsReque
 impl Api for ReadShareOffsets {
     const NAME: &'static str = "DescribeShareGroupOffsets";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 0;
     type Request = DescribeShareGroupOffsetsRequest;
     type Output = BTreeMap<String, Result<StartOffsets, BrokerError>>;
 
@@ -84,6 +85,7 @@ impl Api for ReadShareOffsets {
 impl Api for SetShareOffsets {
     const NAME: &'static str = "AlterShareGroupOffsets";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 0;
     type Request = AlterShareGroupOffsetsRequest;
     type Output = ();
 

@@ -50,6 +50,7 @@ pub(crate) struct DeleteTopics {
 impl Api for CreateTopics {
     const NAME: &'static str = "CreateTopics";
     const REPEAT: Repeat = Repeat::IfNotDone;
+    const NEWEST: i16 = 7;
     type Request = CreateTopicsRequest;
     type Output = Outcomes<String>;
 
@@ -83,6 +84,7 @@ impl CreateAssignedTopic {
 impl Api for CreateAssignedTopic {
     const NAME: &'static str = CreateTopics::NAME;
     const REPEAT: Repeat = CreateTopics::REPEAT;
+    const NEWEST: i16 = 7;
     type Request = CreateTopicsRequest;
     type Output = Outcomes<String>;
 
@@ -122,6 +124,7 @@ fn creatable(topic: &NewTopic) -> CreatableTopic {
 impl Api for CreatePartitions {
     const NAME: &'static str = "CreatePartitions";
     const REPEAT: Repeat = Repeat::IfNotDone;
+    const NEWEST: i16 = 3;
     type Request = CreatePartitionsRequest;
     type Output = Outcomes<String>;
 
@@ -151,6 +154,7 @@ impl Api for CreatePartitions {
 impl Api for DeleteTopics {
     const NAME: &'static str = "DeleteTopics";
     const REPEAT: Repeat = Repeat::IfNotDone;
+    const NEWEST: i16 = 6;
     type Request = DeleteTopicsRequest;
     type Output = Outcomes<TopicId>;
 

@@ -71,6 +71,7 @@ fn id(name: &str) -> TransactionalId {
 impl Api for FindCoordinators {
     const NAME: &'static str = "FindCoordinator";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 6;
     type Request = FindCoordinatorRequest;
     type Output = BTreeMap<String, Result<i32, BrokerError>>;
 
@@ -119,6 +120,7 @@ impl Api for FindCoordinators {
 impl Api for StartProducer {
     const NAME: &'static str = "InitProducerId";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 5;
     type Request = InitProducerIdRequest;
     type Output = Producer;
 
@@ -145,6 +147,7 @@ pub(crate) struct NextProducerId;
 impl Api for NextProducerId {
     const NAME: &'static str = "InitProducerId";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 5;
     type Request = InitProducerIdRequest;
     type Output = i64;
 
@@ -161,6 +164,7 @@ impl Api for NextProducerId {
 impl Api for CommitInTransaction {
     const NAME: &'static str = "TxnOffsetCommit";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 5;
     type Request = TxnOffsetCommitRequest;
     type Output = ();
 
@@ -197,6 +201,7 @@ impl Api for CommitInTransaction {
 impl Api for EndTransaction {
     const NAME: &'static str = "EndTxn";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = 5;
     type Request = EndTxnRequest;
     type Output = Producer;
 

@@ -27,6 +27,7 @@ pub(crate) struct RemoveVoter {
 impl Api for AddVoter {
     const NAME: &'static str = "AddRaftVoter";
     const REPEAT: Repeat = Repeat::IfNotSent;
+    const NEWEST: i16 = 0;
     type Request = AddRaftVoterRequest;
     type Output = ();
 
@@ -54,6 +55,7 @@ impl Api for AddVoter {
 impl Api for RemoveVoter {
     const NAME: &'static str = "RemoveRaftVoter";
     const REPEAT: Repeat = Repeat::IfNotSent;
+    const NEWEST: i16 = 0;
     type Request = RemoveRaftVoterRequest;
     type Output = ();
 

@@ -1,5 +1,5 @@
-//! Requests about groups that kafka-protocol doesn't support yet. Each has the fields of one that it knows, and its response
-//! is read here.
+//! Requests about groups of whose responses only a few fields are needed, and are read here. Each request has the fields
+//! of one in kafka-protocol.
 
 pub(crate) mod share_lags;
 pub(crate) mod streams_members;

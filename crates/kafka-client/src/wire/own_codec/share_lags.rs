@@ -23,6 +23,7 @@ pub(crate) struct ReadShareLags(pub Vec<String>);
 impl Api for ReadShareLags {
     const NAME: &'static str = "DescribeShareGroupOffsets";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = <Self as GroupApi>::VERSION;
     type Request = OwnRequest<Self>;
     type Output = ByGroup<ShareLags>;
 

@@ -19,6 +19,7 @@ pub(crate) struct DescribeStreamsGroups(pub Vec<String>);
 impl Api for DescribeStreamsGroups {
     const NAME: &'static str = "StreamsGroupDescribe";
     const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = <Self as GroupApi>::VERSION;
     type Request = OwnRequest<Self>;
     type Output = ByGroup<Vec<Member>>;
 
