@@ -44,6 +44,8 @@ pub struct Network(pub Metrics);
 impl Connections for Network {
     fn open(&self, identity: &ClientIdentity, endpoints: Endpoints) -> Result<Arc<dyn KafkaAdmin>, TlsError> {
         let options = ClientOptions {
+            // A reconciliation asks each broker several questions, and must stay quick while one hangs.
+            silent_node_pause: Duration::from_secs(15),
             client_id: "productionkafka".into(),
             call_timeout: Duration::from_secs(8),
             attempt_timeout: Duration::from_secs(4),

@@ -87,6 +87,7 @@ pub(crate) async fn transport(dir: &Path) -> Result<Transport, ProbeError> {
 
 pub(crate) async fn client(args: &Args, endpoint: Endpoint) -> Result<KafkaClient, ProbeError> {
     let options = ClientOptions {
+        silent_node_pause: Duration::ZERO,
         client_id: "productionkafka-probe".to_owned(),
         call_timeout: GREETING_LIMIT,
         attempt_timeout: GREETING_LIMIT,

@@ -4,6 +4,7 @@
 //! another round only after transient errors. A request that must not be carried out twice is repeated only if the
 //! error proves that the first attempt was not carried out.
 
+use super::silent_nodes::SilentNodes;
 use super::throttle::Throttled;
 use crate::connection::endpoint::{Endpoint, Endpoints, Target};
 use crate::connection::invalid_responses::Nonsense;
@@ -96,6 +97,9 @@ pub(crate) struct Limits {
     pub attempt: Duration,
     /// Rounds over the candidate nodes after the first one.
     pub retries: usize,
+    /// Time for each step of a new connection.
+    pub dial: Duration,
+    pub silent_node_pause: Duration,
 }
 
 /// Sends requests to the nodes of one cluster, with retries and deadlines.
@@ -105,6 +109,7 @@ pub(crate) struct Caller {
     endpoints: Arc<RwLock<Endpoints>>,
     observer: Option<Arc<dyn Observer>>,
     nonsense: Nonsense,
+    silent_nodes: SilentNodes,
     /// Index of the endpoint that last answered, for each kind of node. The next call starts there.
     broker_cursor: AtomicUsize,
     controller_cursor: AtomicUsize,
@@ -120,6 +125,7 @@ impl Caller {
             endpoints: Arc::new(RwLock::new(endpoints)),
             observer: None,
             nonsense: Nonsense::default(),
+            silent_nodes: SilentNodes::new(limits.dial, limits.silent_node_pause),
             broker_cursor: AtomicUsize::new(0),
             controller_cursor: AtomicUsize::new(0),
             throttle_time: Mutex::default(),
@@ -173,6 +179,12 @@ impl Caller {
     }
 
     async fn call_with_deadline<A: Api>(&self, target: Target, api: A) -> Result<A::Output, KafkaError> {
+        if let [(_, only)] = self.candidates(target).as_slice()
+            && let Some(error) = self.silent_nodes.recent_failure(&only.address)
+        {
+            return Err(error);
+        }
+
         let mut last_error = None;
         let deadline = Instant::now() + self.limits.call;
 
@@ -262,7 +274,12 @@ impl Caller {
 
     /// Reads all pages of a response from one node.
     async fn attempt<A: Api>(&self, endpoint: &Endpoint, api: &A) -> Result<A::Output, KafkaError> {
-        let connection = self.pool.connection(endpoint).await?;
+        let began = Instant::now();
+        let connection = self.pool.connection(endpoint).await;
+        self.silent_nodes
+            .note_connection(&endpoint.address, began, connection.as_ref().err());
+
+        let connection = connection?;
         let mut pages = self.request_page(&connection, endpoint, api).await?;
 
         let mut following = api.following(&pages);

@@ -6,6 +6,7 @@
 mod batches;
 pub mod bootstrap;
 pub(crate) mod call;
+mod silent_nodes;
 pub(crate) mod throttle;
 
 use super::admin::{AdminFuture, KafkaAdmin};
@@ -49,6 +50,8 @@ pub struct ClientOptions {
     pub dial_timeout: Duration,
     /// How many more times all candidate nodes are tried after transient errors, until the deadline.
     pub retries: usize,
+    /// For how long calls to one node fail at once after a connection to it has timed out.
+    pub silent_node_pause: Duration,
     /// Largest accepted response, in bytes. Most requests have a lower limit.
     pub max_frame: usize,
     /// Largest accepted response with records, in bytes. With it, the client has memory of its own for two such
@@ -64,6 +67,7 @@ impl Default for ClientOptions {
             attempt_timeout: Duration::from_secs(8),
             dial_timeout: Duration::from_secs(3),
             retries: 5,
+            silent_node_pause: Duration::ZERO,
             max_frame: sizes::LARGEST,
             max_fetch: None,
         }
@@ -118,6 +122,8 @@ impl KafkaClient {
             call: options.call_timeout,
             attempt: options.attempt_timeout,
             retries: options.retries,
+            dial: options.dial_timeout,
+            silent_node_pause: options.silent_node_pause,
         };
 
         Self {

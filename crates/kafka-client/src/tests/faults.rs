@@ -19,6 +19,34 @@ use super::*;
 use kafka_protocol::messages::UnregisterControllerRequest;
 
 #[tokio::test]
+async fn a_silent_node_is_not_asked_again_during_its_pause() {
+    for (pause, is_asked_again) in [(Duration::from_hours(1), false), (Duration::ZERO, true)] {
+        // The kernel accepts the connections, and nobody answers.
+        let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        silent.set_nonblocking(true).unwrap();
+        let endpoint = Endpoint {
+            node_id: Some(100),
+            address: silent.local_addr().unwrap().to_string(),
+            server_name: HOST.to_owned(),
+        };
+        let options = ClientOptions {
+            dial_timeout: Duration::from_millis(100),
+            retries: 0,
+            silent_node_pause: pause,
+            ..quick()
+        };
+        let client = KafkaClient::new(Transport::Plain, brokers(vec![endpoint]), options);
+
+        let first = client.describe_cluster(false).await.unwrap_err();
+        let second = client.describe_cluster(false).await.unwrap_err();
+
+        assert_eq!(second.explain(), first.explain());
+        let connections = std::iter::from_fn(|| silent.accept().ok()).count();
+        assert_eq!(connections, 1 + usize::from(is_asked_again));
+    }
+}
+
+#[tokio::test]
 async fn a_timeout_error_names_the_request() {
     let script = Script::new().on::<DescribeClusterRequest>(|_, _| Step::Silence);
     let broker = ScriptedBroker::plain(script).await;

@@ -216,7 +216,10 @@ fn running_pod_endpoints(input: &BaseInput<'_>) -> Endpoints {
             server_name: node.names.host.clone(),
         };
         let roles = input.current_roles(&node);
-        if roles.broker {
+        // Its stop mustn't wait for a broker that hangs.
+        let level = input.cluster.maintenance.out_of_service.get(&node.id);
+        let is_given_up = level.is_some_and(|level| level.is_stopped()) && pod.unready_since.is_some();
+        if roles.broker && !is_given_up {
             endpoints.brokers.push(endpoint(ports::REPLICATION));
         }
         if roles.controller {
