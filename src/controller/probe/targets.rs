@@ -2,6 +2,7 @@
 
 use crate::controller::cluster::handle::ClusterHandle;
 use productionkafka_decisions::model::listeners::ports;
+use productionkafka_decisions::planner::cluster::probe::leaders::{is_broker, probed_process};
 use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
 use productionkafka_decisions::planner::topics::probe_topic::{Member, ProbeTopic};
 use productionkafka_kafka_client::Endpoint;
@@ -35,9 +36,7 @@ impl Targets {
                 continue;
             }
 
-            // A node that has just gained the role has no such port until it restarts.
-            let is_broker = |pod: &&KafkaPod| pod.ports.iter().any(|(_, port)| *port == ports::REPLICATION);
-            let pod = pods.iter().find(|pod| pod.name == node.names.pod).filter(is_broker);
+            let pod = pods.iter().find(|pod| pod.name == node.names.pod && is_broker(pod));
             targets
                 .endpoints
                 .extend(pod.and_then(KafkaPod::host).map(|host| Endpoint {
@@ -46,15 +45,13 @@ impl Targets {
                     server_name: node.names.host.clone(),
                 }));
 
-            // A broker that hangs is no longer ready, and is what the probe should find.
-            let pod = pod.filter(|pod| !pod.terminating && (pod.ready || pod.unready_since.is_some()));
-            targets.brokers.insert(node.id, pod.and_then(|pod| pod.process.clone()));
+            targets.brokers.insert(node.id, pod.and_then(probed_process).cloned());
 
             if !node.leaving {
                 targets.topic.members.push(Member {
                     id: node.id,
                     rack: node.rack.map(str::to_owned),
-                    is_ready: pod.is_some_and(|pod| pod.ready),
+                    is_ready: pod.is_some_and(|pod| pod.ready && !pod.terminating),
                 });
             }
         }

@@ -184,6 +184,36 @@ fn leaders_go_back_from_a_returning_broker_that_fails_the_probe() {
 }
 
 #[test]
+fn a_returning_broker_leads_nothing_before_the_probe_has_seen_its_process() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        let mut results = ProbeResults::new(clock::now());
+        simulation.kafka.state().replication.keeps_leaders = true;
+        let request = |simulation: &Simulation, entries| {
+            simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
+                cluster["spec"]["maintenance"]["outOfService"] = entries;
+            });
+        };
+        play(&mut simulation, &mut results, Faults::default(), 70).await;
+
+        request(&simulation, json!({"100": "Stopped"}));
+        simulation.settle().await.unwrap();
+        request(&simulation, json!({}));
+        for _ in 0..40 {
+            Simulation::pass_time(5);
+            results.at = Some(clock::now());
+            simulation.set_probe_results(&results);
+            simulation.tick().await;
+        }
+        assert!(simulation.kafka.brokers_up().contains(&100));
+        assert_eq!(led_by_100(&simulation), 0);
+
+        play(&mut simulation, &mut results, Faults::default(), 200).await;
+        assert_ne!(led_by_100(&simulation), 0);
+    });
+}
+
+#[test]
 fn a_restarted_broker_that_fails_the_probe_gets_no_partition_back() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;

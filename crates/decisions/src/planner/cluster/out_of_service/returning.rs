@@ -14,6 +14,7 @@ use crate::planner::out_of_service::replica_order::{Replicas, Return};
 use crate::planner::rolling_update::LeaderVerdict;
 use jiff::SignedDuration;
 use productionkafka_api::ServicePhase;
+use productionkafka_api::conditions::rfc3339;
 use productionkafka_kafka_client::PartitionState;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -105,7 +106,10 @@ fn is_expected(input: &ClusterInput, broker: i32) -> bool {
 fn next_step(input: &ClusterInput, broker: i32, places: &FormerPlaces, may_act: bool, plan: &mut Plan) -> Progress {
     let returning = Progress::of(ServicePhase::Returning);
     let observed_since = match plan.report.returns.get(&broker) {
-        Some(LeaderReturn::WentBack { why, .. }) => return returning.blocked_by(Some(why.clone())),
+        Some(LeaderReturn::WentBack { at, why }) => {
+            let retry = rfc3339(at.checked_add(RETRY_TIME).unwrap_or(*at));
+            return returning.blocked_by(Some(format!("{why}; the next try is at {retry}")));
+        }
         Some(LeaderReturn::Observed { since }) => Some(*since),
         None => None,
     };

@@ -4,13 +4,26 @@
 use super::judgement::MAX_AGE;
 use super::notices::sentence;
 use super::results::{Check, Failure};
+use crate::model::listeners::ports;
 use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::planner::rolling_update::LeaderVerdict;
 use jiff::SignedDuration;
 use productionkafka_api::{ProbeFailure, ProbeFault};
 
 /// A new broker has no partition in the probe's topic yet, so nothing waits longer for the first write.
 const FIRST_WRITE_TIMEOUT: SignedDuration = SignedDuration::from_secs(20);
+
+/// Whether Kafka runs as a broker in this pod. A node that has just gained the role doesn't until it restarts.
+pub fn is_broker(pod: &KafkaPod) -> bool {
+    pod.ports.iter().any(|(_, port)| *port == ports::REPLICATION)
+}
+
+/// The process that the probe checks. A broker that hangs is no longer ready, and is what the probe should find.
+pub fn probed_process(pod: &KafkaPod) -> Option<&String> {
+    let is_checked = is_broker(pod) && !pod.terminating && (pod.ready || pod.unready_since.is_some());
+    pod.process.as_ref().filter(|_| is_checked)
+}
 
 pub fn verdict(input: &ClusterInput, broker: i32) -> LeaderVerdict {
     let is_within = |at, limit| input.now.duration_since(at).abs() < limit;
@@ -22,7 +35,12 @@ pub fn verdict(input: &ClusterInput, broker: i32) -> LeaderVerdict {
     let pod = input.snapshot.pods.iter().find(|pod| pod.node_id == Some(broker));
     let checks = results.brokers.get(&broker);
     let Some(checks) = checks.filter(|checks| pod.is_some_and(|pod| pod.process == checks.process)) else {
-        return LeaderVerdict::Unknown;
+        // A reconciliation can see a new process before the probe does.
+        return if pod.is_some_and(|pod| pod.ready && probed_process(pod).is_some()) {
+            LeaderVerdict::Pending
+        } else {
+            LeaderVerdict::Unknown
+        };
     };
 
     let describe = |listener: Option<&String>, failure: &Failure| {
@@ -68,8 +86,8 @@ pub fn verdict(input: &ClusterInput, broker: i32) -> LeaderVerdict {
     let does_probe_write = results.brokers.values().any(|other| other.write.has_ever_worked);
     match &write.failure {
         None if write.has_worked => LeaderVerdict::Passes,
-        None if does_probe_write && is_within(checks.seen, FIRST_WRITE_TIMEOUT) => LeaderVerdict::Pending,
         Some(failure) if is_brokers_fault(&failure) => LeaderVerdict::Pending,
+        _ if does_probe_write && is_within(checks.seen, FIRST_WRITE_TIMEOUT) => LeaderVerdict::Pending,
         _ => LeaderVerdict::Unknown,
     }
 }
