@@ -154,7 +154,8 @@ fn node_phase(input: &ClusterInput, node: &Node<'_>, pod: Option<&KafkaPod>) -> 
         .and_then(|view| view.brokers.iter().find(|broker| broker.id == node.id))
         .is_some_and(|broker| broker.fenced);
     if node.roles.broker && fenced {
-        return (NodePhase::Fenced, Some("Kafka still fences the broker".into()));
+        let why = format!("Kafka fences the broker; if that lasts, run {}", cure(input, node));
+        return (NodePhase::Fenced, Some(why));
     }
 
     let deleted_disk = node
@@ -290,15 +291,19 @@ fn unready_pod_phase(input: &ClusterInput, node: &Node<'_>, pod: &KafkaPod) -> (
 }
 
 /// A broker that keeps up doesn't hang, and a restart would do harm: without DNS, it couldn't start again.
+/// A restart doesn't cure a bad disk or Kubernetes node, but only other brokers can take over.
+fn cure(input: &ClusterInput, node: &Node<'_>) -> String {
+    let subcommand = if input.cluster.brokers() > 1 { "stop" } else { "restart" };
+    input.command(subcommand, &format!("--node {}", node.id))
+}
+
 fn unready_broker(input: &ClusterInput, node: &Node<'_>, since: Timestamp) -> String {
     let is_slow = input
         .snapshot
         .probe
         .as_ref()
         .is_some_and(|probe| probe.slow_broker == Some(node.id));
-    // A restart doesn't cure a bad disk or machine, but only other brokers can take over.
-    let cure = if input.cluster.brokers() > 1 { "stop" } else { "restart" };
-    let cure = input.command(cure, &format!("--node {}", node.id));
+    let cure = cure(input, node);
 
     if is_slow {
         return format!("the broker is slow, and writes wait for it; run {cure}");

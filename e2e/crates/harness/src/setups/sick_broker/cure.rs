@@ -13,18 +13,18 @@ const CURE_SECONDS: i64 = 20;
 /// The witness must work for the rest of this time.
 pub const OBSERVATION: Duration = Duration::from_secs(45);
 
-/// The command line in the first line of the status.
+/// The command line that the first line of the status has advised last. Kafka can fence a sick broker and unfence it again.
 pub fn advice(fixture: &Fixture<'_>) -> Result<String> {
-    let recently = Timestamp::now() - Duration::from_secs(30);
-    let view = fixture
-        .views_since(recently)?
-        .pop()
-        .context("the witness has no view")?;
+    let views = fixture.views_since(Timestamp::now() - Duration::from_secs(10))?;
+    let last = views.last().context("the witness has no view")?;
 
-    let command = view.headline.message.split('`').nth(1);
+    let command = views
+        .iter()
+        .rev()
+        .find_map(|view| view.headline.message.split('`').nth(1));
     command
         .map(str::to_owned)
-        .with_context(|| format!("no command is advised: {}", view.headline))
+        .with_context(|| format!("no command is advised: {}", last.headline))
 }
 
 pub fn follow_advice(fixture: &Fixture<'_>) -> Result<()> {
