@@ -8,7 +8,7 @@ use e2e_harness::tools::machine::Machine;
 use e2e_harness::witness::Outcome;
 use e2e_harness::{documented, resources, say};
 use jiff::Timestamp;
-use serde_json::json;
+use serde_json::{Value, json};
 use std::process::Stdio;
 use std::time::Duration;
 
@@ -114,7 +114,11 @@ pub fn metadata_log(fixture: &Fixture<'_>) -> Result<()> {
     let pools = fixture.node_pools()?;
     let mut extra = resources::pool("extra", "Broker", 1);
     resources::merge(&mut extra, &json!({"firstNodeId": 102}));
-    fixture.wait_settled(fixture.change(&json!({"nodePools": ([pools.clone(), vec![extra]].concat())}))?)?;
+    let set_pool = |extra: &Value| {
+        let all: Vec<&Value> = pools.iter().chain([extra]).collect();
+        fixture.wait_settled(fixture.change(&json!({"nodePools": all}))?)
+    };
+    set_pool(&extra)?;
 
     fixture
         .admin
@@ -141,9 +145,8 @@ pub fn metadata_log(fixture: &Fixture<'_>) -> Result<()> {
     ensure!(described.contains("Leader: 102"), "{described}");
     ensure!(count_records(fixture, "kept")? == RECORDS, "records are lost");
 
-    fixture
-        .wait_settled(fixture.change(&json!({"nodePools": pools}))?)
-        .map(drop)
+    resources::merge(&mut extra, &json!({"replicas": 0}));
+    set_pool(&extra).map(drop)
 }
 
 pub fn dead_machine(fixture: &Fixture<'_>) -> Result<()> {
