@@ -69,7 +69,7 @@ pub fn diagnose(resource: &ProductionKafka, status: &ProductionKafkaStatus, now:
         all.extend(filling_disk(resource, status));
         all.extend(broker_load_problems(resource, status));
         all.extend(expired_exception(status));
-        all.extend(status.not_ready.as_ref().map(dependents::diagnosis));
+        all.extend(status.not_ready.as_ref().and_then(dependents::diagnosis_of_cluster));
 
         if !all.iter().any(|diagnosis| diagnosis.health.needs_attention()) {
             all.extend(unmet(ConditionType::Ready, Runbook::BrokerFailure));

@@ -132,7 +132,13 @@ impl Row {
     }
 }
 
-pub fn diagnosis(not_ready: &NotReadyStatus) -> Diagnosis {
+/// `None` if only teams have made mistakes, which they must correct themselves.
+pub fn diagnosis_of_cluster(not_ready: &NotReadyStatus) -> Option<Diagnosis> {
+    let concerns_owner = not_ready.topics + not_ready.users > not_ready.rejected_of_teams.unwrap_or(0);
+    concerns_owner.then(|| diagnosis(not_ready))
+}
+
+fn diagnosis(not_ready: &NotReadyStatus) -> Diagnosis {
     let first = not_ready.examples.first().map_or_default(String::as_str);
 
     let diagnosis = if not_ready.locked_out_users > 0 {

@@ -4068,7 +4068,7 @@ spec:
                 nullable: true
                 properties:
                   examples:
-                    description: The first five with their reasons, those that are locked out first.
+                    description: "The first five with their reasons: those that are locked out first, and the teams' mistakes last."
                     items:
                       type: string
                     type: array
@@ -4077,6 +4077,13 @@ spec:
                       Number of those users that have worked, and have lost their access by a change
                       of `spec.teams`.
                     format: int32
+                    type: integer
+                  rejectedOfTeams:
+                    description: >-
+                      Number of those topics and users that are rejected in a team's namespace. They
+                      don't affect the cluster's health.
+                    format: int32
+                    nullable: true
                     type: integer
                   topics:
                     description: Number of KafkaTopics.

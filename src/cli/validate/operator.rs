@@ -204,7 +204,7 @@ impl<'a> Check<'a> {
 
                 if let Some(warning) = group
                     .cluster
-                    .and_then(|cluster| topics::blocks_restarts(topic, cluster))
+                    .and_then(|cluster| topics::spare_replica::warning(topic, cluster))
                 {
                     self.problems.add_finding(id, Severity::Warning, &warning);
                 }

@@ -20,6 +20,7 @@ use kube::ResourceExt;
 use productionkafka_api::{KafkaResource, KafkaTopic, TeamResource};
 use productionkafka_decisions::model::names::ClusterKey;
 use productionkafka_decisions::planner::ready_state::ReadyState;
+use productionkafka_decisions::planner::teams::in_turns;
 use productionkafka_decisions::planner::topics::{
     self, FINALIZER, has_finalizer, is_deleted, is_deleted_with_resource, name_of,
 };
@@ -50,7 +51,7 @@ pub async fn reconcile(
     }
 
     let rejected = super::teams::RejectedTopics::extract(&mut topics, &teams, context.now());
-    let (leaving, staying): (Vec<_>, Vec<_>) = topics.into_iter().partition(|topic| is_deleted(topic));
+    let (leaving, staying): (Vec<_>, Vec<_>) = in_turns(topics).into_iter().partition(|topic| is_deleted(topic));
     let mut reconciliation = Reconciliation {
         context,
         key,

@@ -21,6 +21,7 @@ use crate::k8s::resource_cache::{Completeness, Selection};
 use productionkafka_api::{KafkaResource, KafkaUser, TeamResource};
 use productionkafka_decisions::model::names::ClusterKey;
 use productionkafka_decisions::planner::ready_state::ReadyState;
+use productionkafka_decisions::planner::teams::in_turns;
 use productionkafka_decisions::planner::users::input::UsersInput;
 use productionkafka_decisions::planner::users::plan::{self, UsersPlan};
 use productionkafka_decisions::planner::users::principals::{FINALIZER, has_finalizer};
@@ -62,7 +63,13 @@ pub async fn reconcile(
         leaving,
         unreported,
         revoked,
-    } = sort_users(users, &teams, cluster.is_some(), &cache.revoked, context.now());
+    } = sort_users(
+        in_turns(users),
+        &teams,
+        cluster.is_some(),
+        &cache.revoked,
+        context.now(),
+    );
     cache.revoked = revoked;
     cache.follow(staying.iter().chain(&leaving), context.now());
 

@@ -293,6 +293,11 @@ impl WatchCache {
         productionkafka_decisions::planner::dependents::not_ready(&topics, &users, &cluster.teams, now)
     }
 
+    pub fn unready_team_topics(&self, cluster: &Cluster) -> std::collections::BTreeMap<String, String> {
+        let topics = self.topics.naming(&cluster_key(&cluster.names)).objects;
+        teams::unready_topics(&topics, &cluster.teams)
+    }
+
     /// The mirrors that copy to a cluster, sorted by name.
     pub fn mirrors_of(&self, cluster: &ClusterKey) -> Vec<Arc<KafkaMirror>> {
         self.mirrors

@@ -19,6 +19,7 @@ mod password_from;
 mod reverts;
 mod revoked_certificates;
 mod share_groups;
+mod team_isolation;
 pub(super) mod teams;
 mod writes;
 

@@ -17,19 +17,19 @@ pub fn put(simulation: &Simulation, kind: &str, name: &str, patch: &Value) {
     simulation.put_spec(kind, name, &spec);
 }
 
-fn edit(simulation: &Simulation, change: impl FnOnce(&mut Value)) {
+pub fn edit(simulation: &Simulation, change: impl FnOnce(&mut Value)) {
     simulation.edit("productionkafkas", "orders", |cluster| change(&mut cluster["spec"]));
 }
 
 /// Lets several comparisons with Kafka pass.
-async fn minutes(simulation: &mut Simulation) {
+pub async fn minutes(simulation: &mut Simulation) {
     for tick in 0..32 {
         Simulation::pass_time(if tick % 8 == 0 { 61 } else { 0 });
         simulation.tick().await;
     }
 }
 
-async fn shared() -> Simulation {
+pub async fn shared() -> Simulation {
     let mut simulation = Simulation::ready().await;
     edit(&simulation, |spec| {
         spec["teams"] = table()["teams"].take();

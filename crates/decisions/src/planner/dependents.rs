@@ -3,7 +3,6 @@
 use crate::planner::reasons::CommonReason;
 use crate::planner::teams::team_of;
 use jiff::{SignedDuration, Timestamp};
-use kube::core::ObjectMeta;
 use productionkafka_api::conditions::is_true;
 use productionkafka_api::{
     Condition, ConditionStatus, ConditionType, KafkaTopic, KafkaUser, NotReadyStatus, Team, TeamResource,
@@ -35,6 +34,7 @@ pub struct Readiness {
     stage: Stage,
     /// Since when it has been in that stage, if that is known.
     since: Option<Timestamp>,
+    is_of_team: bool,
     pub reason: String,
     pub message: String,
 }
@@ -42,12 +42,12 @@ pub struct Readiness {
 impl Readiness {
     pub fn of_topic(topic: &KafkaTopic) -> Self {
         let conditions = topic.status.as_ref().map(|status| status.conditions.as_slice());
-        Self::from_conditions(&topic.metadata, conditions.unwrap_or_default())
+        Self::from_conditions(topic, conditions.unwrap_or_default())
     }
 
     pub fn of_user(user: &KafkaUser) -> Self {
         let conditions = user.status.as_ref().map(|status| status.conditions.as_slice());
-        let mut readiness = Self::from_conditions(&user.metadata, conditions.unwrap_or_default());
+        let mut readiness = Self::from_conditions(user, conditions.unwrap_or_default());
 
         if readiness.stage == Stage::Rejected && user.status.as_ref().is_some_and(|status| status.locked_out) {
             readiness.stage = Stage::LockedOut;
@@ -55,10 +55,13 @@ impl Readiness {
         readiness
     }
 
-    fn from_conditions(metadata: &ObjectMeta, conditions: &[Condition]) -> Self {
+    fn from_conditions(resource: &impl TeamResource, conditions: &[Condition]) -> Self {
+        let metadata = resource.meta();
+        let is_of_team = resource.team().is_some();
         let unobserved = |since| Self {
             stage: Stage::Applying,
             since,
+            is_of_team,
             reason: "NotObserved".into(),
             message: "the operator hasn't reported on the current spec yet".into(),
         };
@@ -82,6 +85,7 @@ impl Readiness {
         Self {
             stage,
             since: ready.last_transition_time.parse().ok(),
+            is_of_team,
             reason: ready.reason.clone(),
             message: ready.message.clone(),
         }
@@ -109,7 +113,15 @@ impl Stage {
 #[derive(Default)]
 pub struct NotReady {
     status: NotReadyStatus,
-    examples: Vec<(Stage, String)>,
+    examples: Vec<Example>,
+}
+
+/// The most urgent first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Example {
+    is_mistake_of_team: bool,
+    stage: Stage,
+    text: String,
 }
 
 impl NotReady {
@@ -117,8 +129,7 @@ impl NotReady {
         let stage = readiness.stage(now);
         if stage.is_problem() {
             self.status.topics += 1;
-            self.examples
-                .push((stage, format!("KafkaTopic {name}: {:.63}", readiness.reason)));
+            self.add_example(&format!("KafkaTopic {name}"), readiness, stage);
         }
     }
 
@@ -127,9 +138,20 @@ impl NotReady {
         if stage.is_problem() {
             self.status.users += 1;
             self.status.locked_out_users += i32::from(stage == Stage::LockedOut);
-            self.examples
-                .push((stage, format!("KafkaUser {name}: {:.63}", readiness.reason)));
+            self.add_example(&format!("KafkaUser {name}"), readiness, stage);
         }
+    }
+
+    fn add_example(&mut self, resource: &str, readiness: &Readiness, stage: Stage) {
+        let is_mistake_of_team = readiness.is_of_team && stage == Stage::Rejected;
+        if is_mistake_of_team {
+            *self.status.rejected_of_teams.get_or_insert(0) += 1;
+        }
+        self.examples.push(Example {
+            is_mistake_of_team,
+            stage,
+            text: format!("{resource}: {:.63}", readiness.reason),
+        });
     }
 
     pub fn finish(mut self) -> Option<NotReadyStatus> {
@@ -138,12 +160,8 @@ impl NotReady {
         }
 
         self.examples.sort();
-        self.status.examples = self
-            .examples
-            .into_iter()
-            .take(MAX_EXAMPLES)
-            .map(|(_, text)| text)
-            .collect();
+        let first = self.examples.into_iter().take(MAX_EXAMPLES);
+        self.status.examples = first.map(|example| example.text).collect();
         Some(self.status)
     }
 }

@@ -133,6 +133,8 @@ pub enum TopicReason {
     FewerPartitions,
     /// The topic needs more brokers than the cluster has: lower `replicationFactor`, or [add brokers](scaling.md).
     TooFewBrokers,
+    /// A team's topic would block restarts: give it more replicas than `min.insync.replicas`.
+    NoSpareReplica,
     /// Another `KafkaTopic` already manages this topic: delete one of the two.
     NameTaken,
     /// The name is that of one of Kafka's internal topics: choose another.

@@ -7,8 +7,11 @@ use super::reasons::CommonReason;
 use super::users::acl::bindings;
 use crate::model::Finding;
 use crate::model::names::ClusterKey;
-use productionkafka_api::{KafkaTopic, KafkaUser, Pattern, Quotas, Team, TeamResource};
+use kube::ResourceExt;
+use productionkafka_api::{KafkaResource, KafkaTopic, KafkaUser, Pattern, Quotas, Team, TeamResource};
 use productionkafka_kafka_client::{AclBinding, AclOperation, AclPatternType, AclPermission, AclResourceType};
+use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
 
 pub fn team_of<'a>(resource: &impl TeamResource, teams: &'a [Team]) -> Option<&'a Team> {
     let namespace = resource.team()?;
@@ -17,6 +20,61 @@ pub fn team_of<'a>(resource: &impl TeamResource, teams: &'a [Team]) -> Option<&'
 
 pub fn is_within(name: &str, prefixes: &[String]) -> bool {
     prefixes.iter().any(|prefix| name.starts_with(prefix))
+}
+
+/// Orders the resources so that the namespaces take turns with those that aren't ready. A reconciliation handles a limited
+/// number, so a flood from one team would otherwise keep the others waiting.
+///
+/// Ready ones come first, because they rarely need work, and then it is urgent, as at the end of a rotation.
+pub fn in_turns<K: KafkaResource + TeamResource>(resources: Vec<Arc<K>>) -> Vec<Arc<K>> {
+    if resources.iter().all(|resource| resource.team().is_none()) {
+        return resources;
+    }
+
+    let mut waiting: HashMap<Option<String>, usize> = HashMap::new();
+    let mut with_turns: Vec<(usize, Arc<K>)> = Vec::new();
+    for resource in resources {
+        let turn = if resource.is_ready() {
+            0
+        } else {
+            let count = waiting.entry(resource.namespace()).or_default();
+            *count += 1;
+            *count
+        };
+        with_turns.push((turn, resource));
+    }
+
+    with_turns.sort_by_key(|(turn, _)| *turn);
+    with_turns.into_iter().map(|(_, resource)| resource).collect()
+}
+
+/// Whom the cluster's owner has to ask about a topic.
+#[derive(Clone, Debug, Default)]
+pub struct TopicOwners {
+    pub teams: Vec<Team>,
+    /// See [`unready_topics`].
+    pub resources: BTreeMap<String, String>,
+}
+
+impl TopicOwners {
+    /// Such as `team shop, KafkaTopic carts`. `None` for a topic of no team.
+    pub fn of(&self, topic: &str) -> Option<String> {
+        let team = self.teams.iter().find(|team| is_within(topic, &team.topic_prefixes))?;
+        let resource = self.resources.get(topic);
+        let resource = resource.map_or_default(|name| format!(", KafkaTopic {name}"));
+        Some(format!("team {}{resource}", team.namespace))
+    }
+}
+
+/// The names of the teams' resources that aren't ready, by those of their topics. A topic without a spare replica is among
+/// them.
+pub fn unready_topics(topics: &[Arc<KafkaTopic>], teams: &[Team]) -> BTreeMap<String, String> {
+    let is_allowed = |topic: &KafkaTopic| topic.team().is_some() && topic_rejection(topic, teams).is_none();
+    topics
+        .iter()
+        .filter(|topic| !topic.is_ready() && is_allowed(topic))
+        .map(|topic| (super::topics::name_of(topic), topic.name_any()))
+        .collect()
 }
 
 /// `field` is `None` if the problem isn't that of one field.
@@ -129,7 +187,7 @@ pub fn grant_rejection(user: &KafkaUser, team: &Team, limits: Option<&Quotas>) -
 }
 
 /// Why the quotas of a team's user can't be applied. `limits`: the cluster's default quotas.
-pub fn quota_rejection(user: &KafkaUser, limits: Option<&Quotas>) -> Option<ReadyState> {
+fn quota_rejection(user: &KafkaUser, limits: Option<&Quotas>) -> Option<ReadyState> {
     let values = |quotas: &Quotas| {
         [
             quotas.producer_byte_rate,
@@ -151,6 +209,24 @@ pub fn quota_rejection(user: &KafkaUser, limits: Option<&Quotas>) -> Option<Read
         Some("spec.quotas"),
         &format!("{own} is above {limit} in the cluster's defaultUserQuotas"),
     ))
+}
+
+/// The quotas that the user gets. A team's user gets at most the cluster's default quotas, also if those were lowered later.
+pub fn capped_quotas(user: &KafkaUser, limits: Option<&Quotas>) -> Option<Quotas> {
+    fn cap<T: Ord + Copy>(own: Option<T>, limit: Option<T>) -> Option<T> {
+        own.map(|own| limit.map_or(own, |limit| own.min(limit)))
+    }
+
+    let own = user.spec.quotas.as_ref()?;
+    let Some(limits) = limits.filter(|_| user.team().is_some()) else {
+        return Some(own.clone());
+    };
+    Some(Quotas {
+        producer_byte_rate: cap(own.producer_byte_rate, limits.producer_byte_rate),
+        consumer_byte_rate: cap(own.consumer_byte_rate, limits.consumer_byte_rate),
+        request_percentage: cap(own.request_percentage, limits.request_percentage),
+        controller_mutation_rate: cap(own.controller_mutation_rate, limits.controller_mutation_rate),
+    })
 }
 
 /// The state of a new resource for an existing user that may do more than the team.

@@ -5,6 +5,7 @@
 
 use super::state::State;
 use crate::model::{Roles, WindowState};
+use crate::planner::teams::TopicOwners;
 use jiff::{SignedDuration, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -31,6 +32,7 @@ pub struct Policy {
     pub paused: bool,
     pub window: WindowState,
     pub single_replica: SingleReplica,
+    pub topic_owners: TopicOwners,
     /// How long the first broker with a new revision must lead before the next one restarts. If zero, it only has
     /// to be in sync.
     pub canary_soak: SignedDuration,

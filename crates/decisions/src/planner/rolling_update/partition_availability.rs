@@ -4,6 +4,7 @@ use super::blocked::{BlockedReason, ShortList};
 use super::decision::node_list;
 use super::index::Index;
 use super::input::Partition;
+use crate::planner::teams::TopicOwners;
 
 /// What a restart may do to partitions that have no more replicas than must be in sync.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -48,7 +49,7 @@ pub(crate) fn restart_impact(
     for partition in hosted(false).chain(hosted(true)) {
         // Stopping a replica that is out of sync doesn't shrink the ISR, so its partition must not block the repair.
         if !is_repair || partition.isr.iter().any(|id| batch.contains(id)) {
-            losses.record_partition_risk(partition, &down, policy);
+            losses.record_partition_risk(partition, &down, policy, &index.input.policy.topic_owners);
         }
     }
 
@@ -65,7 +66,13 @@ struct Losses {
 }
 
 impl Losses {
-    fn record_partition_risk(&mut self, partition: &Partition, batch: &[i32], policy: UnavailabilityPolicy) {
+    fn record_partition_risk(
+        &mut self,
+        partition: &Partition,
+        batch: &[i32],
+        policy: UnavailabilityPolicy,
+        owners: &TopicOwners,
+    ) {
         let count_outside_batch = |ids: &[i32]| ids.iter().filter(|id| !batch.contains(id)).count();
         let left = count_outside_batch(&partition.isr);
         let required = partition.required();
@@ -87,7 +94,10 @@ impl Losses {
             if may_be_unavailable && is_fully_in_sync && stops_at_most_one {
                 self.allowed.push(|| partition.name());
             } else {
-                self.no_spare_replica.push(|| partition.name());
+                self.no_spare_replica.push(|| {
+                    let owner = owners.of(&partition.topic);
+                    partition.name() + &owner.map_or_default(|owner| format!(" ({owner})"))
+                });
             }
         } else if left + count_outside_batch(&partition.elr) == 0 {
             self.last_replica.push(|| partition.name());

@@ -16,6 +16,7 @@ use super::plan::plan;
 use super::restart_reasons;
 use super::state::State;
 use crate::model::WindowState;
+use crate::planner::teams::TopicOwners;
 use jiff::Timestamp;
 use std::collections::BTreeMap;
 
@@ -132,6 +133,7 @@ impl Simulation {
             nodes: input.nodes.to_vec(),
             // These waits end by themselves.
             policy: Policy {
+                topic_owners: TopicOwners::default(),
                 dns_cache_time: jiff::SignedDuration::ZERO,
                 canary_soak: jiff::SignedDuration::ZERO,
                 ..input.policy.clone()

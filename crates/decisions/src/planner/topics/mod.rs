@@ -5,6 +5,7 @@ pub mod applied;
 pub mod config_edit;
 pub mod internal_topics;
 pub mod probe_topic;
+pub mod spare_replica;
 pub mod topic_config;
 pub mod topic_tiering;
 
@@ -15,7 +16,7 @@ use crate::stored::users_and_topics::has_topic_without_id;
 use config_edit::{ConfigEdit, TopicSettings};
 use kube::ResourceExt;
 use productionkafka_api::settings::LONGEST_VALUE;
-use productionkafka_api::{DeletionPolicy, KafkaTopic, SingleReplicaPartitions, TeamResource};
+use productionkafka_api::{DeletionPolicy, KafkaTopic, TeamResource};
 use productionkafka_kafka_client::TopicId;
 use productionkafka_kafka_client::configs::ConfigOp;
 use productionkafka_kafka_client::topics::internal_topics::is_internal;
@@ -101,7 +102,9 @@ pub fn owners(topics: &[Arc<KafkaTopic>]) -> Owners {
 
 /// Why the resource can't be applied as a whole, whatever Kafka has.
 pub fn rejection(topic: &KafkaTopic, cluster: &Cluster, owners: &Owners) -> Option<ReadyState> {
-    ownership_rejection(topic, owners).or_else(|| field_rejection(topic, cluster))
+    ownership_rejection(topic, owners)
+        .or_else(|| field_rejection(topic, cluster))
+        .or_else(|| spare_replica::team_rejection(topic, cluster, None))
 }
 
 /// Why none of the resource's fields can be applied.
@@ -185,28 +188,6 @@ fn high_minimum(found: &ExistingTopic, config: &BTreeMap<String, String>) -> Opt
     })
 }
 
-/// Warns of a topic for which the guards allow no restart of its brokers.
-pub fn blocks_restarts(topic: &KafkaTopic, cluster: &Cluster) -> Option<Finding> {
-    let own_minimum = topic.spec.config.get("min.insync.replicas");
-    let minimum = own_minimum.map_or(Some(cluster.min_in_sync_replicas), |text| text.trim().parse().ok())?;
-    let replicas = factor(topic, cluster);
-    if replicas > minimum || cluster.maintenance.single_replica == SingleReplicaPartitions::Restart {
-        return None;
-    }
-
-    // If all topics of a cluster are like this, the mistake is the cluster's, and `validate` warns of it there.
-    let field = match own_minimum {
-        Some(_) => "spec.config[min.insync.replicas]",
-        None if replicas < cluster.replication_factor => "spec.replicationFactor",
-        None => return None,
-    };
-    let message = format!(
-        "with a replication factor of {replicas} and a minimum of {minimum} in sync, the topic has no spare \
-         replica, so it blocks every restart and upgrade of its brokers: give it more replicas than the minimum"
-    );
-    Some(Finding::warning("BlocksRestarts", field, message))
-}
-
 /// Kafka deletes only whole segments, and never the one that it writes to.
 fn retention_below_segment(config: &BTreeMap<String, String>, cluster: &Cluster) -> Option<String> {
     const KAFKAS_SEGMENT_BYTES: u64 = 1 << 30;
@@ -245,8 +226,9 @@ pub fn next_step(
     applied: &BTreeSet<String>,
     missing_storage: Option<ReadyState>,
 ) -> Step {
+    let no_spare_replica = spare_replica::team_rejection(topic, cluster, found);
     let Some(found) = found else {
-        return match field_rejection(topic, cluster).or(missing_storage) {
+        return match field_rejection(topic, cluster).or(no_spare_replica).or(missing_storage) {
             Some(rejection) => Step::Report(rejection),
             None => Step::Create(new_topic(topic, cluster)),
         };
@@ -264,8 +246,11 @@ pub fn next_step(
         applied,
         inherited: found.inherited.as_ref(),
     };
-    let ConfigEdit { ops, held } = settings.edit(missing_storage);
-    let problem = rejection.or(held);
+    let ConfigEdit { mut ops, held } = settings.edit(missing_storage);
+    if no_spare_replica.is_some() {
+        ops.retain(|op| op.name() != spare_replica::MINIMUM);
+    }
+    let problem = rejection.or(no_spare_replica).or(held);
 
     // A resource that has never fitted may name the wrong topic, so it can only make that one keep more.
     let has_never_fitted = problem.is_some() && !was_applied(topic);
@@ -349,7 +334,7 @@ fn state_in_place(
     };
     let warnings = [
         high_minimum(found, config),
-        blocks_restarts(topic, cluster).map(|warning| format!("; warning: {warning}")),
+        spare_replica::warning(topic, cluster).map(|warning| format!("; warning: {warning}")),
         retention_below_segment(config, cluster),
         unclean_elections(config),
         topic_tiering::warning(config, cluster),

@@ -8,7 +8,7 @@ use crate::model::principals::{BACKUP, NODE, RESTORE};
 use crate::planner::teams;
 use crate::planner::users::acl::batches::PrincipalAcls;
 use crate::planner::users::quotas as quota;
-use productionkafka_api::{KafkaUser, TeamResource};
+use productionkafka_api::Quotas;
 use productionkafka_kafka_client::QuotaChange;
 use std::collections::BTreeSet;
 
@@ -91,10 +91,11 @@ fn changes_of_users(
             batch.change.scram.deletions.extend(of_user.deletions);
         }
 
-        let limits = facts.cluster.default_user_quotas.as_ref();
-        if user.team().is_none() || teams::quota_rejection(user, limits).is_none() {
-            batch.change.quotas.extend(quota_changes(user, known, snapshot));
-        }
+        let quotas = teams::capped_quotas(user, facts.cluster.default_user_quotas.as_ref());
+        batch
+            .change
+            .quotas
+            .extend(quota_changes(quotas.as_ref(), known, snapshot));
 
         if batch.change.scram.writes.len() >= SCRAM_BATCH {
             batch.is_at_limit = true;
@@ -104,14 +105,14 @@ fn changes_of_users(
     batch
 }
 
-fn quota_changes(user: &KafkaUser, known: &KnownUser, snapshot: &UsersSnapshot) -> Vec<QuotaChange> {
+fn quota_changes(wanted: Option<&Quotas>, known: &KnownUser, snapshot: &UsersSnapshot) -> Vec<QuotaChange> {
     let change = |grant: &PrincipalAcls| {
         let name = grant.principal.strip_prefix("User:")?;
         let entity = quota::entity(name);
         let actual = snapshot.quotas.get(&entity);
         let none = BTreeSet::new();
         let others = known.ownership.others.as_ref().map_or(&none, |others| &others.quotas);
-        quota::change(entity.clone(), user.spec.quotas.as_ref(), actual, others)
+        quota::change(entity.clone(), wanted, actual, others)
     };
 
     known.access.grants.iter().filter_map(change).collect()

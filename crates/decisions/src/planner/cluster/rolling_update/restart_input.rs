@@ -11,6 +11,7 @@ use crate::planner::cluster::report::Report;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::planner::cluster::snapshot::pod_phase::RESTART;
 use crate::planner::rolling_update::{self, Disks, PodRequest, Policy, RestartReason, SingleReplica, Software};
+use crate::planner::teams::TopicOwners;
 use jiff::{SignedDuration, Timestamp};
 use kube::ResourceExt;
 use productionkafka_api::{ProductionKafka, RolloutStatus, SingleReplicaPartitions};
@@ -210,6 +211,10 @@ pub fn policy(input: &ClusterInput) -> Policy {
         single_replica: match maintenance.single_replica {
             SingleReplicaPartitions::Wait => SingleReplica::Block,
             SingleReplicaPartitions::Restart => SingleReplica::Restart,
+        },
+        topic_owners: TopicOwners {
+            teams: input.cluster.teams.clone(),
+            resources: input.snapshot.unready_team_topics.clone(),
         },
         canary_soak: maintenance.canary_soak.try_into().unwrap_or(SignedDuration::MAX),
     }

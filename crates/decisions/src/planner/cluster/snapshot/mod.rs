@@ -59,6 +59,8 @@ pub struct Snapshot {
     /// Only read with `protectDisks`.
     pub writing_connectors: Option<WritingConnectors>,
     pub not_ready: Option<productionkafka_api::NotReadyStatus>,
+    /// The names of the resources, by those of their topics.
+    pub unready_team_topics: BTreeMap<String, String>,
     pub consumer_lag: Option<GroupLags>,
     pub losses: Option<LossCheck>,
     /// `None` while the probe is off, and in a dry run.

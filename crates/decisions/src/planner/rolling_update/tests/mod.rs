@@ -10,6 +10,7 @@ mod simulator;
 
 use super::*;
 use crate::model::{Roles, WindowState};
+use crate::planner::teams::TopicOwners;
 use jiff::{SignedDuration, Timestamp};
 
 /// Three controllers (0 is active) and three brokers in racks a, b, c. The topic `orders` has three replicas, and two
@@ -36,6 +37,7 @@ pub fn software(revision: &str) -> Software {
 
 pub fn policy() -> Policy {
     Policy {
+        topic_owners: TopicOwners::default(),
         max_unavailable: 1,
         paused: false,
         window: WindowState::Always,

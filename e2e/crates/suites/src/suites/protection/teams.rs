@@ -73,6 +73,16 @@ fn tests(context: &Context, report: &mut Report) -> Result<()> {
         },
     );
 
+    report.test("a lowered ceiling caps a user, and the cluster stays healthy", || {
+        lower_ceiling(context)?;
+        context.wait_until("Kafka has the lower quota", READY, || {
+            let state = state()?;
+            ensure!(state.contains("'bank-app' are producer_byte_rate=20480"), "{state}");
+            Ok(Some(()))
+        })?;
+        plugin.expect("status dev", 0, &["Healthy", "not ready"]).map(drop)
+    });
+
     report.test(
         "a removed team loses its password, its ACLs and the network, and no topic",
         || {
@@ -104,6 +114,18 @@ fn tests(context: &Context, report: &mut Report) -> Result<()> {
         },
     );
     Ok(())
+}
+
+/// Gives `bank-app` a quota, and lowers the cluster's default below it.
+fn lower_ceiling(context: &Context) -> Result<()> {
+    let roles = json!([{"type": "Producer", "topic": {"name": "bank.accounts"}}]);
+    let spec = json!({"roles": roles, "quotas": {"producerByteRate": 900_000}});
+    apply(context, "bank", ["KafkaUser", "bank-app"], &spec)?;
+    resources::wait_ready(context, "bank", "pku/bank-app", READY)?;
+
+    let lowered = r#"{"spec": {"defaultUserQuotas": {"producerByteRate": 20480}}}"#;
+    context.kubectl(&["-n", "kafka", "patch", "pk", "dev", "--type=merge", "-p", lowered])?;
+    resources::wait_message(context, "bank", "pku/bank-app", &["is above 20480"]).map(drop)
 }
 
 /// Applies a resource with the permissions of the team alone.
