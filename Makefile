@@ -39,7 +39,7 @@ UNIT = cargo test --profile dev --lib$(if $(CRATE), --package productionkafka-$(
 # The tests in `src/tests` take eight times as long without optimisation, so they only run if TEST names them. Other
 # crates have a module `tests`, too. Cargo prints the name of each program before its list.
 OUTSIDE_OF_SIMULATION = --exact $$($(UNIT) -- --list 2>&1 | \
-	awk '/Running/ { is_top = /deps.productionkafka-/ } sub(/: test$$/, "") && !(is_top && /^tests::/)')
+	awk '/Running/ { is_top = /productionkafka-[0-9a-f]*[)]/ } sub(/: test$$/, "") && !(is_top && /^tests::/)')
 
 unit: ## run the unit tests beside the code, unoptimised; of one crate: CRATE=decisions; any by name: TEST=tests::docs
 	@$(UNIT) --no-run
