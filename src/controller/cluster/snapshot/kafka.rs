@@ -216,10 +216,7 @@ fn running_pod_endpoints(input: &BaseInput<'_>) -> Endpoints {
             server_name: node.names.host.clone(),
         };
         let roles = input.current_roles(&node);
-        // Its stop mustn't wait for a broker that hangs.
-        let level = input.cluster.maintenance.out_of_service.get(&node.id);
-        let is_given_up = level.is_some_and(|level| level.is_stopped()) && pod.unready_since.is_some();
-        if roles.broker && !is_given_up {
+        if roles.broker && !is_about_to_stop(input, node.id) {
             endpoints.brokers.push(endpoint(ports::REPLICATION));
         }
         if roles.controller {
@@ -228,6 +225,16 @@ fn running_pod_endpoints(input: &BaseInput<'_>) -> Endpoints {
     }
 
     endpoints
+}
+
+/// Such a broker may hang, and its stop mustn't wait for its answers. One whose stop is blocked can run for long, so it
+/// is observed as before.
+fn is_about_to_stop(input: &BaseInput<'_>, broker: i32) -> bool {
+    let level = input.cluster.maintenance.out_of_service.get(&broker);
+    let mut entries = input.status().into_iter().flat_map(|status| &status.out_of_service);
+    let is_blocked = entries.any(|entry| entry.node == broker && entry.blocked_by.is_some());
+
+    level.is_some_and(|level| level.is_stopped()) && !is_blocked && input.cluster.brokers() > 1
 }
 
 /// Whether at least one broker's pod is ready.
