@@ -70,11 +70,14 @@ struct Preview {
 pub async fn run(request: Request, args: Args) -> CommandResult {
     let progress = Progress::start("checking the replicas and the quorum");
     let cluster = SelectedCluster::open(&args.cluster).await?;
-    let preview = match request {
+    let mut preview = match request {
         Request::BringBack(node) => preview_return(&cluster, node).await?,
         Request::Demote(node) => preview_demotion(&cluster, node).await?,
         _ => preview_stop(&cluster, args.node, request == Request::ForceStop(args.node)).await?,
     };
+    preview
+        .refusals
+        .extend(other_invalid_entries(&cluster, args.node).await);
     drop(progress);
 
     let now = Timestamp::now();
@@ -103,6 +106,23 @@ pub async fn run(request: Request, args: Args) -> CommandResult {
         return Ok(wait::report(&cluster, request, now, args.timeout.unsigned_abs()).await);
     }
     Ok(exit_code(is_refused))
+}
+
+/// The operator rejects the field as a whole, so a request beside such an entry would have no effect.
+async fn other_invalid_entries(cluster: &SelectedCluster, node: i32) -> Vec<String> {
+    let mut refusals = Vec::new();
+    for key in cluster.resource.spec.maintenance.out_of_service.keys() {
+        let problem = match key.parse::<i32>().ok().filter(|id| id.to_string() == *key) {
+            Some(id) if id == node => None,
+            Some(id) => cluster.stateful_set(id).await.err().map(|error| error.to_string()),
+            None => Some("it isn't a node id".to_owned()),
+        };
+        refusals.extend(
+            problem
+                .map(|problem| format!("first remove the entry {key:?} of spec.maintenance.outOfService: {problem}")),
+        );
+    }
+    refusals
 }
 
 async fn preview_return(cluster: &SelectedCluster, node: i32) -> Result<Preview, CommandError> {
@@ -241,7 +261,7 @@ async fn preview_stop(cluster: &SelectedCluster, node: i32, is_forced: bool) -> 
 fn refusals(obstacles: &[StopObstacle], is_broker: bool) -> Vec<String> {
     let advice = match obstacles.first() {
         None => return Vec::new(),
-        Some(StopObstacle::NoMajority { .. }) => "Repair or add other controllers first.",
+        Some(StopObstacle::NoMajority { .. }) => "Bring back, repair or add other controllers first.",
         Some(StopObstacle::NoSpareReplica(_)) => "Add replicas first, or accept the outage with --force.",
         Some(_) => "Repair the other brokers or the way to them first, or accept the outage with --force.",
     };

@@ -6,6 +6,7 @@ use e2e_harness::setups::sick_broker::fixture::{Fixture, TIMEOUT};
 use e2e_harness::setups::sick_broker::observation::broker_alerts;
 use e2e_harness::setups::three_nodes::{self, BROKERS};
 use jiff::Timestamp;
+use serde_json::json;
 use std::collections::BTreeMap;
 
 pub const NAMESPACE: &str = "out-of-service";
@@ -202,4 +203,14 @@ pub fn stop(fixture: &Fixture<'_>) -> Result<()> {
         ensure!(now == led, "the leaders were {led:?}, and are {now:?}");
         Ok(())
     })
+}
+
+pub fn wrong_entry(fixture: &Fixture<'_>) -> Result<()> {
+    let entries = json!({"7": "Stopped", "01": "Demoted"});
+    fixture.patch(&json!({"maintenance": {"outOfService": entries}}))?;
+
+    let expected = ["refused", "has no node 7", "\"01\""];
+    let refused = run(fixture, "demote orders --node 1", 3, &expected);
+    fixture.wait_settled(fixture.change(&json!({"maintenance": {"outOfService": null}}))?)?;
+    refused
 }

@@ -27,7 +27,8 @@ pub const SUITE: Suite = Suite {
 type Test = fn(&Fixture<'_>) -> Result<()>;
 
 /// The last two change the cluster for good.
-const TESTS: [(&str, Test); 7] = [
+const TESTS: [(&str, Test); 8] = [
+    ("a command refuses beside a wrong entry", commands::wrong_entry),
     ("a topic is emptied after a preview", commands::empty_topic),
     (
         "a demoted broker leads nothing, and gets every place back",
