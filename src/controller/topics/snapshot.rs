@@ -223,7 +223,7 @@ pub fn changed_replication_factors(
             }
 
             let factor = topics::other_factor(topic, found)?;
-            if topics::spare_replica::team_rejection(topic, cluster, Some(found)).is_some() {
+            if topics::spare_replica::team_rejection(topic, cluster, Some(found.replicas.0)).is_some() {
                 return None;
             }
             Some((name, usize::try_from(factor).ok()?))

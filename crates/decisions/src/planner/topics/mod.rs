@@ -226,7 +226,7 @@ pub fn next_step(
     applied: &BTreeSet<String>,
     missing_storage: Option<ReadyState>,
 ) -> Step {
-    let no_spare_replica = spare_replica::team_rejection(topic, cluster, found);
+    let no_spare_replica = spare_replica::team_rejection(topic, cluster, found.map(|found| found.replicas.0));
     let Some(found) = found else {
         return match field_rejection(topic, cluster).or(no_spare_replica).or(missing_storage) {
             Some(rejection) => Step::Report(rejection),

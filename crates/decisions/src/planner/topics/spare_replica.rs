@@ -1,7 +1,6 @@
 //! A topic with no more replicas than must be in sync blocks every restart of its brokers. The cluster's owner may have
 //! one, and is warned. A team may not.
 
-use super::ExistingTopic;
 use crate::model::{Cluster, Finding};
 use crate::planner::ready_state::ReadyState;
 use crate::planner::reasons::TopicReason;
@@ -14,11 +13,13 @@ pub fn warning(topic: &KafkaTopic, cluster: &Cluster) -> Option<Finding> {
     if topic.team().is_some() {
         return None;
     }
-    missing_spare(topic, cluster, super::factor(topic, cluster))
+    let replicas = topic.spec.replication_factor.unwrap_or(cluster.replication_factor);
+    missing_spare(topic, cluster, replicas)
 }
 
-/// Rejects a team's topic that would have no spare replica with its spec, or has none already.
-pub fn team_rejection(topic: &KafkaTopic, cluster: &Cluster, found: Option<&ExistingTopic>) -> Option<ReadyState> {
+/// Rejects a team's topic that would have no spare replica with its spec, or has none already. `present`: the least
+/// number of replicas of its partitions, if it exists.
+pub fn team_rejection(topic: &KafkaTopic, cluster: &Cluster, present: Option<i32>) -> Option<ReadyState> {
     let cluster_has_spare = cluster.replication_factor > cluster.min_in_sync_replicas;
     if topic.team().is_none() || !cluster_has_spare {
         return None;
@@ -28,9 +29,7 @@ pub fn team_rejection(topic: &KafkaTopic, cluster: &Cluster, found: Option<&Exis
         .spec
         .replication_factor
         .filter(|wanted| *wanted <= cluster.brokers());
-    let replicas = reachable
-        .or(found.map(|found| found.replicas.0))
-        .unwrap_or(cluster.replication_factor);
+    let replicas = reachable.or(present).unwrap_or(cluster.replication_factor);
     let finding = missing_spare(topic, cluster, replicas)?;
     Some(ReadyState::invalid(
         TopicReason::NoSpareReplica,
@@ -52,8 +51,8 @@ fn missing_spare(topic: &KafkaTopic, cluster: &Cluster, replicas: i32) -> Option
         None => return None,
     };
     let message = format!(
-        "with a replication factor of {replicas} and a minimum of {minimum} in sync, the topic has no spare \
-         replica, so it blocks every restart and upgrade of its brokers: give it more replicas than the minimum"
+        "a replication factor of {replicas} and a minimum of {minimum} in sync leave no spare replica, which \
+         blocks every restart and upgrade of the topic's brokers: raise the factor, or lower the minimum"
     );
     Some(Finding::warning("BlocksRestarts", field, message))
 }
