@@ -18,7 +18,7 @@ use productionkafka_api::{ConditionType, OutOfService, ServicePhase};
 use std::collections::BTreeMap;
 
 /// Writes wait for a slow broker until it has shut down, and one that hangs never does. Killing it costs a log recovery.
-const FAILING_BROKER_GRACE_SECONDS: u32 = 30;
+const FAILING_BROKER_GRACE_SECONDS: u32 = 5;
 
 enum Decision<'a> {
     /// With the pod, if there is one.
