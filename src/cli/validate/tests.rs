@@ -407,7 +407,7 @@ fn a_topic_that_blocks_restarts_and_an_acl_that_matches_nothing_get_a_warning() 
     for (added, expected) in [
         (
             topic("replicationFactor: 2"),
-            Some("spec.replicationFactor: with a replication factor of 2"),
+            Some("spec.replicationFactor: a replication factor of 2 and"),
         ),
         (topic("config: {min.insync.replicas: 3}"), Some("blocks every restart")),
         (topic("replicationFactor: 2, config: {min.insync.replicas: 1}"), None),
