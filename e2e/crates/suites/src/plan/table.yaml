@@ -296,7 +296,7 @@ suites:
     minutes: 8
     code: [monitoring/observability]
     harness: [tools/dashboard_queries.rs, tools/prometheus.rs]
-    sources: [src/agent/node_tuning.rs, src/cli/capacity.rs, src/cli/plan, src/controller/gauges,
+    sources: [src/agent/node_tuning.rs, src/cli/capacity, src/cli/plan, src/controller/gauges,
       src/controller/dry_run, crates/decisions/src/planner/capacity, crates/decisions/src/planner/cluster/forecast,
       crates/decisions/src/planner/cluster/status, crates/decisions/src/render/settings/jmx_exporter.rs,
       crates/runtime/src/metrics, crates/runtime/src/scrape.rs, charts/productionkafka/dashboards, charts/productionkafka/rules,
@@ -430,7 +430,7 @@ suites:
     minutes: 7
     code: [protection/teams.rs]
     harness: [setups/own_cluster.rs]
-    sources: [crates/api/src/cluster/team.rs, src/controller/not_allowed.rs, crates/decisions/src/planner/teams.rs,
+    sources: [crates/api/src/cluster/team.rs, src/controller/not_allowed.rs, crates/decisions/src/planner/teams,
       crates/decisions/src/planner/users/teams.rs, examples/dev.yaml, e2e/inputs/teams]
 
   tiered-faults:
