@@ -35,7 +35,7 @@ fn run(context: &Context) -> Result<Report> {
 }
 
 fn tests(context: &Context, report: &mut Report) -> Result<()> {
-    let table: Value = serde_saphyr::from_str(include_str!("../../../../../inputs/teams/attempts.yaml"))?;
+    let table: Value = serde_saphyr::from_str(include_str!("../../../../../../inputs/teams/attempts.yaml"))?;
     if !report.setup("each team gets its topic, and a Secret in its own namespace", || {
         start(context, &table)
     }) {
