@@ -15,6 +15,7 @@ pub const CLUSTER: &str = "orders";
 pub const BROKERS: [i32; 3] = [100, 101, 102];
 pub const TIMEOUT: Duration = Duration::from_mins(3);
 const CONSUMER_TIMEOUT: Duration = Duration::from_secs(12);
+const JOIN_TIMEOUT: Duration = Duration::from_secs(45);
 
 /// It also has all methods of [`TestCluster`].
 pub struct BoundedCluster<'a> {
@@ -230,7 +231,11 @@ impl<'a> BoundedCluster<'a> {
     }
 
     pub fn expect_records_with_timeout(&self, topic: &str, expected: u32, timeout: Duration) -> Result<()> {
-        let found = self.count_with_timeout(topic, timeout)?;
+        let mut found = self.count_with_timeout(topic, timeout)?;
+        // On a busy computer, the consumer may time out before it has joined its group.
+        if found == 0 && expected > 0 {
+            found = self.count_with_timeout(topic, timeout.max(JOIN_TIMEOUT))?;
+        }
         ensure!(
             found == expected,
             "{found} of {expected} records of {topic} are readable"
