@@ -63,6 +63,8 @@ pub enum Expected {
     OtherRecordsLost,
     /// DNS fails for others, but not for the witness.
     DnsDown,
+    /// A broker that its followers can't reach leads nothing, until Kafka next elects the preferred leaders.
+    IsolatedPreferredLeader,
 }
 
 impl Expected {
@@ -79,6 +81,7 @@ impl Expected {
             ],
             Self::OtherRecordsLost => &["DataLost", "KafkaDataLost"],
             Self::DnsDown => &["DnsFailing", "KafkaDnsFailing"],
+            Self::IsolatedPreferredLeader => &["LeaderIsolated", "KafkaWritesFailing"],
         };
         allowed.contains(&alarm)
     }
@@ -88,7 +91,10 @@ impl Expected {
         match self {
             Self::Outage => true,
             Self::OperatorDown => view.headline.health == Health::Unknown,
-            Self::OtherPartitionsUnavailable | Self::OtherRecordsLost | Self::DnsDown => false,
+            Self::OtherPartitionsUnavailable
+            | Self::OtherRecordsLost
+            | Self::DnsDown
+            | Self::IsolatedPreferredLeader => false,
         }
     }
 }

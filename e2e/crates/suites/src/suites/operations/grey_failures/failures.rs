@@ -165,6 +165,8 @@ pub fn forced_restart(fixture: &Fixture<'_>) -> Result<()> {
         seen.is_named() || seen.seconds() > NAMING_SECONDS
     })?;
 
+    let why = "the outage returns with Kafka's next election";
+    let _expected = fixture.witness.expect(Expected::IsolatedPreferredLeader, why);
     let returned = restart_by_force(fixture, broker).and_then(|()| leaders_stay(fixture, subject));
     drop(fault);
 
