@@ -18,12 +18,12 @@ use super::users::acls::{AclBinding, AclFilter};
 use super::users::quotas::{QuotaChange, QuotaEntity, QuotaFilter, QuotaValues};
 use super::views::{
     ClusterView, ControllerRegistration, FeaturesView, NewPartitions, NewTopic, PartitionState, PartitionsView,
-    QuorumView, ScramCredential, ScramDeletion, ScramUpsert, VoterEndpoint, VoterKey,
+    QuorumView, Readers, ScramCredential, ScramDeletion, ScramUpsert, VoterEndpoint, VoterKey,
 };
 use bytes::Bytes;
 use futures::FutureExt;
 use futures::future::BoxFuture;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The result of every method. It arrives within the client's overall deadline.
 pub type AdminFuture<'a, T> = BoxFuture<'a, Result<T, KafkaError>>;
@@ -245,6 +245,9 @@ pub trait KafkaAdmin: Send + Sync {
 
     /// The lag of each group that these brokers coordinate. It takes many calls, and may last a minute.
     fn group_lags(&self, query: LagQuery) -> AdminFuture<'_, LagReading>;
+
+    /// The groups whose members read these topics. A topic without any is left out.
+    fn readers(&self, topics: BTreeSet<String>) -> AdminFuture<'_, Readers>;
 
     /// The high watermarks of partitions that this broker leads, with its leader epochs.
     fn high_watermarks(&self, leader: i32, partitions: Vec<TopicPartition>) -> AdminFuture<'_, LogEnds>;

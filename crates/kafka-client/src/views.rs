@@ -9,6 +9,9 @@ use super::topics::topic_id::TopicId;
 use crate::secret::Secret;
 use std::collections::{BTreeMap, BTreeSet};
 
+/// The names of the groups that read each topic.
+pub type Readers = BTreeMap<String, BTreeSet<String>>;
+
 /// The state of the metadata quorum at one moment.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct QuorumView {

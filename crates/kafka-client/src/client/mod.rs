@@ -27,13 +27,13 @@ use super::users::acls::{AclBinding, AclFilter};
 use super::users::quotas::{QuotaChange, QuotaEntity, QuotaFilter, QuotaValues};
 use super::views::{
     ClusterView, ControllerRegistration, FeaturesView, NewPartitions, NewTopic, PartitionState, PartitionsView,
-    QuorumView, ScramCredential, ScramDeletion, ScramUpsert, VoterEndpoint, VoterKey,
+    QuorumView, Readers, ScramCredential, ScramDeletion, ScramUpsert, VoterEndpoint, VoterKey,
 };
 use super::wire;
 use bytes::Bytes;
 use call::{Api, Caller, Limits, Observer};
 use futures::FutureExt;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -336,6 +336,10 @@ impl KafkaAdmin for KafkaClient {
 
     fn group_lags(&self, query: LagQuery) -> AdminFuture<'_, LagReading> {
         self.read_lags(query).boxed()
+    }
+
+    fn readers(&self, topics: BTreeSet<String>) -> AdminFuture<'_, Readers> {
+        self.find_readers(topics).boxed()
     }
 
     fn high_watermarks(&self, leader: i32, partitions: Vec<TopicPartition>) -> AdminFuture<'_, LogEnds> {

@@ -8,5 +8,6 @@ pub mod lag;
 pub mod lag_query;
 mod measurement;
 pub mod open_transactions;
+mod readers;
 mod record_reads;
 pub mod search;

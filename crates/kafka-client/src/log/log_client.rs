@@ -3,6 +3,7 @@
 
 use super::{ClusterMetadata, FetchedPartition, Leader, LogPosition, ReadFrom, TopicLayout};
 use crate::client::KafkaClient;
+use crate::client::call::Api;
 use crate::connection::endpoint::Target;
 use crate::connection::sizes::LARGEST;
 use crate::errors::{BrokerError, ErrorCode, KafkaError};
@@ -11,7 +12,7 @@ use crate::records::{Batch, CommittedBatches, Origin};
 use crate::topics::topic_id::TopicId;
 use crate::views::PartitionsView;
 pub use crate::wire::groups::Edge;
-use crate::wire::groups::LogOffsets;
+use crate::wire::groups::{LogOffsets, LogTimes};
 use crate::wire::layout::ReadLayout;
 use crate::wire::logs::{DeleteRecords, Fetch, Parts, Produce, ProduceOnce};
 use crate::wire::partitions::Partitions;
@@ -19,6 +20,7 @@ use bytes::Bytes;
 use futures::future::join_all;
 use jiff::Timestamp;
 use std::collections::BTreeMap;
+use std::convert::identity;
 use std::ops::ControlFlow;
 use std::time::Duration;
 
@@ -208,16 +210,37 @@ impl KafkaClient {
     ) -> BTreeMap<TopicPartition, Result<i64, KafkaError>> {
         let mut requests = Vec::new();
         for (leader, partitions) in leaders {
-            requests.push(self.log_offsets_at(edge, *leader, partitions));
+            requests.push(self.list_offsets_at(edge, *leader, partitions, identity));
         }
         join_all(requests).await.into_iter().flatten().collect()
     }
 
-    async fn log_offsets_at(
+    /// The timestamp of the record at this edge of each partition, which is `None` if there is no such record.
+    pub async fn log_times(
+        &self,
+        edge: Edge,
+        leaders: &ByLeader,
+    ) -> BTreeMap<TopicPartition, Result<Option<Timestamp>, KafkaError>> {
+        let mut requests = Vec::new();
+        for (leader, partitions) in leaders {
+            requests.push(self.list_offsets_at(edge, *leader, partitions, LogTimes));
+        }
+
+        let time = |milliseconds: i64| {
+            Timestamp::from_millisecond(milliseconds)
+                .ok()
+                .filter(|_| milliseconds >= 0)
+        };
+        let answers = join_all(requests).await.into_iter().flatten();
+        answers.map(|(id, answer)| (id, answer.map(time))).collect()
+    }
+
+    async fn list_offsets_at<A: Api<Output = Offsets>>(
         &self,
         edge: Edge,
         leader: i32,
         partitions: &[TopicPartition],
+        request: fn(LogOffsets) -> A,
     ) -> Vec<(TopicPartition, Result<i64, KafkaError>)> {
         let mut all = Vec::new();
         for batch in partitions.chunks(PARTITIONS_PER_REQUEST) {
@@ -226,7 +249,7 @@ impl KafkaClient {
                 partitions: batch.to_vec(),
                 timeout_ms: self.broker_timeout_ms(),
             };
-            let mut answer = self.caller.call(Target::Node(leader), api).await;
+            let mut answer = self.caller.call(Target::Node(leader), request(api)).await;
 
             for id in batch {
                 all.push((id.clone(), take_offset(&mut answer, "ListOffsets", leader, id)));

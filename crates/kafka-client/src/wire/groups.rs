@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use kafka_protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
+use kafka_protocol::messages::list_offsets_response::ListOffsetsPartitionResponse;
 use kafka_protocol::messages::{
     BrokerId, ListGroupsRequest, ListGroupsResponse, ListOffsetsRequest, ListOffsetsResponse,
 };
@@ -27,6 +28,8 @@ pub enum Edge {
     LocalStart,
     /// The last offset in tiered storage (KIP-1005). It is -1 before the first upload.
     Uploaded,
+    /// The record with the highest timestamp (KIP-734).
+    Newest,
     /// The first record with this time or a later one, in milliseconds since 1970. Its offset is -1 if there's none.
     Time(i64),
 }
@@ -83,6 +86,9 @@ pub(crate) struct LogOffsets {
     pub timeout_ms: i32,
 }
 
+/// Reads the timestamps of the records at these offsets instead. One is -1 if there is no such record.
+pub(crate) struct LogTimes(pub LogOffsets);
+
 impl Api for ListGroups {
     const NAME: &'static str = "ListGroups";
     const REPEAT: Repeat = Repeat::Safe;
@@ -116,6 +122,7 @@ pub(super) fn list_offsets(edge: Edge, partitions: &[TopicPartition], version: i
         Edge::End | Edge::Stable => -1,
         Edge::LocalStart if version >= FIRST_WITH_LOCAL_START => -4,
         Edge::Start | Edge::LocalStart => -2,
+        Edge::Newest => -3,
         Edge::Uploaded => -5,
         Edge::Time(time) => time.max(0),
     };
@@ -149,6 +156,32 @@ impl Api for LogOffsets {
     }
 
     fn read(&self, response: ListOffsetsResponse) -> Result<Self::Output, Refusal> {
+        self.read_field(&response, |result| result.offset)
+    }
+}
+
+impl Api for LogTimes {
+    const NAME: &'static str = LogOffsets::NAME;
+    const REPEAT: Repeat = LogOffsets::REPEAT;
+    const NEWEST: i16 = LogOffsets::NEWEST;
+    type Request = ListOffsetsRequest;
+    type Output = <LogOffsets as Api>::Output;
+
+    fn request(&self, version: i16) -> Result<ListOffsetsRequest, ProtocolFault> {
+        self.0.request(version)
+    }
+
+    fn read(&self, response: ListOffsetsResponse) -> Result<Self::Output, Refusal> {
+        self.0.read_field(&response, |result| result.timestamp)
+    }
+}
+
+impl LogOffsets {
+    fn read_field(
+        &self,
+        response: &ListOffsetsResponse,
+        field: fn(&ListOffsetsPartitionResponse) -> i64,
+    ) -> Result<<Self as Api>::Output, Refusal> {
         let topics = response.topics.iter();
         let entries = check_names(topics.map(|topic| (&topic.name.0, topic.partitions.len())))?;
         if entries > self.partitions.len() {
@@ -162,7 +195,7 @@ impl Api for LogOffsets {
         let ends = response.topics.iter().flat_map(|topic| {
             topic.partitions.iter().map(|result| {
                 let partition = TopicPartition::new(topic.name.to_string(), result.partition_index);
-                (partition, verdict(result.error_code, None).map(|()| result.offset))
+                (partition, verdict(result.error_code, None).map(|()| field(result)))
             })
         });
         Ok(ends.collect())

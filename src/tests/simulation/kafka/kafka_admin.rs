@@ -16,6 +16,7 @@ use productionkafka_kafka_client::log::metadata_log::ElectionPage;
 use productionkafka_kafka_client::log::{Leader, ReadFrom};
 use productionkafka_kafka_client::tiered_storage::tiered_topics::{RemoteRead, TieredLog};
 use productionkafka_kafka_client::views::PartitionState;
+use productionkafka_kafka_client::views::Readers;
 use productionkafka_kafka_client::{
     AclBinding, AclFilter, AdminFuture, BrokerError, BrokerState, ClientIdentity, ClusterView, ConfigChange,
     ConfigEntry, ConfigOp, ConfigQuery, ConfigResource, ConfigSource, ControllerRegistration, Endpoints, ErrorCode,
@@ -759,6 +760,14 @@ impl KafkaAdmin for Admin {
             at: clock::now(),
             groups: kafka.state().group_lags.clone(),
             ..LagReading::default()
+        })
+    }
+
+    fn readers(&self, topics: BTreeSet<String>) -> AdminFuture<'_, Readers> {
+        self.ask(Target::Brokers, move |kafka| {
+            let mut readers = kafka.state().readers.clone();
+            readers.retain(|topic, _| topics.contains(topic));
+            readers
         })
     }
 

@@ -21,6 +21,7 @@ use productionkafka_decisions::planner::users::acl::AclDocument;
 use productionkafka_decisions::render::labels;
 use productionkafka_kafka_client::groups::lag::GroupLag;
 use productionkafka_kafka_client::log::metadata_log::{LeaderChange, Leadership};
+use productionkafka_kafka_client::views::Readers;
 use productionkafka_kafka_client::{
     AclBinding, BrokerError, ErrorCode, QuotaEntity, QuotaValues, Reassignment, ScramMechanism, ScramUpsert, TopicId,
     TopicPartition,
@@ -128,6 +129,7 @@ pub struct KafkaState {
     pub looks: usize,
     /// By consumer group.
     pub group_lags: BTreeMap<String, GroupLag>,
+    pub readers: Readers,
     /// Brokers whose replicas don't get in sync.
     pub lagging: BTreeSet<i32>,
     /// `OffsetForLeaderEpoch` has an error for each partition, as shortly after an election.
