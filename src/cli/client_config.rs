@@ -172,6 +172,7 @@ fn client_file_text(
             username,
             password,
         },
+        (None, None) if text("audience").is_some() => ClientCredentials::Token,
         (None, None) => {
             let why = format!("the Secret of KafkaUser {} holds no credentials", args.user);
             return Err(ConfigError::Unusable(why));
@@ -193,6 +194,7 @@ fn listener_for_user(
     let kind = match user.spec.authentication.kind {
         UserAuthenticationType::Mtls => AuthenticationType::Mtls,
         UserAuthenticationType::ScramSha512 => AuthenticationType::ScramSha512,
+        UserAuthenticationType::ServiceAccount => AuthenticationType::ServiceAccount,
         UserAuthenticationType::External => {
             return Err(
                 "the operator doesn't manage its credentials (type External): see docs/authentication.md".to_owned(),

@@ -336,6 +336,7 @@ fn source_cluster_user(mirror: &KafkaMirror) -> KafkaUser {
                 kind: UserAuthenticationType::ScramSha512,
                 password_from: None,
                 principal_name: None,
+                service_account_name: None,
                 rotation: None,
             },
             acls: topics.chain(groups).chain([reports]).collect(),

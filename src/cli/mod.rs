@@ -44,6 +44,8 @@ enum Command {
     Status(status::Args),
     /// Show the same as a live, read-only web page on this computer.
     Ui(status::ui::Args),
+    /// Show the partitions, bytes and traffic of teams, beside their budgets.
+    Usage(status::usage::Args),
     /// List the topics of a cluster.
     Topics(cluster::topic::list::Args),
     /// Describe or empty a topic, or read or write a few records.
@@ -98,7 +100,7 @@ enum Command {
     Plan(plan::Args),
     /// Print the objects that the operator would create for a ProductionKafka, without a Kubernetes cluster.
     Render(render::Args),
-    /// Check whether the cluster of a ProductionKafka is large enough for its workload, and show the calculation.
+    /// Check whether a cluster is large enough for its measured or stated workload, and name the first limit.
     Capacity(capacity::Args),
     /// Print the client configuration of a KafkaUser for one of the cluster's listeners.
     ClientConfig(client_config::Args),
@@ -188,6 +190,7 @@ fn dispatch_command(chosen: Command) -> ExitCode {
     match chosen {
         Command::Status(args) => finish(status::run(args)),
         Command::Ui(args) => finish(status::ui::run(args)),
+        Command::Usage(args) => finish(status::usage::run(args)),
         Command::Restart(args) => request(args.request(), args.edit),
         Command::Demote(args) => finish(out_of_service::run(Request::Demote(args.node), args)),
         Command::Stop(args) => finish(out_of_service::run(args.request(), args.common)),
@@ -218,7 +221,7 @@ fn dispatch_command(chosen: Command) -> ExitCode {
         Command::Validate(args) => validate::run(&args),
         Command::Plan(args) => block_on(false, plan::run(args)),
         Command::Render(args) => exit(render::run(&args)),
-        Command::Capacity(args) => capacity::run(&args).unwrap_or_else(|error| exit(Err(error))),
+        Command::Capacity(args) => finish(capacity::run(args)),
         Command::ClientConfig(args) => complete(client_config::run(args)),
         Command::Connector(args) => complete(connector::run(args)),
         Command::InstallPlugin(args) => exit(plugin::run(&args)),

@@ -6,6 +6,7 @@
 use super::by_cluster::ByCluster;
 use super::cluster::cache::ClusterCache;
 use super::cluster::handle::ClusterHandle;
+use super::cluster::team_reports::{self, LastReports, Observations};
 use super::context::Context;
 use super::gauges::scrape;
 use super::internal_topics::{self, LastCheck};
@@ -22,9 +23,10 @@ use crate::error::ReconcileError;
 use productionkafka_decisions::model::Cluster;
 use productionkafka_decisions::model::names::ClusterKey;
 use productionkafka_decisions::planner::cluster::snapshot::users::UsersReport;
+use productionkafka_decisions::planner::teams::ledger::AmountsByTeam;
 use productionkafka_runtime::metrics::Outcome;
 use productionkafka_runtime::mutex::lock;
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -52,6 +54,10 @@ pub struct Reconcilers {
     handles: ByCluster<Arc<ClusterHandle>>,
     /// What the cluster's status says about its users.
     reports: ByCluster<UsersReport>,
+    /// What the teams use of their budgets for topics.
+    declared_by_topics: ByCluster<AmountsByTeam>,
+    /// Shared with the scrapes.
+    team_reports: Arc<ByCluster<LastReports>>,
     /// Memory of the caches above, as far as it depends on what Kafka and Secrets contain.
     counted: Mutex<HashMap<WorkItem, usize>>,
 }
@@ -62,10 +68,12 @@ impl Reconcilers {
         let clusters: Arc<ByCluster<Arc<ClusterCache>>> = Arc::default();
         let caches = Arc::clone(&clusters);
         let stores = Arc::clone(&context.stores);
+        let team_reports: Arc<ByCluster<LastReports>> = Arc::default();
+        let of_teams = Arc::clone(&team_reports);
         let now = context.environment.now;
         context
             .metrics
-            .export(move || scrape::of_leader(&stores, &caches, now()));
+            .export(move || scrape::of_leader(&stores, &caches, &of_teams, now()));
 
         let probes: Arc<Probes> = Arc::default();
         probe::metrics::export(&context.metrics, &probes);
@@ -82,6 +90,8 @@ impl Reconcilers {
             internal_topics: ByCluster::default(),
             handles: ByCluster::default(),
             reports: ByCluster::default(),
+            declared_by_topics: ByCluster::default(),
+            team_reports,
             counted: Mutex::default(),
         }
     }
@@ -150,6 +160,10 @@ impl Reconcilers {
             WorkItem::Topics(_) => {
                 let mut cache = self.topics.take_or_default(key);
                 let result = Box::pin(topics::reconcile::reconcile(context, key, cluster, &mut cache)).await;
+                self.declared_by_topics.take(key);
+                if result.is_some() {
+                    self.declared_by_topics.set(key, cache.declared.clone());
+                }
                 result.inspect(|_| self.topics.set(key, self.within_limit(item, cache)))
             }
             WorkItem::Mirrors(_) => {
@@ -203,6 +217,7 @@ impl Reconcilers {
     async fn reconcile_cluster(&self, key: &ClusterKey) -> Reconciled {
         let Some(resource) = self.context.stores.clusters.get(&key.namespace, &key.name) else {
             self.forget(key);
+            team_reports::delete_others(&self.context, key, &BTreeSet::new()).await;
             return None;
         };
 
@@ -218,6 +233,7 @@ impl Reconcilers {
         .await;
 
         let of_internal_topics = self.keep_internal_topics(key, &cache).await;
+        Box::pin(self.renew_team_reports(key, &cache, &users)).await;
         let serves = cache
             .kafka
             .last
@@ -231,6 +247,18 @@ impl Reconcilers {
 
         self.clusters.set(key, Arc::new(cache));
         Some(result.and_then(|requeue| of_internal_topics.map(|()| requeue)))
+    }
+
+    async fn renew_team_reports(&self, key: &ClusterKey, cache: &ClusterCache, users: &UsersReport) {
+        let observed = Observations {
+            cache,
+            users,
+            declared_by_topics: &self.declared_by_topics.get(key).unwrap_or_default(),
+        };
+        match team_reports::renew(&self.context, key, observed, self.team_reports.get(key)).await {
+            Some(reports) => self.team_reports.set(key, reports),
+            None => drop(self.team_reports.take(key)),
+        }
     }
 
     async fn keep_internal_topics(&self, key: &ClusterKey, cache: &ClusterCache) -> Result<(), ReconcileError> {
@@ -257,5 +285,6 @@ impl Reconcilers {
         self.clusters.take(key);
         self.internal_topics.take(key);
         self.handles.take(key);
+        self.team_reports.take(key);
     }
 }

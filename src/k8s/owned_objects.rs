@@ -85,6 +85,16 @@ impl OwnedObjects {
         lock(&self.tables).values().any(|table| table.rows.contains_key(key))
     }
 
+    /// The objects of this kind and name in all namespaces, with their uids.
+    pub fn named(&self, kind: ObjectKind, name: &str) -> Vec<(ObjectKey, String)> {
+        let tables = lock(&self.tables);
+        let of_kind = tables.iter().filter(|((other, _), _)| *other == kind);
+        let rows = of_kind
+            .flat_map(|(_, table)| &table.rows)
+            .filter(|(key, _)| key.name == name);
+        rows.map(|(key, meta)| (key.clone(), meta.uid.clone())).collect()
+    }
+
     /// The objects with the cluster's label, sorted by name.
     pub fn children_of(&self, cluster: &ClusterKey) -> Vec<(ObjectKey, CachedMeta)> {
         let tables = lock(&self.tables);

@@ -3,11 +3,13 @@
 use super::applications::{self, OfUser};
 use super::entry::{Diagnosis, Entry, Fact, Health, Kind, Topic};
 use super::runbook::Runbook;
+use super::team_report;
 use super::text::{count, shortened};
 use jiff::Timestamp;
 use kube::core::{DynamicObject, ObjectMeta};
 use productionkafka_api::{KafkaTopic, KafkaUser, NotReadyStatus, TeamResource, json};
 use productionkafka_decisions::planner::dependents::{NotReady, Readiness, Stage};
+use productionkafka_decisions::planner::teams::report::Report;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -189,11 +191,21 @@ fn counts(not_ready: &NotReadyStatus) -> String {
 }
 
 /// The entry for topics and users whose cluster isn't shown, as in the namespace of a team. `rows`: the worst first.
-pub fn without_cluster(rows: &[&Row], now: Timestamp) -> Option<Entry> {
+/// `reports`: those for teams, with their namespaces.
+pub fn without_cluster(rows: &[&Row], reports: &[(&str, &Report)], now: Timestamp) -> Option<Entry> {
     let worst = rows.first()?;
+    let Dependent {
+        cluster,
+        cluster_namespace,
+        ..
+    } = worst.resource.as_ref();
+    let mut reports = reports.iter();
+    let report =
+        reports.find(|(_, report)| report.cluster == *cluster && report.cluster_namespace == *cluster_namespace);
+
     let metadata = ObjectMeta {
-        namespace: Some(worst.resource.cluster_namespace.clone()),
-        name: Some(worst.resource.cluster.clone()),
+        namespace: Some(cluster_namespace.clone()),
+        name: Some(cluster.clone()),
         ..ObjectMeta::default()
     };
 
@@ -207,12 +219,17 @@ pub fn without_cluster(rows: &[&Row], now: Timestamp) -> Option<Entry> {
 
     let diagnosis = match not_ready.finish() {
         Some(not_ready) => diagnosis(&not_ready),
-        None if worst.health == Health::Healthy => Diagnosis::new(
-            Health::Healthy,
-            "Ready",
-            "all are ready; the cluster itself isn't checked from here",
-        ),
+        None if worst.health == Health::Healthy => {
+            Diagnosis::new(Health::Healthy, "Ready", "all are ready, and the cluster works")
+        }
         None => Diagnosis::new(worst.health, &worst.resource.reason, &worst.resource.message),
+    };
+
+    // Without a report, what the resources say is more useful, as when the cluster doesn't exist or allow them.
+    let of_cluster = match report {
+        Some((_, report)) => team_report::diagnosis(Some(&report.service)),
+        None if diagnosis.health == Health::Healthy => team_report::diagnosis(None),
+        None => None,
     };
 
     let topics = rows
@@ -221,6 +238,11 @@ pub fn without_cluster(rows: &[&Row], now: Timestamp) -> Option<Entry> {
         .count();
     Some(Entry {
         summary: format!("{}, {}", count(topics, "topic"), count(rows.len() - topics, "user")),
-        ..Entry::new(Kind::TopicsAndUsers, &metadata, vec![diagnosis])
+        facts: report.map_or_default(|(namespace, report)| team_report::facts(report, namespace, now)),
+        ..Entry::new(
+            Kind::TopicsAndUsers,
+            &metadata,
+            of_cluster.into_iter().chain([diagnosis]).collect(),
+        )
     })
 }

@@ -93,6 +93,7 @@ pub enum Topic {
     Certificates,
     Consumers,
     Logins,
+    Access,
     Quotas,
     Rotations,
     Load,

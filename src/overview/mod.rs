@@ -18,6 +18,7 @@ mod readiness;
 pub mod runbook;
 pub mod server;
 pub mod snapshot;
+pub mod team_report;
 #[cfg(test)]
 mod tests;
 pub mod text;

@@ -12,6 +12,7 @@ use kube::core::{DynamicObject, ObjectMeta};
 use productionkafka_api::{
     KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore, NodePhase, ProductionKafka, json,
 };
+use productionkafka_decisions::planner::teams::report::Report;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -32,6 +33,8 @@ pub enum Observed {
     Backup(Arc<KafkaBackup>),
     Restore(Arc<KafkaRestore>),
     Dependent(Arc<Dependent>),
+    /// With its namespace.
+    Report(String, Arc<Report>),
     Event(Arc<Event>),
     Unreadable(Box<Entry>),
     /// No operator has a ready pod.
@@ -118,6 +121,7 @@ impl Overview {
         let mut rows = Vec::new();
         let mut notes = Vec::new();
         let mut events = Vec::new();
+        let mut reports = Vec::new();
         let mut is_outdated = false;
         for observation in observed {
             match observation {
@@ -136,6 +140,7 @@ impl Overview {
                 Observed::Restore(resource) => items.push(workloads::restore(resource)),
                 Observed::Dependent(resource) => rows.push(Row::at(resource, now)),
                 Observed::Unreadable(entry) => items.push((**entry).clone()),
+                Observed::Report(namespace, report) => reports.push((namespace.as_str(), &**report)),
                 Observed::Event(event) => events.push(&**event),
                 Observed::OperatorDown => is_outdated = true,
                 Observed::Note(note) => notes.push(note.clone()),
@@ -143,7 +148,7 @@ impl Overview {
         }
 
         rows.sort_by_cached_key(|row| (row.health, row.resource.full_name()));
-        items.extend(without_cluster(&rows, &items, now));
+        items.extend(without_cluster(&rows, &items, &reports, now));
 
         let workers: Vec<Entry> = items
             .iter()
@@ -226,7 +231,7 @@ impl Overview {
 }
 
 /// An entry for each cluster that has topics or users here, and isn't among `entries`.
-fn without_cluster(rows: &[Row], entries: &[Entry], now: Timestamp) -> Vec<Entry> {
+fn without_cluster(rows: &[Row], entries: &[Entry], reports: &[(&str, &Report)], now: Timestamp) -> Vec<Entry> {
     let mut by_cluster: BTreeMap<(&str, &str), Vec<&Row>> = BTreeMap::new();
     for row in rows {
         let cluster = (row.resource.cluster_namespace.as_str(), row.resource.cluster.as_str());
@@ -238,7 +243,7 @@ fn without_cluster(rows: &[Row], entries: &[Entry], now: Timestamp) -> Vec<Entry
     }
     by_cluster
         .values()
-        .filter_map(|rows| dependents::without_cluster(rows, now))
+        .filter_map(|rows| dependents::without_cluster(rows, reports, now))
         .collect()
 }
 

@@ -6,12 +6,13 @@ use super::pods::PodSummary;
 use super::snapshot::{Observed, Overview};
 use futures::TryStreamExt as _;
 use k8s_openapi::api::apps::v1::Deployment;
-use k8s_openapi::api::core::v1::{Event, Pod};
+use k8s_openapi::api::core::v1::{ConfigMap, Event, Pod};
 use kube::core::{ApiResource, DynamicObject, GroupVersionKind, ObjectMeta, Selector};
 use kube::runtime::watcher;
 use kube::{Api, Client, ResourceExt as _};
 use productionkafka_api::{GROUP, VERSION, json};
-use productionkafka_decisions::render::labels::{NODE_ID, operator_selector};
+use productionkafka_decisions::planner::teams::report::Report;
+use productionkafka_decisions::render::labels::{NODE_ID, operator_selector, report_labels};
 use productionkafka_runtime::telemetry::with_causes;
 use productionkafka_runtime::watch_stream;
 use std::collections::BTreeMap;
@@ -30,6 +31,7 @@ const REJECTED_RETRY_INTERVAL: Duration = Duration::from_secs(300);
 enum Source {
     Resources(Kind),
     Dependents(DependentKind),
+    Reports,
     Events,
     Operators,
     Pods,
@@ -56,7 +58,7 @@ fn sources() -> impl Iterator<Item = Source> {
         .filter(|kind| *kind != Kind::TopicsAndUsers)
         .map(Source::Resources)
         .chain(DependentKind::iter().map(Source::Dependents))
-        .chain([Source::Events, Source::Operators, Source::Pods])
+        .chain([Source::Reports, Source::Events, Source::Operators, Source::Pods])
 }
 
 impl Watches {
@@ -118,6 +120,7 @@ impl Source {
         let resource = match self {
             Self::Resources(kind) => own(kind.to_string()),
             Self::Dependents(kind) => own(kind.to_string()),
+            Self::Reports => ApiResource::erase::<ConfigMap>(&()),
             Self::Events => ApiResource::erase::<Event>(&()),
             Self::Operators => ApiResource::erase::<Deployment>(&()),
             Self::Pods => ApiResource::erase::<Pod>(&()),
@@ -138,6 +141,7 @@ impl Source {
                  involvedObject.kind!=KafkaUser"
             )),
             Self::Operators => all.labels_from(&Selector::from_iter(operator_selector())),
+            Self::Reports => all.labels_from(&Selector::from_iter(report_labels())),
             Self::Pods => all.labels(NODE_ID),
         }
     }
@@ -151,6 +155,10 @@ impl Source {
             Self::Dependents(kind) => match Dependent::parse(kind, &object) {
                 Ok(resource) => Observed::Dependent(Arc::new(resource)),
                 Err(why) => Observed::Note(why),
+            },
+            Self::Reports => match Report::of_object(&object) {
+                Ok(report) => Observed::Report(object.namespace().unwrap_or_default(), Arc::new(report)),
+                Err(error) => Observed::Note(format!("ConfigMap {} can't be read: {error}", object.name_any())),
             },
             Self::Events => match json::typed(&object) {
                 Ok(event) => Observed::Event(Arc::new(event)),
@@ -173,7 +181,7 @@ impl Source {
     fn listing_observations(self, listing: &Listing) -> Vec<Observed> {
         let items = match listing {
             Ok(all) => all.values(),
-            Err(why) => return vec![self.unlisted(why)],
+            Err(why) => return Vec::from_iter(self.unlisted(why)),
         };
 
         let is_down = |item: &Item| matches!(item, Item::Operator { is_down: true, .. });
@@ -191,14 +199,16 @@ impl Source {
         observed.collect()
     }
 
-    fn unlisted(self, why: &str) -> Observed {
-        match self {
+    fn unlisted(self, why: &str) -> Option<Observed> {
+        Some(match self {
             Self::Resources(kind) => Observed::unreadable(kind, &ObjectMeta::default(), why.to_owned()),
             Self::Dependents(kind) => Observed::Note(format!("no {kind} is shown: {why}")),
+            // Only a team needs a report, and its entry says if there is none.
+            Self::Reports => return None,
             Self::Events => Observed::Note(format!("events aren't shown: {why}")),
             Self::Pods => Observed::Note(format!("Kubernetes nodes and restarts aren't shown: {why}")),
             Self::Operators => Observed::Note(format!("it's unknown whether the operator runs: {why}")),
-        }
+        })
     }
 }
 

@@ -14,7 +14,10 @@ use std::sync::LazyLock;
 use strum::{EnumMessage, IntoEnumIterator};
 
 /// Blocks with resources of other projects: the page, and a word that identifies the block.
-const OTHERS: [(&str, &str); 1] = [("connect-an-application.md", "volumeMounts")];
+const OTHERS: [(&str, &str); 2] = [
+    ("authentication.md", "volumeMounts"),
+    ("connect-an-application.md", "volumeMounts"),
+];
 
 fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).to_owned()

@@ -190,11 +190,19 @@ spec:
                         nullable: true
                         type: string
                     type: object
+                  serviceAccountName:
+                    description: "The ServiceAccount in the namespace of this resource. Default: `metadata.name`."
+                    maxLength: 150
+                    minLength: 1
+                    nullable: true
+                    pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
+                    type: string
                   type:
                     description: Type of the credentials.
                     enum:
                     - ScramSha512
                     - Mtls
+                    - ServiceAccount
                     - External
                     type: string
                 required:
@@ -209,6 +217,10 @@ spec:
                   rule: "!has(self.principalName) || self.type != 'Mtls'"
                 - message: "rotation isn't possible with type: External: the credentials aren't the operator's"
                   rule: "!has(self.rotation) || self.type != 'External'"
+                - message: "serviceAccountName needs type: ServiceAccount"
+                  rule: "!has(self.serviceAccountName) || self.type == 'ServiceAccount'"
+                - message: "principalName and rotation aren't possible with type: ServiceAccount: Kubernetes names the user and renews its token"
+                  rule: self.type != 'ServiceAccount' || !has(self.principalName) && !has(self.rotation)
               cluster:
                 description: Name of the ProductionKafka.
                 maxLength: 30
@@ -653,6 +665,15 @@ spec:
             self.spec.authentication.principalName == oldSelf.spec.authentication.principalName)) ||
             (has(oldSelf.status) && has(oldSelf.status.observedGeneration) &&
             oldSelf.status.observedGeneration > 0 && !has(oldSelf.status.applied) && !has(oldSelf.status.secret))
+        - fieldPath: .spec.authentication.serviceAccountName
+          message: "authentication.serviceAccountName can't be changed: create another KafkaUser"
+          rule: >-
+            (has(self.spec.authentication.serviceAccountName) ==
+            has(oldSelf.spec.authentication.serviceAccountName) && (!has(self.spec.authentication.serviceAccountName)
+            || self.spec.authentication.serviceAccountName ==
+            oldSelf.spec.authentication.serviceAccountName)) || (has(oldSelf.status) &&
+            has(oldSelf.status.observedGeneration) && oldSelf.status.observedGeneration > 0 && !has(oldSelf.status.applied) &&
+            !has(oldSelf.status.secret))
     selectableFields:
     - jsonPath: .spec.cluster
     served: true

@@ -527,6 +527,7 @@ spec:
                           - Mtls
                           - Plain
                           - OAuth
+                          - ServiceAccount
                           - Kerberos
                           - None
                           type: string
@@ -2997,6 +2998,48 @@ spec:
                     A namespace, and the names in Kafka that it owns. The prefixes of two teams
                     must not overlap.
                   properties:
+                    budget:
+                      description: >-
+                        What a team may declare in all. A resource that would exceed it is rejected.
+                        Lowering it takes nothing away.
+                      nullable: true
+                      properties:
+                        consumerByteRate:
+                          anyOf:
+                          - {}
+                          - {}
+                          description: >-
+                            Sum of this quota of the team's users, in bytes per second from one broker.
+                            Each user then needs the quota.
+                          maxLength: 32
+                          nullable: true
+                          x-kubernetes-int-or-string: true
+                        partitions:
+                          description: Partitions of the team's topics, each counted once for each of its replicas.
+                          format: int32
+                          maximum: 100000000.0
+                          minimum: 0.0
+                          nullable: true
+                          type: integer
+                        producerByteRate:
+                          anyOf:
+                          - {}
+                          - {}
+                          description: >-
+                            Sum of this quota of the team's users, in bytes per second to one broker. Each
+                            user then needs the quota.
+                          maxLength: 32
+                          nullable: true
+                          x-kubernetes-int-or-string: true
+                        retainedBytes:
+                          anyOf:
+                          - {}
+                          - {}
+                          description: "`retention.bytes` and `segment.bytes` of all these replicas. Each topic then needs `retention.bytes`."
+                          maxLength: 32
+                          nullable: true
+                          x-kubernetes-int-or-string: true
+                      type: object
                     groupPrefixes:
                       description: >-
                         It may grant the consumer groups and transactional ids that begin with one of
@@ -3057,7 +3100,9 @@ spec:
                       maxItems: 32
                       type: array
                     userPrefixes:
-                      description: The names of its users in Kafka must begin with one of these.
+                      description: >-
+                        The names of its users in Kafka must begin with one of these. The
+                        ServiceAccounts of its namespace need none.
                       items:
                         maxLength: 60
                         minLength: 1

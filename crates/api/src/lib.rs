@@ -66,7 +66,7 @@ pub use cluster::security::{
     Audit, Authorization, DelegationTokens, EncryptionAtRest, EncryptionRequirement, GivenAuthority, KeyAlgorithm,
     NetworkPolicySettings, Security, Tls, TlsVersion,
 };
-pub use cluster::team::{Team, TeamResource};
+pub use cluster::team::{Budget, Team, TeamResource};
 pub use cluster::tiered_storage::{StoragePlugin, TieredStorage};
 pub use cluster::tuning::{Flush, Jvm, OperatingSystem, PoolJvm, Profile, Tuning};
 pub use cluster::{
@@ -108,7 +108,7 @@ pub use topic::{DeletionPolicy, KafkaTopic, KafkaTopicSpec, KafkaTopicStatus};
 pub use user::{
     AclOperation, AclPermission, AclResource, AclResourceType, AclRule, IMPORTED_PASSWORD, KafkaUser, KafkaUserSpec,
     KafkaUserStatus, PASSWORD_OF, PasswordFrom, Pattern, PatternType, Quotas, RoleType, Rotation, RotationPhase,
-    RotationStatus, UserAuthentication, UserAuthenticationType, UserRole,
+    RotationStatus, SERVICE_ACCOUNT_PREFIX, UserAuthentication, UserAuthenticationType, UserRole,
 };
 
 // Only for the operator's other crates.

@@ -34,7 +34,8 @@ use serde::{Deserialize, Serialize};
     validation = OnceApplied::User.keeps("cluster", "create a KafkaUser for the other cluster"),
     validation = OnceApplied::User.keeps("clusterNamespace", "delete the resource and create it again"),
     validation = OnceApplied::User.keeps("authentication.type", "create a KafkaUser with another name, move the application to its Secret, then delete this one"),
-    validation = OnceApplied::User.keeps("authentication.principalName", "delete the KafkaUser and create it again")
+    validation = OnceApplied::User.keeps("authentication.principalName", "delete the KafkaUser and create it again"),
+    validation = OnceApplied::User.keeps("authentication.serviceAccountName", "create another KafkaUser")
 )]
 /// A user of applications. The operator creates its credentials and grants what is listed here, nothing else.
 #[x_kube(
@@ -86,13 +87,33 @@ pub struct KafkaUserSpec {
     pub secret_alias: Option<String>,
 }
 
+/// Kubernetes begins the name of each ServiceAccount with this, followed by `<namespace>:<name>`.
+pub const SERVICE_ACCOUNT_PREFIX: &str = "system:serviceaccount:";
+
+impl KafkaUser {
+    /// The user's name in Kafka, without `User:`. For a user with certificates, it's the name in the first one.
+    pub fn name_in_kafka(&self) -> String {
+        let authentication = &self.spec.authentication;
+        let own = self.metadata.name.as_deref().unwrap_or_default();
+        if authentication.kind != UserAuthenticationType::ServiceAccount {
+            return authentication.principal_name.as_deref().unwrap_or(own).to_owned();
+        }
+
+        let namespace = self.metadata.namespace.as_deref().unwrap_or_default();
+        let account = authentication.service_account_name.as_deref().unwrap_or(own);
+        format!("{SERVICE_ACCOUNT_PREFIX}{namespace}:{account}")
+    }
+}
+
 /// How the user authenticates.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, KubeSchema)]
 #[x_kube(
     validation = ("!has(self.bothMechanisms) || !self.bothMechanisms || self.type == 'ScramSha512'", "bothMechanisms needs type: ScramSha512"),
     validation = ("!has(self.passwordFrom) || self.type == 'ScramSha512'", "passwordFrom needs type: ScramSha512"),
     validation = ("!has(self.principalName) || self.type != 'Mtls'", "principalName isn't possible with type: Mtls: the certificate has the name of the KafkaUser"),
-    validation = ("!has(self.rotation) || self.type != 'External'", "rotation isn't possible with type: External: the credentials aren't the operator's")
+    validation = ("!has(self.rotation) || self.type != 'External'", "rotation isn't possible with type: External: the credentials aren't the operator's"),
+    validation = ("!has(self.serviceAccountName) || self.type == 'ServiceAccount'", "serviceAccountName needs type: ServiceAccount"),
+    validation = ("self.type != 'ServiceAccount' || !has(self.principalName) && !has(self.rotation)", "principalName and rotation aren't possible with type: ServiceAccount: Kubernetes names the user and renews its token")
 )]
 #[serde(rename_all = "camelCase")]
 pub struct UserAuthentication {
@@ -107,6 +128,10 @@ pub struct UserAuthentication {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 256), regex(pattern = r#"^[^\s:;"\\*][^;"\\\n\r*]*$"#))]
     pub principal_name: Option<String>,
+    /// The ServiceAccount in the namespace of this resource. Default: `metadata.name`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 150), regex(pattern = r"^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$"))]
+    pub service_account_name: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rotation: Option<Rotation>,
     /// The password also works with SCRAM-SHA-256, for applications that have that mechanism in their own settings. During a
@@ -121,6 +146,8 @@ pub enum UserAuthenticationType {
     ScramSha512,
     /// A certificate of the clients CA.
     Mtls,
+    /// The token of a ServiceAccount. The Secret has only settings.
+    ServiceAccount,
     /// Credentials that the operator doesn't manage, for listeners with OAuth, Kerberos, Plain or a CA of your own. The user
     /// gets ACLs and quotas.
     External,

@@ -29,9 +29,9 @@ import javax.management.MBeanServer;
  * 1,000 topics seconds, and fills its heap.
  */
 final class MBeanCollector implements MultiCollector {
-    /** Kafka has this MBean for each user that was active in the last hour, so only the longest delays are exported. */
-    private static final String THROTTLE_TIME = "kafka_server_quota_throttle_time_ms";
-    private static final int MAX_THROTTLED = 100;
+    /** Kafka has these for each user that was active in the last hour, so only the highest values are exported. */
+    private static final Map<String, Integer> MAX_SERIES =
+            Map.of("kafka_server_quota_throttle_time_ms", 100, "kafka_server_quota_byte_rate", 1000);
 
     private final Configuration configuration;
     private final Gauge duration;
@@ -111,15 +111,16 @@ final class MBeanCollector implements MultiCollector {
         for (Series series : all) {
             read(series).ifPresent(value -> points.add(new GaugeDataPointSnapshot(value, series.labels(), null)));
         }
-        return new GaugeSnapshot(metadata, THROTTLE_TIME.equals(first.metric()) ? longestDelays(points) : points);
+        Integer limit = MAX_SERIES.get(first.metric());
+        return new GaugeSnapshot(metadata, limit == null ? points : highest(points, limit));
     }
 
     /** The average delay of a user that isn't throttled is NaN. */
-    private static List<GaugeDataPointSnapshot> longestDelays(List<GaugeDataPointSnapshot> points) {
+    private static List<GaugeDataPointSnapshot> highest(List<GaugeDataPointSnapshot> points, int limit) {
         return points.stream()
                 .filter(point -> point.getValue() > 0)
                 .sorted(Comparator.comparingDouble(GaugeDataPointSnapshot::getValue).reversed())
-                .limit(MAX_THROTTLED)
+                .limit(limit)
                 .toList();
     }
 

@@ -11,7 +11,7 @@ pub mod replace;
 pub mod report;
 pub mod restore;
 mod retry;
-mod selected;
+pub mod selected;
 mod session;
 pub mod shell;
 pub mod switch;

@@ -153,9 +153,13 @@ async fn as_user(args: &ClusterArgs, name: &str) -> Result<KafkaClient, CommandE
         )));
     }
 
-    if user.spec.authentication.kind == UserAuthenticationType::External {
+    let kind = user.spec.authentication.kind;
+    if matches!(
+        kind,
+        UserAuthenticationType::External | UserAuthenticationType::ServiceAccount
+    ) {
         return Err(CommandError::Failed(format!(
-            "KafkaUser {name} has type External, so it has no Secret to log in with: choose one of type ScramSha512 or Mtls"
+            "KafkaUser {name} has type {kind:?}, so it has no Secret to log in with: choose one of type ScramSha512 or Mtls"
         )));
     }
 

@@ -15,7 +15,7 @@ struct Group {
 const GROUPS: [Group; 6] = [
     Group {
         heading: "Inspect a cluster",
-        commands: "status ui logs quorum verify report",
+        commands: "status ui usage logs quorum verify report",
     },
     Group {
         heading: "Work with topics and clients",

@@ -193,6 +193,7 @@ fn user_authentication(
         },
         password_from: password,
         principal_name: (resource != name).then(|| name.to_owned()),
+        service_account_name: None,
         rotation: None,
     }
 }

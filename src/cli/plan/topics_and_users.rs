@@ -2,6 +2,7 @@
 
 use super::changes::{self, ResourceChange};
 use crate::cli::validate::api_server::ApiServer;
+use crate::cli::validate::budgets::LiveResources;
 use crate::cli::validate::operator;
 use crate::cli::validate::problem::{Problems, ResourceId, Severity};
 use crate::cli::validate::resources::{OfKind, Resources};
@@ -53,9 +54,13 @@ pub async fn compare(
     for cluster in &clusters {
         resources.add(api_server, &file, json!(cluster), &mut problems);
     }
-    operator::check(&resources, &mut problems);
+    let live = LiveResources {
+        topics: list_beside(client, &resources.topics).await?,
+        users: list_beside(client, &resources.users).await?,
+    };
+    operator::check(&resources, &live, &mut problems);
 
-    let mut changes = comparison.compare_with_live(client, &resources, &clusters).await?;
+    let mut changes = comparison.compare_with_live(&live, &resources, &clusters);
     // The clusters have plans of their own.
     for problem in problems.0.iter().filter(|problem| problem.resource < count) {
         let finding = Finding::error(&problem.field, &problem.message);
@@ -88,31 +93,36 @@ pub(super) async fn list<K: KafkaResource>(client: &kube::Client, namespace: &st
     Ok(listed.items)
 }
 
-/// The existing resources with the same names, or else with the same names in Kafka. It sends one request for each
-/// namespace.
-async fn find_live_resources<K: KafkaResource>(
-    client: &kube::Client,
+/// All resources of the kind in the namespaces of these. It sends one request for each namespace.
+async fn list_beside<K: KafkaResource>(client: &kube::Client, wanted: &OfKind<K>) -> Result<Vec<K>, ReconcileError> {
+    let namespaces: BTreeSet<String> = wanted.values().filter_map(|resource| resource.namespace()).collect();
+
+    let mut all = Vec::new();
+    for namespace in namespaces {
+        all.extend(list::<K>(client, &namespace).await?);
+    }
+    Ok(all)
+}
+
+/// The existing resources with the same names, or else with the same names in Kafka.
+fn find_live_resources<K: KafkaResource>(
+    live: &[K],
     wanted: &OfKind<K>,
     in_kafka: impl Fn(&K) -> (ClusterKey, String),
-) -> Result<BTreeMap<ResourceId, K>, ReconcileError> {
-    let namespaces: BTreeSet<String> = wanted.values().filter_map(|resource| resource.namespace()).collect();
+) -> BTreeMap<ResourceId, K> {
     let key = |resource: &K| (resource.namespace(), resource.name_any());
+    let by_name: BTreeMap<_, &K> = live.iter().map(|resource| (key(resource), resource)).collect();
+    let by_kafka_name: BTreeMap<_, &K> = live.iter().map(|resource| (in_kafka(resource), resource)).collect();
 
-    let mut all = BTreeMap::new();
-    for namespace in namespaces {
-        let listed: Vec<K> = list(client, &namespace).await?;
-        all.extend(listed.into_iter().map(|resource| (key(&resource), resource)));
-    }
-
-    let by_kafka_name: BTreeMap<_, &K> = all.values().map(|resource| (in_kafka(resource), resource)).collect();
     let find = |resource: &K| {
-        all.get(&key(resource))
-            .or_else(|| by_kafka_name.get(&in_kafka(resource)).copied())
+        by_name
+            .get(&key(resource))
+            .or_else(|| by_kafka_name.get(&in_kafka(resource)))
     };
-    Ok(wanted
+    wanted
         .iter()
-        .filter_map(|(id, resource)| Some((*id, find(resource)?.clone())))
-        .collect())
+        .filter_map(|(id, resource)| Some((*id, K::clone(find(resource)?))))
+        .collect()
 }
 
 impl Comparison {
@@ -178,20 +188,18 @@ impl Comparison {
         change
     }
 
-    async fn compare_with_live(
+    fn compare_with_live(
         &mut self,
-        client: &kube::Client,
+        live: &LiveResources,
         resources: &Resources,
         clusters: &[ProductionKafka],
-    ) -> Result<BTreeMap<ResourceId, ResourceChange>, ReconcileError> {
-        let topics: BTreeMap<_, KafkaTopic> = find_live_resources(client, &resources.topics, |topic| {
+    ) -> BTreeMap<ResourceId, ResourceChange> {
+        let topics: BTreeMap<_, KafkaTopic> = find_live_resources(&live.topics, &resources.topics, |topic| {
             (ClusterKey::named_by(topic), topics::name_of(topic))
-        })
-        .await?;
-        let users: BTreeMap<_, KafkaUser> = find_live_resources(client, &resources.users, |user| {
+        });
+        let users: BTreeMap<_, KafkaUser> = find_live_resources(&live.users, &resources.users, |user| {
             (ClusterKey::named_by(user), principals::name_of(user))
-        })
-        .await?;
+        });
         let no_settings = BTreeMap::new();
 
         let mut all = BTreeMap::new();
@@ -239,6 +247,6 @@ impl Comparison {
                 "whether Kafka has the present spec of these, because they aren't ready: {names}"
             ));
         }
-        Ok(all)
+        all
     }
 }

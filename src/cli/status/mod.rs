@@ -1,8 +1,9 @@
-//! `status` and `ui`: the health of all resources, in the terminal and in a browser.
+//! `status` and `ui`: the health of all resources, in the terminal and in a browser. `usage` adds the figures of teams.
 
 mod headline;
 pub(crate) mod screen;
 pub mod ui;
+pub mod usage;
 
 use super::error::{CommandError, CommandResult, exit_code};
 use super::flags::{KubeFlags, OutputFlag};

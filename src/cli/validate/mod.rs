@@ -1,6 +1,7 @@
 //! `validate`: checks manifests without a cluster, by the rules of the API server and of the operator.
 
 pub(super) mod api_server;
+pub(super) mod budgets;
 pub(super) mod operator;
 pub(super) mod problem;
 pub(super) mod report;
@@ -115,7 +116,7 @@ pub fn errors<'a>(generated: impl Iterator<Item = &'a Value>, namespace: &str) -
         }
     }
     problems.0.append(&mut resources.repetitions.0);
-    operator::check(&resources, &mut problems);
+    operator::check(&resources, &budgets::LiveResources::default(), &mut problems);
 
     let mut errors: BTreeMap<ResourceId, Vec<String>> = BTreeMap::new();
     for problem in problems.0.iter().filter(|problem| problem.severity == Severity::Error) {
@@ -157,7 +158,7 @@ impl Validation {
         }
 
         let mut of_operator = Problems::default();
-        operator::check(&resources, &mut of_operator);
+        operator::check(&resources, &budgets::LiveResources::default(), &mut of_operator);
         Self {
             resources,
             origins,

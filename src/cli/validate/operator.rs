@@ -1,5 +1,6 @@
-//! Applies the operator's own rules to the resources, as if all were new.
+//! Applies the operator's own rules to the resources, as if all were new. Only budgets also count what exists.
 
+use super::budgets::{self, LiveResources};
 use super::problem::{Problems, ResourceId, Severity};
 use super::resources::{OfKind, Reference, Resources};
 use crate::cli::manifests::offline;
@@ -24,7 +25,7 @@ use serde_json::json;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
-pub fn check(resources: &Resources, problems: &mut Problems) {
+pub fn check(resources: &Resources, live: &LiveResources, problems: &mut Problems) {
     let valid = resources
         .clusters
         .iter()
@@ -33,6 +34,7 @@ pub fn check(resources: &Resources, problems: &mut Problems) {
 
     let mut check = Check {
         resources,
+        live,
         clusters: &clusters,
         problems,
     };
@@ -129,6 +131,7 @@ impl<K> Group<'_, K> {
 
 struct Check<'a> {
     resources: &'a Resources,
+    live: &'a LiveResources,
     /// The valid ones.
     clusters: &'a BTreeMap<ResourceId, Cluster>,
     problems: &'a mut Problems,
@@ -172,6 +175,10 @@ impl<'a> Check<'a> {
                     .is_some_and(|cluster| teams::topic_rejection(topic, &cluster.teams).is_none())
             });
             let owners = topics::owners(&allowed);
+            let budgets = group
+                .cluster
+                .map(|cluster| budgets::of_topics(cluster, &owners, self.live));
+            let mut over_budget = budgets.unwrap_or_default().rejections;
             let mut by_metric_name = HashMap::new();
 
             for (id, topic) in group.iter() {
@@ -179,7 +186,8 @@ impl<'a> Check<'a> {
                     Some(cluster) => teams::topic_rejection(topic, &cluster.teams)
                         .or_else(|| topics::rejection(topic, cluster, &owners))
                         .or_else(|| topic_tiering::unconfigured_storage(&topic.spec.config, cluster))
-                        .or_else(|| topic_tiering::local_retention_without_uploads(&topic.spec.config)),
+                        .or_else(|| topic_tiering::local_retention_without_uploads(&topic.spec.config))
+                        .or_else(|| over_budget.remove(&topic.full_name())),
                     None => topics::own_rejection(topic),
                 };
                 self.problems.add_rejection(id, "spec.topicName", rejection);
@@ -238,6 +246,10 @@ impl<'a> Check<'a> {
             to_cluster(user.cluster_name(), user.cluster_namespace())
         }) {
             let mut owners = HashMap::new();
+            let budgets = group
+                .cluster
+                .map(|cluster| budgets::of_users(cluster, &group.members, self.live));
+            let mut over_budget = budgets.unwrap_or_default().rejections;
             for (id, user) in group.iter() {
                 self.problems
                     .add_rejection(id, "spec", validation::own_rejection(user, &group.members));
@@ -262,6 +274,8 @@ impl<'a> Check<'a> {
                 let of_grants =
                     team.and_then(|team| teams::grant_rejection(user, team, cluster.default_user_quotas.as_ref()));
                 self.problems.add_rejection(id, "spec.acls", of_grants);
+                self.problems
+                    .add_rejection(id, "spec.quotas", over_budget.remove(&user.full_name()));
             }
         }
     }

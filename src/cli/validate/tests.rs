@@ -432,6 +432,34 @@ fn a_topic_that_blocks_restarts_and_an_acl_that_matches_nothing_get_a_warning() 
 }
 
 #[test]
+fn the_resource_that_exceeds_a_budget_is_an_error() {
+    let team = "teams: [{namespace: shop, topicPrefixes: [shop.], userPrefixes: [shop-], \
+                budget: {partitions: 10, producerByteRate: 1Mi}}]";
+    let of_team = |kind: &str, name: &str, spec: &str| {
+        format!(
+            "---\n{{apiVersion: productionkafka.dev/v1alpha1, kind: {kind}, metadata: {{name: {name}, namespace: shop}}, \
+             spec: {{cluster: orders, clusterNamespace: kafka, {spec}}}}}\n"
+        )
+    };
+    let text = [
+        PRODUCTION.replacen("\nspec:\n", &format!("\nspec:\n  {team}\n"), 1),
+        of_team("KafkaTopic", "shop.a", "partitions: 2"),
+        of_team("KafkaTopic", "shop.b", "partitions: 2"),
+        of_team("KafkaUser", "shop-a", "authentication: {type: ScramSha512}"),
+    ];
+    let report = of_files(&[("a.yaml", &text.concat())]);
+
+    assert_eq!(report.count(Severity::Error), 2, "{}", report.text());
+    for expected in [
+        "shop/shop.b: spec.partitions: needs 6 more",
+        "uses 6 of 10, which leaves 4",
+        "spec.quotas.producerByteRate: needs a limit",
+    ] {
+        assert!(report.text().contains(expected), "{}", report.text());
+    }
+}
+
+#[test]
 fn a_limit_with_which_brokers_would_be_evicted_is_an_error() {
     let text = PRODUCTION.replacen(
         "limits: {memory: 1Gi}",

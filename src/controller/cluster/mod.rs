@@ -22,3 +22,4 @@ pub(crate) mod render_cache;
 pub(crate) mod snapshot;
 pub(crate) mod state;
 pub mod status_writer;
+pub(crate) mod team_reports;

@@ -55,6 +55,7 @@ fn can_log_in(user: &KafkaUser, cluster: &ProductionKafkaSpec) -> bool {
     let authentication = match user.spec.authentication.kind {
         UserAuthenticationType::ScramSha512 => AuthenticationType::ScramSha512,
         UserAuthenticationType::Mtls => AuthenticationType::Mtls,
+        UserAuthenticationType::ServiceAccount => AuthenticationType::ServiceAccount,
         UserAuthenticationType::External => return true,
     };
     let of_team = teams::team_of(user, &cluster.teams).map_or_default(|team| team.listeners.as_slice());

@@ -8,6 +8,7 @@ mod probe_verdicts;
 pub mod readings;
 pub mod scrape;
 mod table;
+mod teams;
 #[cfg(test)]
 mod tests;
 mod workloads;

@@ -5,6 +5,7 @@ use super::table::unsigned;
 use super::{cluster, workloads};
 use crate::controller::by_cluster::ByCluster;
 use crate::controller::cluster::cache::ClusterCache;
+use crate::controller::cluster::team_reports::LastReports;
 use crate::controller::watch::cache::WatchCache;
 use crate::controller::watch::kinds::{KindVisitor, WatchedKind, visit_kinds};
 use crate::k8s::resource_cache::Limited;
@@ -15,7 +16,12 @@ use productionkafka_runtime::metrics::GaugeFamily;
 use std::sync::Arc;
 
 /// The gauges that only the leader has, so that no series exists twice.
-pub fn of_leader(stores: &WatchCache, caches: &ByCluster<Arc<ClusterCache>>, now: Timestamp) -> Vec<GaugeFamily> {
+pub fn of_leader(
+    stores: &WatchCache,
+    caches: &ByCluster<Arc<ClusterCache>>,
+    team_reports: &ByCluster<LastReports>,
+    now: Timestamp,
+) -> Vec<GaugeFamily> {
     let clusters: Vec<ClusterFacts> = stores
         .clusters
         .all()
@@ -24,6 +30,7 @@ pub fn of_leader(stores: &WatchCache, caches: &ByCluster<Arc<ClusterCache>>, now
 
     let mut all = cluster::families(&clusters);
     all.extend(super::applications::families(&clusters));
+    all.extend(super::teams::families(&clusters, team_reports));
     all.extend(workloads::families(stores));
     all.push(problems(stores, now));
     all
@@ -100,7 +107,12 @@ impl KindVisitor for Unreadable<'_> {
 #[cfg(test)]
 pub fn names_and_labels() -> Vec<String> {
     let stores = WatchCache::default();
-    let of_leader = of_leader(&stores, &ByCluster::default(), Timestamp::UNIX_EPOCH);
+    let of_leader = of_leader(
+        &stores,
+        &ByCluster::default(),
+        &ByCluster::default(),
+        Timestamp::UNIX_EPOCH,
+    );
 
     let all = of_leader.into_iter().chain(of_watches(&stores));
     all.map(|family| format!("productionkafka_{} {}", family.name, family.label_names.join(",")))

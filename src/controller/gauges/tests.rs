@@ -120,7 +120,8 @@ fn a_cluster_has_series_from_its_first_reconciliation_until_its_deletion() {
         ["True", "Ready"],
     );
     let numbers = |name: &str| -> Vec<i64> {
-        let mut families = scrape::of_leader(&stores, &caches, Timestamp::UNIX_EPOCH).into_iter();
+        let mut families =
+            scrape::of_leader(&stores, &caches, &ByCluster::default(), Timestamp::UNIX_EPOCH).into_iter();
         let family = families.find(|family| family.name == name).unwrap();
         family.series.into_iter().map(|(_, number)| number).collect()
     };

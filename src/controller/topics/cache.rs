@@ -4,6 +4,8 @@ use super::snapshot::TopicsSnapshot;
 use crate::controller::resource::ClusterMissing;
 use jiff::Timestamp;
 use productionkafka_api::{KafkaTopic, TeamResource};
+use productionkafka_decisions::planner::teams::budget::TopicExtent;
+use productionkafka_decisions::planner::teams::ledger::AmountsByTeam;
 use productionkafka_decisions::planner::topics::applied::AppliedConfig;
 use productionkafka_decisions::planner::topics::name_of;
 use productionkafka_kafka_client::{TopicId, TopicPartition};
@@ -28,6 +30,10 @@ pub struct TopicsCache {
     pub(crate) deleted: HashSet<TopicId>,
     /// Tiered topics whose records are being deleted.
     pub(super) emptying: HashMap<TopicId, Emptying>,
+    /// What Kafka was just asked to give the topics that count for a budget, and when.
+    pub(super) sent: HashMap<String, (TopicExtent, Timestamp)>,
+    /// What the teams use of their budgets for topics.
+    pub(crate) declared: AmountsByTeam,
     /// Resources by name.
     pub(crate) resources: HashMap<String, CachedTopic>,
 }
@@ -74,6 +80,8 @@ pub(crate) struct CachedTopic {
     pub(crate) settled: Option<i64>,
     /// Generation of the resource when its topic last had all of it that can be applied.
     pub(crate) in_place: Option<i64>,
+    /// When a group was last found to read the topic of the deleted resource.
+    pub(super) read_at: Option<jiff::Timestamp>,
     /// The last change that Kafka rejected.
     pub(crate) refused: Option<RejectedChange>,
 }

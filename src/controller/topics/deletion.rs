@@ -1,10 +1,10 @@
 //! Handles resources that are being deleted. A topic is deleted with its resource only if the resource asks for that
-//! and was applied to this very topic, and if no other resource asks for the topic. All other resources are released at
-//! once, and their topics stay.
+//! and was applied to this very topic, and if no other resource asks for the topic. The deletion waits while a group
+//! reads it. All other resources are released at once, and their topics stay.
 
 use super::cache::TopicsCache;
 use super::reconciliation::{FINALIZER_WATCH_DELAY, MAX_TOPICS_PER_RECONCILIATION, Reconciliation};
-use super::remote_records;
+use super::{readers, remote_records};
 use crate::controller::cluster::deletion_protection;
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
@@ -81,6 +81,7 @@ pub(crate) async fn delete_topics(
             End::Stays => releasable.push(topic),
             End::Wait => reconciliation.requeue.wait(PENDING_REQUEST_INTERVAL),
             End::Delete(id) if is_being_emptied(reconciliation, id) => reconciliation.requeue.wait(RECHECK_INTERVAL),
+            End::Delete(_) if readers::is_still_read(reconciliation, &topic) => {}
             End::Delete(_) if to_delete.len() == MAX_TOPICS_PER_RECONCILIATION => {
                 reconciliation.cache.pending = true;
                 reconciliation.requeue.sooner(Duration::ZERO);
@@ -92,6 +93,7 @@ pub(crate) async fn delete_topics(
     }
 
     remove_finalizers(reconciliation.context, releasable).await?;
+    readers::keep_read_topics(reconciliation, handle, &mut to_delete).await?;
     if to_delete.is_empty() {
         return Ok(());
     }

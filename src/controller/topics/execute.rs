@@ -1,6 +1,7 @@
 //! Collects what topics need in Kafka, and sends it in few requests. If Kafka rejects a change of one topic, the others
 //! aren't affected.
 
+use super::budget;
 use super::cache::{RejectedChange, TopicsCache};
 use super::reconciliation::{MAX_TOPICS_PER_RECONCILIATION, Reconciliation};
 use crate::controller::cluster::handle::ClusterHandle;
@@ -205,13 +206,15 @@ pub(crate) fn steps(
     ready_states: &mut BTreeMap<String, ReadyState>,
 ) -> Result<Steps, ReconcileError> {
     let mut steps = Steps::default();
+    let mut over_budget = budget::rejections(reconciliation, &handle.cluster, owners);
     for topic in reconciliation.staying.clone() {
         if may_belong_to_another(reconciliation, &topic) {
             ready_states.insert(topic.full_name(), ready_state::owner_unknown());
             continue;
         }
 
-        match next_step(reconciliation, &topic, handle, owners, learnt) {
+        let rejection = over_budget.remove(&topic.full_name()).map(Step::Report);
+        match rejection.or_else(|| next_step(reconciliation, &topic, handle, owners, learnt)) {
             None => continue,
             // Before the finalizer is in place, nothing is reported except why it can't be written.
             Some(Step::Report(_) | Step::InPlace(_)) if !reconciliation.is_held(&topic) => continue,
@@ -241,6 +244,7 @@ pub(crate) fn steps(
                 steps.add_change(topics::name_of(&topic), change);
             }
         }
+        budget::note_sent(reconciliation, &handle.cluster, &topic);
         steps.of.insert(topics::name_of(&topic), topic);
     }
 

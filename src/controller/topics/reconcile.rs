@@ -7,7 +7,7 @@
 use super::cache::{CachedTopic, TopicsCache};
 use super::reconciliation::{CHUNK, FINALIZER_WATCH_DELAY, Reconciliation};
 use super::snapshot::Interest;
-use super::{deletion, execute, status};
+use super::{budget, deletion, execute, status};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::controller::queue::finalizers::{self, DueFinalizer};
@@ -103,6 +103,7 @@ async fn run_steps(reconciliation: &mut Reconciliation<'_>) -> Result<(), Reconc
     let is_deleting = reconciliation.leaving.iter().any(|topic| has_finalizer(topic));
     let interest = Interest {
         managed: &managed[..],
+        prefixes: &budget::counted_prefixes(&handle.cluster),
         pending: reconciliation.cache.pending || is_deleting,
     };
     let kafka = Some(handle.kafka.as_ref());

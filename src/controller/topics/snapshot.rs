@@ -7,15 +7,17 @@ use crate::controller::resource::is_older;
 use crate::error::{ReconcileError, in_kafka};
 use crate::k8s::resource_cache::Completeness;
 use jiff::Timestamp;
-use productionkafka_api::KafkaTopic;
+use productionkafka_api::{ConditionType, KafkaTopic, Team};
 use productionkafka_decisions::model::Cluster;
 use productionkafka_decisions::model::settings::retention::RetentionSetting;
 use productionkafka_decisions::planner::cluster::snapshot::kafka::KafkaSnapshot;
+use productionkafka_decisions::planner::reasons::{Reason, TopicReason};
+use productionkafka_decisions::planner::teams::{is_within, team_of};
 use productionkafka_decisions::planner::topics::{self, ExistingTopic};
 use productionkafka_kafka_client::admin::KafkaAdmin;
 use productionkafka_kafka_client::configs::{ConfigEntry, ConfigQuery, ConfigResource, ConfigSource};
 use productionkafka_kafka_client::views::PartitionState;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -24,6 +26,8 @@ use std::time::Duration;
 pub struct Interest<'a> {
     /// Topics that have a resource.
     pub managed: &'a [String],
+    /// The settings of topics with these prefixes are needed, too.
+    pub prefixes: &'a [String],
     /// Whether a change is on its way to the brokers.
     pub pending: bool,
 }
@@ -49,7 +53,11 @@ impl TopicsSnapshot {
         &mut self,
         admin: &dyn KafkaAdmin,
         known: Option<&KafkaSnapshot>,
-        Interest { managed, pending }: Interest<'_>,
+        Interest {
+            managed,
+            prefixes,
+            pending,
+        }: Interest<'_>,
         now: Timestamp,
     ) -> Result<bool, ReconcileError> {
         let mut learnt = false;
@@ -78,9 +86,10 @@ impl TopicsSnapshot {
                 .get(*name)
                 .is_some_and(|found| reads_all || found.config.is_none())
         };
-        let resources: Vec<ConfigResource> = managed
-            .iter()
-            .filter(needs_config)
+        let with_prefix = self.topics.keys().filter(|name| is_within(name, prefixes));
+        let names: BTreeSet<&String> = managed.iter().chain(with_prefix).filter(needs_config).collect();
+        let resources: Vec<ConfigResource> = names
+            .into_iter()
             .map(|name| ConfigResource::Topic(name.clone()))
             .collect();
         if !resources.is_empty() {
@@ -226,7 +235,21 @@ pub fn changed_replication_factors(
             if topics::spare_replica::team_rejection(topic, cluster, Some(found.replicas.0)).is_some() {
                 return None;
             }
+            let has_budget = team_of(topic.as_ref(), &cluster.teams).is_some_and(Team::has_topic_budget);
+            if has_budget && !awaits_reassignment(topic) {
+                return None;
+            }
             Some((name, usize::try_from(factor).ok()?))
         });
     wanted.collect()
+}
+
+/// Only the reconciliation of the topics knows what is left of a budget, and its status says whether this spec fits.
+fn awaits_reassignment(topic: &KafkaTopic) -> bool {
+    let mut conditions = topic.status.iter().flat_map(|status| &status.conditions);
+    conditions.any(|condition| {
+        condition.is(ConditionType::Ready)
+            && condition.observed_generation == topic.metadata.generation
+            && condition.reason == Reason::from(TopicReason::Reassigning).name()
+    })
 }

@@ -65,6 +65,7 @@ impl UsersCache {
 
     /// Remembers the plan, for the steps that carry it out and for the next plan.
     pub(super) fn record(&mut self, plan: &UsersPlan, staying: &[Arc<KafkaUser>], leaving: &[Arc<KafkaUser>]) {
+        self.report.declared.clone_from(plan.declared());
         for (users, is_staying) in [(staying, true), (leaving, false)] {
             for name in users.iter().map(|user| user.full_name()) {
                 if let Some(known) = self.users.get_mut(&name) {

@@ -295,7 +295,8 @@ fn topic_of_shop(name: &str, reason: &str) -> Observed {
 #[test]
 fn a_team_sees_its_rejected_topics_without_the_cluster() {
     for (reason, health) in [
-        ("Ready", Health::Healthy),
+        // Only a report proves that the cluster works.
+        ("Ready", Health::Unknown),
         ("Pending", Health::Progressing),
         ("NotAllowed", Health::Warning),
     ] {

@@ -67,7 +67,7 @@ pub fn narrowed(released: &Value, new: &Value, path: &str) -> Vec<String> {
         found(format!("fields are required now: {}", required.join(", ")));
     }
     for rule in rules(new).difference(&rules(released)) {
-        if !rule.contains("oldSelf") && !is_of_new_field(rule, released) {
+        if !rule.contains("oldSelf") && !is_of_new_field(rule, released) && !is_of_new_type(rule, released) {
             found(format!("a new rule may reject what was accepted: {rule}"));
         }
     }
@@ -81,6 +81,16 @@ fn is_of_new_field(rule: &str, released: &Value) -> bool {
         .strip_prefix("!has(self.")
         .and_then(|rest| rest.split_once(") || "));
     field.is_some_and(|(field, _)| released["properties"].get(field).is_none())
+}
+
+/// True if the rule only applies to a `type` that the released schema doesn't have.
+fn is_of_new_type(rule: &str, released: &Value) -> bool {
+    let kind = rule
+        .strip_prefix("self.type != '")
+        .and_then(|rest| rest.split_once("' || "));
+    let kinds = released["properties"]["type"]["enum"].as_array();
+    kind.zip(kinds)
+        .is_some_and(|((kind, _), kinds)| kinds.iter().all(|known| known != kind))
 }
 
 /// Compares all fields, list items and map values.

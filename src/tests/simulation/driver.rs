@@ -495,6 +495,7 @@ impl Simulation {
                 quiet_since = tick;
             }
             if tick - quiet_since >= QUIET_TICKS {
+                self.await_team_reports().await;
                 return Ok(());
             }
         }
@@ -506,6 +507,16 @@ impl Simulation {
             state("Ready"),
             state("Reconciling")
         ))
+    }
+
+    /// The reports follow the operator's measurements, which take two readings a minute apart.
+    async fn await_team_reports(&mut self) {
+        let cluster = self.get(CLUSTER.0, CLUSTER.1).unwrap_or_default();
+        if cluster["spec"]["teams"][0].is_object() {
+            for _ in 0..8 {
+                self.tick_of(31).await;
+            }
+        }
     }
 
     /// Fails if the operator writes anything in 20 ticks, one of which is `LONG_TICK`. Then checks the same with a new

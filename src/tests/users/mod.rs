@@ -19,7 +19,6 @@ mod password_from;
 mod reverts;
 mod revoked_certificates;
 mod share_groups;
-mod team_isolation;
 pub(super) mod teams;
 mod writes;
 
@@ -39,7 +38,7 @@ fn put(simulation: &Simulation, name: &str, spec: &Value) {
     simulation.put("kafkausers", name, object);
 }
 
-fn topic(name: &str, operations: &[&str]) -> Value {
+pub fn topic(name: &str, operations: &[&str]) -> Value {
     json!({"resource": {"type": "Topic", "name": name}, "operations": operations})
 }
 
@@ -63,7 +62,7 @@ fn rights_of(simulation: &Simulation, principal: &str) -> Vec<String> {
     .collect()
 }
 
-fn is_ready(simulation: &Simulation, name: &str) -> bool {
+pub fn is_ready(simulation: &Simulation, name: &str) -> bool {
     let ready = simulation.condition("kafkausers", name, "Ready");
     let generation = simulation.get("kafkausers", name).unwrap()["metadata"]["generation"].clone();
     ready["status"] == "True" && ready["observedGeneration"] == generation

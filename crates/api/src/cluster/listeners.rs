@@ -309,6 +309,9 @@ pub enum AuthenticationType {
     Plain,
     /// SASL/OAUTHBEARER, with signed tokens of an OpenID Connect provider.
     OAuth,
+    /// SASL/OAUTHBEARER, with the tokens of Kubernetes' ServiceAccounts. Their audience must be
+    /// `kafka.<namespace>.<name>` of this resource.
+    ServiceAccount,
     /// SASL/GSSAPI.
     Kerberos,
     /// No login. It needs an `exception`, and clients may do what `security.authorization.anonymous` lists.

@@ -1,6 +1,6 @@
 //! Other namespaces whose topics and users may belong to a cluster.
 
-use crate::{KafkaTopic, KafkaUser, Pattern};
+use crate::{KafkaTopic, KafkaUser, Pattern, Quantity};
 use kube::ResourceExt;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -26,7 +26,7 @@ pub struct Team {
         inner(length(min = 1, max = 200), regex(pattern = r"^[a-zA-Z0-9][-._a-zA-Z0-9]*$"))
     )]
     pub group_prefixes: Vec<String>,
-    /// The names of its users in Kafka must begin with one of these.
+    /// The names of its users in Kafka must begin with one of these. The ServiceAccounts of its namespace need none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(
         length(max = 32),
@@ -44,6 +44,35 @@ pub struct Team {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 100))]
     pub readable_topics: Vec<Pattern>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub budget: Option<Budget>,
+}
+
+/// What a team may declare in all. A resource that would exceed it is rejected. Lowering it takes nothing away.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Budget {
+    /// Partitions of the team's topics, each counted once for each of its replicas.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 0, max = 100_000_000))]
+    pub partitions: Option<i32>,
+    /// `retention.bytes` and `segment.bytes` of all these replicas. Each topic then needs `retention.bytes`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub retained_bytes: Option<Quantity>,
+    /// Sum of this quota of the team's users, in bytes per second to one broker. Each user then needs the quota.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub producer_byte_rate: Option<Quantity>,
+    /// Sum of this quota of the team's users, in bytes per second from one broker. Each user then needs the quota.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub consumer_byte_rate: Option<Quantity>,
+}
+
+impl Team {
+    /// Whether its budget limits what its topics may take.
+    pub fn has_topic_budget(&self) -> bool {
+        let budget = self.budget.as_ref();
+        budget.is_some_and(|budget| budget.partitions.is_some() || budget.retained_bytes.is_some())
+    }
 }
 
 /// A kind whose cluster can be in another namespace.

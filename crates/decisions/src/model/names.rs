@@ -120,6 +120,16 @@ impl ClusterNames {
         format!("{}-accepted", self.cluster)
     }
 
+    /// ConfigMap with the keys with which Kubernetes signs tokens.
+    pub fn signing_keys(&self) -> String {
+        format!("{}-signing-keys", self.cluster)
+    }
+
+    /// The audience of a ServiceAccount's token. Each cluster has its own, so that none can pass a token on to another.
+    pub fn token_audience(&self) -> String {
+        format!("kafka.{}.{}", self.namespace, self.cluster)
+    }
+
     /// ConfigMap with the settings that every broker starts with.
     pub fn starting(&self) -> String {
         format!("{}-starting-settings", self.cluster)

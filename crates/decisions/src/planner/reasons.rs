@@ -64,6 +64,9 @@ pub enum CommonReason {
     /// The cluster doesn't [allow this to your namespace](team-namespaces.md#what-a-team-cant-do): correct the topic or
     /// user, or ask the cluster's owner.
     NotAllowed,
+    /// The topic or user would exceed [your team's budget](team-namespaces.md#budgets): ask for less, free what the
+    /// message names, or ask the cluster's owner.
+    OverBudget,
     /// The finalizer can't be set, so the topic or the credentials aren't created: fix what the message quotes from the
     /// API server.
     NotHeld,
@@ -115,6 +118,9 @@ pub enum TopicReason {
     Reassigning,
     /// The topic of an earlier resource is being deleted: wait until it is created again.
     Deleting,
+    /// The resource is deleted, but a group still reads its topic: stop the consumers that the message names, or
+    /// [delete it anyway](topics.md#deleting-a-topic).
+    InUse,
     /// A `KafkaRestore` writes to the topic, which has temporary settings: wait until it has succeeded.
     Restoring,
     /// Kafka deletes the topic's records from the bucket, and then the topic: wait, and if it lasts, check

@@ -54,6 +54,18 @@ pub(super) fn files(input: &Input<'_>, node: &Node<'_>) -> BTreeMap<String, Stri
     files
 }
 
+/// Its name stays the same, so that brokers get new keys without a restart.
+pub(super) fn signing_keys_config_map(input: &Input<'_>) -> Option<DesiredObject> {
+    let keys = input.addresses.usable_signing_keys()?;
+    let names = &input.cluster.names;
+    let metadata = labels::owned(
+        input.cluster,
+        &names.signing_keys(),
+        labels::labels(names, Component::Credentials),
+    );
+    Some(DesiredObject::config_map(metadata, keys.files()))
+}
+
 /// Key of the ConfigMap with the last accepted spec.
 pub const ACCEPTED: &str = "accepted.json";
 
@@ -95,4 +107,9 @@ pub fn records_config_map(
 ) -> DesiredObject {
     let metadata = labels::surviving(&names.namespace, name, labels::labels(names, component));
     DesiredObject::config_map(metadata, texts)
+}
+
+/// It has no owner, because that would have to be in the same namespace.
+pub fn report_config_map(namespace: &str, name: &str, texts: BTreeMap<String, String>) -> DesiredObject {
+    DesiredObject::config_map(labels::plain(namespace, name, labels::report_labels()), texts)
 }

@@ -85,6 +85,8 @@ pub enum Component {
     AclSync,
     /// The pod that copies topics from another cluster.
     Mirror,
+    /// What teams use, and whether their cluster works.
+    Report,
 }
 
 impl Component {
@@ -100,6 +102,11 @@ fn map<const N: usize>(pairs: [(&str, &str); N]) -> Labels {
         .into_iter()
         .map(|(key, value)| (key.into(), value.into()))
         .collect()
+}
+
+/// A report has no label of its cluster, because its namespace may have another cluster of that name.
+pub fn report_labels() -> Labels {
+    map([(MANAGED_BY, OPERATOR), (COMPONENT, Component::Report.as_str())])
 }
 
 /// Labels of every object of a cluster.

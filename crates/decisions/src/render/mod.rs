@@ -29,6 +29,7 @@ pub(crate) mod tests;
 pub use acl_job::{CONTAINER as ACL_CONTAINER, DOCUMENT as ACL_DOCUMENT, acl_job};
 pub use config_maps::{
     ACCEPTED, SERVER_PROPERTIES, accepted_config_map, former_users_config_map, identity_config_map, records_config_map,
+    report_config_map,
 };
 pub use deletion_marker::{deletion_marker, deletion_marker_name};
 pub use desired_object::{DesiredObject, ObjectKind};
@@ -75,6 +76,7 @@ pub fn desired_objects(input: &Input<'_>) -> Vec<DesiredObject> {
         crate::model::start_check::StartCheck::of(input.cluster, input.state).as_ref(),
         &input.addresses.node_addresses,
     ));
+    children.extend(config_maps::signing_keys_config_map(input));
     children.extend(listeners::services::services(input.cluster, input.state));
     children.extend(listeners::services::aliases(input.cluster, input.addresses));
     children.extend(network_policies::network_policies(

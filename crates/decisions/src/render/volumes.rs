@@ -5,8 +5,8 @@
 use super::input::Input;
 use super::listeners::listener_properties::reachable;
 use super::pods::file_paths::{
-    DATA, DELEGATION, DELEGATION_FILE, JAAS, KERBEROS, KEY_MODE, LISTENER_FILES, OAUTH, SERVER_TLS, STARTING, TLS,
-    certificate_file,
+    DATA, DELEGATION, DELEGATION_FILE, JAAS, KERBEROS, KEY_MODE, LISTENER_FILES, OAUTH, SERVER_TLS, SIGNING_KEYS,
+    STARTING, TLS, certificate_file,
 };
 use super::pods::pod_additions;
 use super::{DesiredObject, ObjectKind, labels};
@@ -126,6 +126,14 @@ fn authentication_secrets(input: &Input<'_>, node: &Node<'_>) -> Vec<(Volume, St
         }
     }
 
+    if listeners
+        .iter()
+        .any(|listener| listener.authentication == ClientAuth::ServiceAccount)
+    {
+        let volume = files("oauth-signing-keys", &cluster.names.signing_keys());
+        secrets.push((volume, SIGNING_KEYS.to_owned()));
+    }
+
     let files = listener_file_keys(&listeners);
     if !files.is_empty() {
         let files: Vec<&str> = files.iter().map(String::as_str).collect();
@@ -141,10 +149,12 @@ fn authentication_secrets(input: &Input<'_>, node: &Node<'_>) -> Vec<(Volume, St
     secrets
 }
 
-/// Whether the node reads any files of client listeners.
+/// Whether the node reads any files of client listeners that it needs a restart for.
 pub fn has_files(input: &Input<'_>, node: &Node<'_>) -> bool {
     let secrets = authentication_secrets(input, node);
-    secrets.iter().any(|(_, path)| path != DELEGATION)
+    secrets
+        .iter()
+        .any(|(_, path)| path != DELEGATION && path != SIGNING_KEYS)
 }
 
 /// Keys of the Secret with the operator's files for client listeners.

@@ -10,6 +10,8 @@ use productionkafka_kafka_client::groups::search::LagMemory;
 use productionkafka_kafka_client::{KafkaClient, KafkaError};
 use serde::Serialize;
 
+const OFFSETS_TOPIC: &str = "__consumer_offsets";
+
 pub struct MeasuredGroup {
     pub group: GroupDescription,
     pub partitions: Vec<PartitionLag>,
@@ -94,6 +96,37 @@ impl MeasuredGroup {
             note(format!("its members are unknown: {error}"));
         }
     }
+}
+
+/// Adds a line to `gaps` for whatever may be missing.
+pub async fn describe_all(kafka: &KafkaClient, gaps: &mut Vec<String>) -> Result<Vec<GroupDescription>, KafkaError> {
+    // The coordinator of a group is the leader of its partition of this topic. Most users can't describe it.
+    let metadata = kafka.layout(Some(vec![OFFSETS_TOPIC.to_owned()])).await?;
+    let mut partitions = metadata.topics.values().flat_map(|topic| topic.partitions.values());
+    if partitions.any(|partition| partition.leader.is_none()) {
+        gaps.push(format!(
+            "groups may be missing: a partition of {OFFSETS_TOPIC} has no leader"
+        ));
+    }
+
+    let brokers = metadata.brokers.iter().filter_map(|broker| broker.node_id);
+    let requests = brokers.map(async |broker| match kafka.list_groups(broker).await {
+        Ok(listed) => Ok(kafka.describe_groups(broker, listed).await),
+        Err(error) => Err(format!("the groups of broker {broker} are missing: {error}")),
+    });
+
+    let mut groups = Vec::new();
+    for answer in futures::future::join_all(requests).await {
+        for (name, group) in answer.map_err(|gap| gaps.push(gap)).unwrap_or_default() {
+            match group {
+                Ok(group) => groups.push(group),
+                Err(error) => gaps.push(format!("group {name} is missing: {error}")),
+            }
+        }
+    }
+
+    groups.sort_by(|left, right| left.name.cmp(&right.name));
+    Ok(groups)
 }
 
 pub async fn measure(kafka: &KafkaClient, groups: Vec<GroupDescription>) -> Result<Vec<MeasuredGroup>, KafkaError> {

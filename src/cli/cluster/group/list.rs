@@ -8,10 +8,7 @@ use crate::cli::output::terminal::{Progress, known, plain, table};
 use crate::overview::text::number;
 use productionkafka_kafka_client::groups::group_descriptions::GroupType;
 use productionkafka_kafka_client::groups::lag::PartitionLag;
-use productionkafka_kafka_client::{KafkaClient, KafkaError};
 use serde::Serialize;
-
-const OFFSETS_TOPIC: &str = "__consumer_offsets";
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Exit codes: 0 the list is complete; 3 groups may be missing, or a lag is unknown; 1 an error.")]
@@ -48,7 +45,8 @@ pub async fn run(args: Args) -> CommandResult {
     let progress = Progress::start("asking Kafka");
     let mut gaps = Vec::new();
     let session = Session::open(&args.session).await?;
-    let mut measured = read_groups(&session.kafka, &mut gaps).await?;
+    let groups = lag::describe_all(&session.kafka, &mut gaps).await?;
+    let mut measured = lag::measure(&session.kafka, groups).await?;
     drop(progress);
 
     if args.lagging {
@@ -109,36 +107,6 @@ pub async fn run(args: Args) -> CommandResult {
 
     let is_incomplete = !gaps.is_empty() || all.iter().any(|group| group.lag.is_none());
     Ok(exit_code(is_incomplete))
-}
-
-async fn read_groups(kafka: &KafkaClient, gaps: &mut Vec<String>) -> Result<Vec<MeasuredGroup>, KafkaError> {
-    // The coordinator of a group is the leader of its partition of this topic. Most users can't describe it.
-    let metadata = kafka.layout(Some(vec![OFFSETS_TOPIC.to_owned()])).await?;
-    let mut partitions = metadata.topics.values().flat_map(|topic| topic.partitions.values());
-    if partitions.any(|partition| partition.leader.is_none()) {
-        gaps.push(format!(
-            "groups may be missing: a partition of {OFFSETS_TOPIC} has no leader"
-        ));
-    }
-
-    let brokers = metadata.brokers.iter().filter_map(|broker| broker.node_id);
-    let requests = brokers.map(async |broker| match kafka.list_groups(broker).await {
-        Ok(listed) => Ok(kafka.describe_groups(broker, listed).await),
-        Err(error) => Err(format!("the groups of broker {broker} are missing: {error}")),
-    });
-
-    let mut groups = Vec::new();
-    for answer in futures::future::join_all(requests).await {
-        for (name, group) in answer.map_err(|gap| gaps.push(gap)).unwrap_or_default() {
-            match group {
-                Ok(group) => groups.push(group),
-                Err(error) => gaps.push(format!("group {name} is missing: {error}")),
-            }
-        }
-    }
-
-    groups.sort_by(|left, right| left.name.cmp(&right.name));
-    lag::measure(kafka, groups).await
 }
 
 fn group_summary(measured: &MeasuredGroup) -> Group {

@@ -2,7 +2,7 @@
 
 mod delete;
 mod describe;
-mod lag;
+pub mod lag;
 pub mod list;
 mod seek;
 

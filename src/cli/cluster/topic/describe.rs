@@ -1,5 +1,6 @@
-//! `topic describe`: the partitions, the open transactions and the settings of one topic.
+//! `topic describe`: the partitions, the open transactions, the settings and the users of one topic.
 
+use super::users;
 use crate::cli::cluster::session::{Needs, Session, SessionArgs};
 use crate::cli::cluster::transactions;
 use crate::cli::error::{CommandError, CommandResult, exit_code};
@@ -64,8 +65,12 @@ enum Source {
 pub async fn run(mut args: Args) -> CommandResult {
     let topic = args.session.cluster.name.take_last_argument(args.topic.take());
     let session = Session::open(&args.session).await?;
-    let partitions = describe_partitions(&session, &topic).await?;
-    let settings = describe_settings(&session, &topic, &args).await;
+    let (partitions, leaders) = describe_partitions(&session, &topic).await?;
+    let has_all_leaders = partitions.iter().all(|partition| partition.leader.is_some());
+    let (settings, used) = futures::join!(
+        describe_settings(&session, &topic, &args),
+        users::read(&session.kafka, &topic, &leaders, has_all_leaders)
+    );
 
     let ids = partitions
         .iter()
@@ -78,6 +83,7 @@ pub async fn run(mut args: Args) -> CommandResult {
             "partitions": partitions,
             "openTransactions": open,
             "settings": settings.as_ref().ok(),
+            "use": used,
         }));
     } else {
         output::styled(partition_table(&partitions));
@@ -85,7 +91,9 @@ pub async fn run(mut args: Args) -> CommandResult {
         if let Ok(settings) = &settings {
             output::styled(format_args!("\n{}", settings_table(settings)));
         }
+        output::styled(used.text(jiff::Timestamp::now()));
     }
+    used.notes.iter().map(plain).for_each(output::note);
     if let Err(error) = &settings {
         output::note(plain(format_args!("the settings are left out: {}", with_causes(error))));
     }
@@ -94,7 +102,7 @@ pub async fn run(mut args: Args) -> CommandResult {
     Ok(exit_code(settings.is_err() || lacks_offsets))
 }
 
-async fn describe_partitions(session: &Session, topic: &str) -> Result<Vec<Partition>, CommandError> {
+async fn describe_partitions(session: &Session, topic: &str) -> Result<(Vec<Partition>, ByLeader), CommandError> {
     let mut view = session.kafka.partitions_of_topic(topic).await?;
     if let Some(error) = view.errors.remove(topic) {
         return Err(session.explain_topic(topic, error));
@@ -120,7 +128,7 @@ async fn describe_partitions(session: &Session, topic: &str) -> Result<Vec<Parti
             log_end_offset: range.map(|range| range.end),
         }
     });
-    Ok(all.collect())
+    Ok((all.collect(), leaders))
 }
 
 async fn describe_settings(session: &Session, topic: &str, args: &Args) -> Result<Vec<Setting>, CommandError> {

@@ -6,6 +6,7 @@ mod empty;
 mod leaders;
 pub mod list;
 mod produce;
+mod users;
 
 use crate::cli::error::CommandResult;
 

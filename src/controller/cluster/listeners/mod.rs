@@ -1,6 +1,7 @@
 //! Reads what Kubernetes has assigned to the listeners, and writes the routes and Secrets that they need.
 
 mod node_addresses;
+mod signing_keys;
 mod tls_routes;
 
 use super::snapshot::objects::ask_planner;
@@ -36,6 +37,7 @@ pub struct ListenerCache {
     empty_secrets: BTreeSet<String>,
     worker_nodes: node_addresses::BrokerPlacement,
     routes: tls_routes::RouteCache,
+    signing_keys: signing_keys::KeyCache,
 }
 
 pub struct ListenerResult {
@@ -228,6 +230,8 @@ impl ListenerCache {
         context: &Context,
         view: KubernetesView<'_>,
     ) -> Result<ObservedListeners, ReconcileError> {
+        self.snapshot.signing_keys = self.signing_keys.read(context, view.cluster).await?;
+
         let snapshot = &self.snapshot;
         let before = &self.addresses;
         let plan = ask_planner(context, view.cluster, |live| {

@@ -59,6 +59,8 @@ pub struct ConsumerLag {
 struct Lags {
     at: Timestamp,
     groups: BTreeMap<String, ReportedGroup>,
+    /// Every group of the last complete reading, for the reports of teams.
+    all: Option<Arc<BTreeMap<String, GroupLag>>>,
     memory: Arc<LagMemory>,
     has_failed: bool,
     /// Why `groups` is incomplete or old. A single failure changes no status.
@@ -142,6 +144,11 @@ impl ConsumerLag {
         })
     }
 
+    /// `None` unless the last reading has reached all coordinators.
+    pub fn of_all_groups(&self) -> Option<Arc<BTreeMap<String, GroupLag>>> {
+        self.latest().all.clone()
+    }
+
     /// The series of one metric.
     pub fn worst(&self, measure: Measure, now: Timestamp) -> BTreeMap<&str, i64> {
         self.latest().worst(measure, now)
@@ -164,6 +171,7 @@ impl Lags {
         Self {
             at: self.at,
             groups: self.groups.clone(),
+            all: None,
             memory: Arc::clone(&self.memory),
             has_failed: true,
             problem: if self.has_failed {
@@ -180,6 +188,7 @@ impl Lags {
         let failure = failure
             .map(|(broker, error)| format!("broker {broker} doesn't report its groups: {:.300}", error.explain()));
         let mut problem = failure.or(problem);
+        let all = problem.is_none().then(|| Arc::new(reading.groups.clone()));
         let mut groups = BTreeMap::new();
         if problem.is_some() {
             groups.clone_from(&self.groups);
@@ -213,6 +222,7 @@ impl Lags {
         let mut lags = Self {
             at: reading.at,
             groups,
+            all,
             memory: Arc::new(reading.memory),
             has_failed: problem.is_some(),
             problem: problem.filter(|_| self.has_failed).or(without_commit),

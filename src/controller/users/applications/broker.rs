@@ -1,5 +1,5 @@
-//! Reads from one broker who is throttled, and who fails to log in. The log is read only after the metrics have shown a
-//! failure.
+//! Reads from one broker the traffic of users, who is throttled, who fails to log in, and who is denied. The log is read
+//! only after the metrics have shown a failure.
 
 use crate::controller::cluster::snapshot::exporter;
 use crate::controller::context::Context;
@@ -9,8 +9,11 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::api::{Api, LogParams};
 use percent_encoding::percent_decode_str;
 use productionkafka_api::QuotaField;
+use productionkafka_decisions::planner::capacity::rates::whole;
 use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
+use productionkafka_decisions::planner::users::access::decision::{Access, Decision};
 use productionkafka_decisions::planner::users::access::rejected_login::RejectedLogin;
+use productionkafka_decisions::planner::users::applications::activity::UserRate;
 use productionkafka_runtime::scrape::sum;
 use productionkafka_runtime::telemetry::message;
 use std::time::Duration;
@@ -24,6 +27,8 @@ const MAX_LOG_BYTES: i64 = 1 << 20;
 const FAILURES: &str = "kafka_server_socket_server_metrics_failed_authentication_total";
 const FAILURE_RATE: &str = "kafka_server_socket_server_metrics_failed_authentication_rate";
 const THROTTLE_TIME: &str = "kafka_server_quota_throttle_time_ms";
+const BYTE_RATE: &str = "kafka_server_quota_byte_rate";
+const ERRORS: &str = "kafka_network_requestmetrics_errors_total";
 
 /// Kafka's `QuotaType`s that apply to clients.
 const QUOTAS: [(&str, QuotaField); 4] = [
@@ -40,34 +45,54 @@ pub(super) struct Metrics {
     /// A login has failed within the last minute or so.
     pub has_recent_failure: bool,
     pub throttled: Vec<(String, QuotaField)>,
+    pub rates: Vec<UserRate>,
+    /// Requests that were denied since the broker has started.
+    pub denials: Option<f64>,
+}
+
+#[derive(Default)]
+pub(super) struct Rejections {
+    pub logins: Vec<RejectedLogin>,
+    pub denials: Vec<Access>,
 }
 
 /// `None` if the exporter doesn't answer, or Kafka has no listener yet.
-pub(super) async fn metrics(context: &Context, pod: &KafkaPod) -> Option<Metrics> {
-    parse(&exporter::read(context, pod, &[FAILURES, FAILURE_RATE, THROTTLE_TIME], TIMEOUT).await?)
+pub(super) async fn metrics(context: &Context, pod: &KafkaPod, has_teams: bool) -> Option<Metrics> {
+    let mut names = vec![FAILURES, FAILURE_RATE, THROTTLE_TIME];
+    if has_teams {
+        names.extend([BYTE_RATE, ERRORS]);
+    }
+    parse(&exporter::read(context, pod, &names, TIMEOUT).await?)
 }
 
 fn parse(text: &str) -> Option<Metrics> {
+    let series = |name| text.lines().filter_map(move |line| of_user(line, name));
     Some(Metrics {
         failures: sum(text, FAILURES, |_| true),
         has_recent_failure: sum(text, FAILURE_RATE, |_| true)? > 0.0,
-        throttled: text.lines().filter_map(throttled_user).collect(),
+        throttled: series(THROTTLE_TIME).map(|(user, quota, _)| (user, quota)).collect(),
+        rates: series(BYTE_RATE)
+            .map(|(user, quota, rate)| (user, quota, whole(rate)))
+            .collect(),
+        denials: sum(text, ERRORS, |labels| labels.contains("_AUTHORIZATION_FAILED")),
     })
 }
 
-fn throttled_user(line: &str) -> Option<(String, QuotaField)> {
-    let labels = line.strip_prefix(THROTTLE_TIME)?.strip_prefix(r#"{quota=""#)?;
+/// A series of one of Kafka's metrics by quota and user, if its value is above 0.
+fn of_user(line: &str, metric: &str) -> Option<(String, QuotaField, f64)> {
+    let labels = line.strip_prefix(metric)?.strip_prefix(r#"{quota=""#)?;
     let (quota, rest) = labels.split_once(r#"",user=""#)?;
-    let (user, milliseconds) = rest.split_once(r#""} "#)?;
+    let (user, value) = rest.split_once(r#""} "#)?;
     let (_, field) = QUOTAS.iter().find(|(name, _)| *name == quota)?;
 
     // Kafka encodes the name as in a URL (`Sanitizer`).
     let user = percent_decode_str(user).decode_utf8_lossy().into_owned();
-    (milliseconds.parse::<f64>().ok()? > 0.0).then_some((user, *field))
+    let value: f64 = value.parse().ok()?;
+    (value > 0.0).then_some((user, *field, value))
 }
 
-/// The failed logins at the end of the broker's log, as far as it can be read in time.
-pub(super) async fn rejected_logins(context: &Context, pod: &KafkaPod, period: SignedDuration) -> Vec<RejectedLogin> {
+/// The failed logins and the denials at the end of the broker's log, as far as it can be read in time.
+pub(super) async fn rejections(context: &Context, pod: &KafkaPod, period: SignedDuration) -> Rejections {
     let api: Api<Pod> = Api::namespaced(context.client.clone(), &pod.namespace);
     let params = LogParams {
         container: Some("kafka".into()),
@@ -77,7 +102,7 @@ pub(super) async fn rejected_logins(context: &Context, pod: &KafkaPod, period: S
         ..LogParams::default()
     };
 
-    let mut logins = Vec::new();
+    let mut found = Rejections::default();
     let read = async {
         let mut stream = Box::pin(api.log_stream(&pod.name, &params).await?);
         let mut line = Vec::new();
@@ -87,7 +112,10 @@ pub(super) async fn rejected_logins(context: &Context, pod: &KafkaPod, period: S
             .map_err(kube::Error::ReadEvents)?
             > 0
         {
-            logins.extend(RejectedLogin::parse(&String::from_utf8_lossy(&line)));
+            let text = String::from_utf8_lossy(&line);
+            let access = Decision::parse(&text).map(|decision| decision.access);
+            found.logins.extend(RejectedLogin::parse(&text));
+            found.denials.extend(access.filter(|access| !access.is_allowed));
             line.clear();
         }
         Ok::<(), kube::Error>(())
@@ -100,7 +128,7 @@ pub(super) async fn rejected_logins(context: &Context, pod: &KafkaPod, period: S
             "can't read who fails to log in"
         );
     }
-    logins
+    found
 }
 
 #[cfg(test)]
@@ -116,12 +144,17 @@ mod tests {
 {FAILURES}{{listener="SCRAM",network_processor="4"}} 1.0
 {THROTTLE_TIME}{{quota="Fetch",user="billing%7E2"}} 1250.5
 {THROTTLE_TIME}{{quota="Produce",user="idle"}} NaN
-{THROTTLE_TIME}{{quota="Request",user="idle"}} 0.0"#
+{THROTTLE_TIME}{{quota="Request",user="idle"}} 0.0
+{BYTE_RATE}{{quota="Produce",user="billing"}} 2048.7
+{ERRORS}{{error="NONE",request="Produce"}} 900.0
+{ERRORS}{{error="TOPIC_AUTHORIZATION_FAILED",request="Metadata"}} 4.0"#
         );
         let expected = Metrics {
             failures: Some(3.0),
             has_recent_failure: false,
             throttled: vec![("billing~2".to_owned(), QuotaField::ConsumerByteRate)],
+            rates: vec![("billing".to_owned(), QuotaField::ProducerByteRate, 2048)],
+            denials: Some(4.0),
         };
 
         assert_eq!(parse(&text), Some(expected));

@@ -1,6 +1,6 @@
 //! Reads a few brokers in each reconciliation of the users, and remembers what they have shown.
 
-use super::broker::{self, Metrics};
+use super::broker::{self, Metrics, Rejections};
 use super::sources::Sources;
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
@@ -8,8 +8,11 @@ use jiff::{SignedDuration, Timestamp};
 use productionkafka_api::{ApplicationsStatus, KafkaUser, QuotaField};
 use productionkafka_decisions::model::time::age::is_recent;
 use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
+use productionkafka_decisions::planner::users::access::decision::Access;
 use productionkafka_decisions::planner::users::access::rejected_login::RejectedLogin;
+use productionkafka_decisions::planner::users::applications::activity::{Activity, Denials, UserRate};
 use productionkafka_decisions::planner::users::applications::findings::{Findings, LONGEST_LOG};
+use productionkafka_decisions::planner::users::snapshot::UsersSnapshot;
 use productionkafka_runtime::scrape::ReadingQueue;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -32,6 +35,7 @@ pub struct Monitor {
     /// Brokers whose pods are older than the metrics of quotas.
     pub(super) without_quota_metrics: BTreeSet<i32>,
     brokers: BTreeMap<i32, Broker>,
+    denials: Denials,
     sources: Sources,
     read_at: Timestamp,
     /// All brokers were read up to this time when the findings were last judged.
@@ -44,6 +48,9 @@ struct Broker {
     answered_at: Option<Timestamp>,
     /// Failed logins that it had counted then.
     failures: Option<f64>,
+    denials: Option<f64>,
+    /// `None` if it hasn't reported them at the last attempt.
+    rates: Option<Vec<UserRate>>,
 }
 
 struct Reading {
@@ -52,6 +59,7 @@ struct Reading {
     throttled: Option<Vec<(String, QuotaField)>>,
     /// `None` if no login has failed.
     logins: Option<Vec<RejectedLogin>>,
+    denials: Vec<Access>,
 }
 
 impl Monitor {
@@ -74,14 +82,19 @@ impl Monitor {
         }
         self.read_at = now;
 
+        let teams = &handle.cluster.teams;
         let queue = ReadingQueue::default();
         let mut reads = Vec::new();
         for ((_, known), pod) in due.into_iter().take(MAX_READS) {
-            reads.push(known.read(context, pod, &queue));
+            reads.push(known.read(context, pod, &queue, !teams.is_empty()));
         }
         let readings = futures::future::join_all(reads).await;
+        let readings: Vec<Reading> = readings.into_iter().flatten().collect();
+        for access in readings.iter().flat_map(|reading| &reading.denials) {
+            self.denials.note(access, teams, now);
+        }
 
-        let logins = self.note(readings.into_iter().flatten().collect(), now);
+        let logins = self.note(readings, now);
         let namespace = &handle.key.namespace;
         self.sources.look_up(context, &logins, namespace, users).await;
         for login in logins {
@@ -101,6 +114,8 @@ impl Monitor {
                 tried_at: now,
                 answered_at: None,
                 failures: None,
+                denials: None,
+                rates: None,
             });
         }
     }
@@ -131,6 +146,15 @@ impl Monitor {
         self.brokers.clear();
     }
 
+    pub(super) fn activity(&mut self, users: &[Arc<KafkaUser>], snapshot: &UsersSnapshot, now: Timestamp) -> Activity {
+        self.denials.prune(users, now);
+
+        let of_brokers: Option<Vec<&Vec<UserRate>>> = self.brokers.values().map(|known| known.rates.as_ref()).collect();
+        let of_brokers = of_brokers.filter(|all| !all.is_empty());
+        let rates: Option<Vec<&UserRate>> = of_brokers.map(|all| all.into_iter().flatten().collect());
+        Activity::of(rates.as_deref(), &self.denials, snapshot)
+    }
+
     /// Everything that lasts.
     pub(super) fn judge(&mut self, now: Timestamp) -> ApplicationsStatus {
         let read_until = |answered_at: Option<Timestamp>, tried_at: Timestamp| {
@@ -151,31 +175,45 @@ impl Monitor {
 }
 
 impl Broker {
-    async fn read(&mut self, context: &Context, pod: &KafkaPod, queue: &ReadingQueue) -> Option<Reading> {
+    async fn read(
+        &mut self,
+        context: &Context,
+        pod: &KafkaPod,
+        queue: &ReadingQueue,
+        has_teams: bool,
+    ) -> Option<Reading> {
         let now = context.now();
         let period = now.duration_since(self.tried_at) + RATE_WINDOW;
         self.tried_at = now;
+        self.rates = None;
 
         let Metrics {
             failures,
             has_recent_failure,
             throttled,
-        } = queue.run(broker::metrics(context, pod)).await?;
+            rates,
+            denials,
+        } = queue.run(broker::metrics(context, pod, has_teams)).await?;
         self.answered_at = Some(now);
+        self.rates = failures.is_some().then_some(rates);
 
         // The counter also shows a failure that the rate has forgotten since.
         let has_risen = self.failures.is_some() && failures > self.failures;
+        let has_failed_login = has_risen || has_recent_failure;
+        let has_denial = denials > self.denials;
         self.failures = failures;
+        self.denials = denials;
 
-        let logins = if has_risen || has_recent_failure {
-            Some(broker::rejected_logins(context, pod, period.clamp(RATE_WINDOW, LONGEST_LOG)).await)
+        let logged = if has_failed_login || has_denial {
+            broker::rejections(context, pod, period.clamp(RATE_WINDOW, LONGEST_LOG)).await
         } else {
-            None
+            Rejections::default()
         };
         Some(Reading {
             id: pod.node_id?,
             throttled: failures.is_some().then_some(throttled),
-            logins,
+            logins: has_failed_login.then_some(logged.logins),
+            denials: logged.denials,
         })
     }
 }

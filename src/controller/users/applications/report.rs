@@ -5,6 +5,7 @@ use productionkafka_api::{ApplicationsStatus, TeamResource};
 use productionkafka_decisions::model::names::ClusterKey;
 use productionkafka_decisions::planner::users::applications::findings;
 use productionkafka_decisions::planner::users::foreign_access::was_applied;
+use std::sync::Arc;
 use std::time::Duration;
 
 /// Continues with what the statuses have, before a new process writes the first of them.
@@ -53,6 +54,10 @@ pub async fn observe(reconciliation: &mut Reconciliation<'_>) {
     let snapshot = reconciliation.cache.snapshot.as_ref();
     if snapshot.is_some_and(|snapshot| snapshot.quotas.is_empty()) {
         lasting.unknown_throttling.clear();
+    }
+    if let Some(snapshot) = snapshot {
+        reconciliation.cache.report.activity =
+            Arc::new(monitor.activity(&reconciliation.staying, snapshot, context.now()));
     }
 
     if tell_users(reconciliation, &lasting) {

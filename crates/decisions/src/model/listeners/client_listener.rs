@@ -25,6 +25,7 @@ pub enum ClientAuth {
     Mtls,
     Plain(Plain),
     OAuth(OAuth),
+    ServiceAccount,
     Kerberos(Kerberos),
     /// TLS without a login.
     Anonymous,

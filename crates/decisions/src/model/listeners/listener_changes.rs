@@ -22,7 +22,7 @@ use std::time::Duration;
 const FIRST_SPARE_PORT: i32 = 9500;
 
 /// The methods for which users' Secrets have an address.
-pub const IN_SECRETS: [ClientAuth; 2] = [ClientAuth::ScramSha512, ClientAuth::Mtls];
+pub const IN_SECRETS: [ClientAuth; 3] = [ClientAuth::ScramSha512, ClientAuth::Mtls, ClientAuth::ServiceAccount];
 
 /// The oldest record first.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

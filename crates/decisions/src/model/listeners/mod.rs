@@ -4,3 +4,4 @@ pub(super) mod client_listener;
 pub mod listener_changes;
 pub(super) mod observed_listeners;
 pub mod ports;
+pub mod signing_keys;

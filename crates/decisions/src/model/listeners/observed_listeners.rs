@@ -1,7 +1,8 @@
 //! Observed facts that nodes are rendered from besides the spec: addresses outside the pod network that Kubernetes or
 //! users have assigned, and marks that change when the files of listeners change.
 
-use crate::model::{ClientListener, Cluster, ClusterState};
+use super::signing_keys::SigningKeys;
+use crate::model::{ClientAuth, ClientListener, Cluster, ClusterState};
 use productionkafka_api::{ExposureType, NodeAddressType};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -62,6 +63,8 @@ pub struct ObservedListeners {
     pub listener_files: Option<String>,
     /// A mark that changes with the master key for delegation tokens.
     pub delegation_key: Option<String>,
+    /// For listeners of the type `ServiceAccount`, or why the operator has never got them. `None` without such a listener.
+    pub signing_keys: Option<Result<SigningKeys, String>>,
     /// CA certificate that issued the certificate which the user provides, by listener.
     pub authorities: BTreeMap<String, String>,
     /// The certificates that the user provides without a CA, by listener.
@@ -72,8 +75,21 @@ pub struct ObservedListeners {
 
 impl ObservedListeners {
     /// Whether the broker has an address for this listener that can be advertised.
-    pub fn is_reachable(&self, listener: &ClientListener, broker: i32) -> bool {
+    pub fn has_address(&self, listener: &ClientListener, broker: i32) -> bool {
         !listener.is_exposed() || self.brokers.contains_key(&(listener.name.clone(), broker))
+    }
+
+    /// Whether it also has what it needs to check logins there.
+    pub fn is_reachable(&self, listener: &ClientListener, broker: i32) -> bool {
+        self.has_address(listener, broker) && !self.lacks_keys(listener)
+    }
+
+    pub fn usable_signing_keys(&self) -> Option<&SigningKeys> {
+        self.signing_keys.as_ref()?.as_ref().ok()
+    }
+
+    fn lacks_keys(&self, listener: &ClientListener) -> bool {
+        listener.authentication == ClientAuth::ServiceAccount && self.usable_signing_keys().is_none()
     }
 
     /// Keeps the previous address of a broker, because Kubernetes doesn't report one any more.
@@ -137,7 +153,14 @@ impl ObservedListeners {
                 _ => "an address",
             };
             let service = cluster.names.broker_service(&listener.name, node.id);
+            let key_problem = self.signing_keys.as_ref().and_then(|keys| keys.as_ref().err());
             let text = match &listener.exposure.gateway {
+                _ if self.lacks_keys(listener) => format!(
+                    "listener {} waits until the operator can read Kubernetes' signing keys, which the ClusterRole \
+                     system:service-account-issuer-discovery allows: {}",
+                    listener.name,
+                    key_problem.map_or("not read yet", String::as_str)
+                ),
                 Some(_) if self.no_routes => format!(
                     "broker {} waits until Kubernetes knows TLSRoutes and the operator may list them \
                      (Gateway API 1.5 or later)",

@@ -359,6 +359,7 @@ fn authentication(listener: &Listener) -> Option<ClientAuth> {
         AuthenticationType::Mtls => ClientAuth::Mtls,
         AuthenticationType::Plain => ClientAuth::Plain(given.plain.clone()?),
         AuthenticationType::OAuth => ClientAuth::OAuth(given.oauth.clone()?),
+        AuthenticationType::ServiceAccount => ClientAuth::ServiceAccount,
         AuthenticationType::Kerberos => ClientAuth::Kerberos(given.kerberos.clone()?),
     })
 }

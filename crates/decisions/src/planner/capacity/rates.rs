@@ -44,6 +44,16 @@ pub struct PartitionRate {
 }
 
 impl PartitionRate {
+    /// The size of the leader's log. `None` until that has been read.
+    pub fn size(&self) -> Option<u64> {
+        (self.reading > 0 || self.bytes > 0).then_some(self.bytes)
+    }
+
+    /// `None` until two readings tell.
+    pub fn recent_writes(&self) -> Option<u64> {
+        self.written.hour.has_samples().then_some(self.last_written)
+    }
+
     pub fn traffic(&self) -> Traffic {
         Traffic {
             produced: whole(self.written.hour.rate()),

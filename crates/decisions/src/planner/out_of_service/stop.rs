@@ -16,7 +16,7 @@ pub struct Stop<'a> {
 /// The worst first.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum StopObstacle {
-    #[error("only {left} other voters of {voters} are caught up, which isn't a majority")]
+    #[error("the other voters that are caught up are {left} of {voters}, which isn't a majority")]
     NoMajority { left: usize, voters: usize },
     #[error("no other running broker is known to have all records of {0}, which would go offline")]
     OnlyCopy(ShortList),

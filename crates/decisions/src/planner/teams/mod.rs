@@ -2,13 +2,21 @@
 //!
 //! A message must not reveal anything about other teams, or whether a cluster exists that doesn't list the namespace.
 
+pub mod budget;
+pub mod ledger;
+pub mod report;
+pub mod usage;
+
 use super::ready_state::ReadyState;
 use super::reasons::CommonReason;
 use super::users::acl::bindings;
 use crate::model::Finding;
 use crate::model::names::ClusterKey;
 use kube::ResourceExt;
-use productionkafka_api::{KafkaResource, KafkaTopic, KafkaUser, Pattern, Quotas, Team, TeamResource};
+use productionkafka_api::{
+    KafkaResource, KafkaTopic, KafkaUser, Pattern, Quotas, SERVICE_ACCOUNT_PREFIX, Team, TeamResource,
+    UserAuthenticationType,
+};
 use productionkafka_kafka_client::{AclBinding, AclOperation, AclPatternType, AclPermission, AclResourceType};
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -16,6 +24,24 @@ use std::sync::Arc;
 pub fn team_of<'a>(resource: &impl TeamResource, teams: &'a [Team]) -> Option<&'a Team> {
     let namespace = resource.team()?;
     teams.iter().find(|team| team.namespace == namespace)
+}
+
+/// The team whose prefixes include this topic.
+pub fn owner_of_topic<'a>(topic: &str, teams: &'a [Team]) -> Option<&'a Team> {
+    teams.iter().find(|team| is_within(topic, &team.topic_prefixes))
+}
+
+/// The team whose prefixes or namespace include the user with this name in Kafka.
+pub fn owner_of_user<'a>(name: &str, teams: &'a [Team]) -> Option<&'a Team> {
+    match namespace_of_account(name) {
+        Some(namespace) => teams.iter().find(|team| team.namespace == namespace),
+        None => teams.iter().find(|team| is_within(name, &team.user_prefixes)),
+    }
+}
+
+/// `None` unless this is the name of a ServiceAccount.
+fn namespace_of_account(name: &str) -> Option<&str> {
+    name.strip_prefix(SERVICE_ACCOUNT_PREFIX)?.split(':').next()
 }
 
 pub fn is_within(name: &str, prefixes: &[String]) -> bool {
@@ -59,7 +85,7 @@ pub struct TopicOwners {
 impl TopicOwners {
     /// Such as `team shop, KafkaTopic carts`. `None` for a topic of no team.
     pub fn of(&self, topic: &str) -> Option<String> {
-        let team = self.teams.iter().find(|team| is_within(topic, &team.topic_prefixes))?;
+        let team = owner_of_topic(topic, &self.teams)?;
         let resource = self.resources.get(topic);
         let resource = resource.map_or_default(|name| format!(", KafkaTopic {name}"));
         Some(format!("team {}{resource}", team.namespace))
@@ -77,8 +103,12 @@ pub fn unready_topics(topics: &[Arc<KafkaTopic>], teams: &[Team]) -> BTreeMap<St
         .collect()
 }
 
-/// `field` is `None` if the problem isn't that of one field.
 fn rejection(resource: &impl TeamResource, field: Option<&str>, problem: &str) -> ReadyState {
+    rejection_for(CommonReason::NotAllowed, resource, field, problem)
+}
+
+/// `field` is `None` if the problem isn't that of one field.
+fn rejection_for(reason: CommonReason, resource: &impl TeamResource, field: Option<&str>, problem: &str) -> ReadyState {
     let cluster = ClusterKey::named_by(resource);
     let message = format!(
         "{problem}: correct it, or ask the owner of ProductionKafka {}/{}",
@@ -86,8 +116,8 @@ fn rejection(resource: &impl TeamResource, field: Option<&str>, problem: &str) -
     );
 
     match field {
-        Some(field) => ReadyState::invalid(CommonReason::NotAllowed, &Finding::error(field, message)),
-        None => ReadyState::refused(CommonReason::NotAllowed, &message),
+        Some(field) => ReadyState::invalid(reason, &Finding::error(field, message)),
+        None => ReadyState::refused(reason, &message),
     }
 }
 
@@ -123,13 +153,7 @@ pub fn topic_rejection(topic: &KafkaTopic, teams: &[Team]) -> Option<ReadyState>
 
 /// Why the resource may not manage its user.
 pub fn user_rejection(user: &KafkaUser, teams: &[Team]) -> Option<ReadyState> {
-    let name = user
-        .spec
-        .authentication
-        .principal_name
-        .as_deref()
-        .or(user.metadata.name.as_deref())
-        .unwrap_or_default();
+    let name = &user.name_in_kafka();
 
     // Kafka gives such names to the later certificates of another user.
     if user.team().is_some() && name.contains('~') {
@@ -138,6 +162,21 @@ pub fn user_rejection(user: &KafkaUser, teams: &[Team]) -> Option<ReadyState> {
             Some("spec.authentication.principalName"),
             "the name of a team's user can't contain ~",
         ));
+    }
+
+    if let Some(team) = team_of(user, teams)
+        && let Some(namespace) = namespace_of_account(name)
+    {
+        let has_token = matches!(
+            user.spec.authentication.kind,
+            UserAuthenticationType::ServiceAccount | UserAuthenticationType::External
+        );
+        let problem = format!(
+            "team {} may only name its own ServiceAccounts, with type: ServiceAccount",
+            team.namespace
+        );
+        return (namespace != team.namespace || !has_token)
+            .then(|| rejection(user, Some("spec.authentication.principalName"), &problem));
     }
 
     name_rejection(
@@ -162,6 +201,7 @@ pub fn allows(team: &Team, acl: &AclBinding) -> bool {
 
     match acl.resource_type {
         _ if acl.permission == AclPermission::Deny => true,
+        _ if evades_budget(team, acl) => false,
         AclResourceType::Topic => {
             is_within(name, &team.topic_prefixes) || (is_read && team.readable_topics.iter().any(covers))
         }
@@ -172,16 +212,36 @@ pub fn allows(team: &Team, acl: &AclBinding) -> bool {
     }
 }
 
+/// With such an ACL, an application could add topics, partitions or retention through Kafka's API.
+fn evades_budget(team: &Team, acl: &AclBinding) -> bool {
+    use AclOperation::{All, Alter, AlterConfigs, Create};
+
+    team.has_topic_budget()
+        && acl.resource_type == AclResourceType::Topic
+        && matches!(acl.operation, All | Alter | AlterConfigs | Create)
+}
+
 /// Why the spec of a team's user can't be applied. `limits`: the cluster's default quotas.
 pub fn grant_rejection(user: &KafkaUser, team: &Team, limits: Option<&Quotas>) -> Option<ReadyState> {
     let acls = bindings::bindings(&user.spec, "");
     if let Some(acl) = acls.into_iter().find(|acl| !allows(team, acl)) {
+        let why = if evades_budget(team, &acl) && is_within(&acl.resource_name, &team.topic_prefixes) {
+            format!(
+                "would get around the budget of team {}, whose topics need a KafkaTopic",
+                team.namespace
+            )
+        } else {
+            format!(
+                "is outside of the topics {:?} and the groups {:?} of team {}",
+                team.topic_prefixes, team.group_prefixes, team.namespace
+            )
+        };
         let line = bindings::lines(&[acl].into(), 1).concat();
-        let problem = format!(
-            "spec.acls or spec.roles: `{line}` is outside of the topics {:?} and the groups {:?} of team {}",
-            team.topic_prefixes, team.group_prefixes, team.namespace
-        );
-        return Some(rejection(user, None, &problem));
+        return Some(rejection(
+            user,
+            None,
+            &format!("spec.acls or spec.roles: `{line}` {why}"),
+        ));
     }
     quota_rejection(user, limits)
 }
@@ -218,7 +278,7 @@ pub fn capped_quotas(user: &KafkaUser, limits: Option<&Quotas>) -> Option<Quotas
     }
 
     let own = user.spec.quotas.as_ref()?;
-    let Some(limits) = limits.filter(|_| user.team().is_some()) else {
+    let (Some(limits), Some(_)) = (limits, user.team()) else {
         return Some(own.clone());
     };
     Some(Quotas {
@@ -234,6 +294,6 @@ pub fn adoption_rejection(user: &KafkaUser) -> ReadyState {
     rejection(
         user,
         None,
-        "this name belongs to an existing user with ACLs outside of the team's prefixes",
+        "this name belongs to an existing user with ACLs that the team may not grant",
     )
 }

@@ -102,9 +102,12 @@ pub fn owners(topics: &[Arc<KafkaTopic>]) -> Owners {
 
 /// Why the resource can't be applied as a whole, whatever Kafka has.
 pub fn rejection(topic: &KafkaTopic, cluster: &Cluster, owners: &Owners) -> Option<ReadyState> {
-    ownership_rejection(topic, owners)
-        .or_else(|| field_rejection(topic, cluster))
-        .or_else(|| spare_replica::team_rejection(topic, cluster, None))
+    ownership_rejection(topic, owners).or_else(|| creation_rejection(topic, cluster))
+}
+
+/// Why the resource's fields give no new topic.
+pub fn creation_rejection(topic: &KafkaTopic, cluster: &Cluster) -> Option<ReadyState> {
+    field_rejection(topic, cluster).or_else(|| spare_replica::team_rejection(topic, cluster, None))
 }
 
 /// Why none of the resource's fields can be applied.
@@ -188,13 +191,18 @@ fn high_minimum(found: &ExistingTopic, config: &BTreeMap<String, String>) -> Opt
     })
 }
 
-/// Kafka deletes only whole segments, and never the one that it writes to.
-fn retention_below_segment(config: &BTreeMap<String, String>, cluster: &Cluster) -> Option<String> {
+/// `None` if the setting isn't a number.
+pub fn segment_bytes(config: &BTreeMap<String, String>, cluster: &Cluster) -> Option<u64> {
     const KAFKAS_SEGMENT_BYTES: u64 = 1 << 30;
 
-    let retention: u64 = config.get("retention.bytes")?.trim().parse().ok()?;
     let segment = config.get("segment.bytes").or(cluster.config.get("log.segment.bytes"));
-    let segment = segment.map_or(Some(KAFKAS_SEGMENT_BYTES), |bytes| bytes.trim().parse().ok())?;
+    segment.map_or(Some(KAFKAS_SEGMENT_BYTES), |bytes| bytes.trim().parse().ok())
+}
+
+/// Kafka deletes only whole segments, and never the one that it writes to.
+fn retention_below_segment(config: &BTreeMap<String, String>, cluster: &Cluster) -> Option<String> {
+    let retention: u64 = config.get("retention.bytes")?.trim().parse().ok()?;
+    let segment = segment_bytes(config, cluster)?;
 
     (retention < segment).then(|| {
         format!(
@@ -212,7 +220,7 @@ fn unclean_elections(config: &BTreeMap<String, String>) -> Option<String> {
 }
 
 /// From the spec instead of Kafka's own default, which changes only when the controllers have restarted.
-fn default_partitions(cluster: &Cluster) -> i32 {
+pub fn default_partitions(cluster: &Cluster) -> i32 {
     let given = cluster.config.get("num.partitions");
     given.and_then(|text| text.trim().parse().ok()).unwrap_or(1)
 }

@@ -4,15 +4,17 @@ use super::credentials::open_connections;
 use super::input::UsersInput;
 use super::ownership;
 use super::principals::{bindings_of, name_of};
-use super::teams::team_rejection;
+use super::teams::{held_rates, team_rejection};
 use super::validation::{self, UserFindings};
 use crate::planner::ready_state::{self, ReadyState};
 use crate::planner::reasons::UserReason;
+use crate::planner::teams::budget;
 use productionkafka_api::{KafkaUser, TeamResource};
 use std::collections::HashMap;
+use std::sync::Arc;
 
 /// The problems of all users. Of several reasons to refuse a user, it gets the first: an unrevoked name, its spec, its
-/// team, a postponed adoption. `predecessors`: the deleted user that each has to wait for, if any.
+/// team, a postponed adoption, its team's budget. `predecessors`: the deleted user that each has to wait for, if any.
 pub fn findings(input: &UsersInput<'_>, predecessors: &HashMap<String, String>) -> UserFindings {
     let users = input.users;
     let mut findings = validation::of(users, &input.facts, predecessors);
@@ -41,7 +43,34 @@ pub fn findings(input: &UsersInput<'_>, predecessors: &HashMap<String, String>) 
         }
     }
 
+    add_budgets(input, &mut findings);
     findings
+}
+
+/// A new user that is refused anyway takes nothing of a budget.
+fn add_budgets(input: &UsersInput<'_>, findings: &mut UserFindings) {
+    let users = input.users;
+    let cluster = input.facts.cluster;
+    let is_counted = |user: &&Arc<KafkaUser>| {
+        user.team().is_some() && (users.is_applied(user) || !findings.refused.contains_key(&user.full_name()))
+    };
+    let counted: Vec<Arc<KafkaUser>> = users.staying.iter().filter(is_counted).cloned().collect();
+    findings.budgets = budget::of_users(cluster, &counted, |user| {
+        held_rates(users, user, cluster, input.snapshot)
+    });
+
+    for user in &counted {
+        let name = user.full_name();
+        let Some(state) = findings.budgets.rejections.get(&name) else {
+            continue;
+        };
+        if !users.is_applied(user) {
+            findings.partial.remove(&name);
+            findings.refused.insert(name, state.clone());
+        } else if !findings.refused.contains_key(&name) {
+            findings.partial.entry(name).or_insert_with(|| state.clone());
+        }
+    }
 }
 
 /// While a resource of the namespace can't be read, no new one gets a user that exists in Kafka: it may belong to that

@@ -112,7 +112,11 @@ fn quota_changes(wanted: Option<&Quotas>, known: &KnownUser, snapshot: &UsersSna
         let actual = snapshot.quotas.get(&entity);
         let none = BTreeSet::new();
         let others = known.ownership.others.as_ref().map_or(&none, |others| &others.quotas);
-        quota::change(entity.clone(), wanted, actual, others)
+        let change = quota::change(entity.clone(), wanted, actual, others)?;
+        if known.access.is_over_budget {
+            return quota::without_increases(change, actual);
+        }
+        Some(change)
     };
 
     known.access.grants.iter().filter_map(change).collect()

@@ -118,6 +118,8 @@ pub struct Access {
     pub is_in_kafka: bool,
     /// Nothing of the spec is applied.
     pub is_withheld: bool,
+    /// Its quotas would exceed its team's budget, so none of them rises.
+    pub is_over_budget: bool,
     pub partial: Option<PartialSpec>,
 }
 

@@ -57,7 +57,9 @@ impl DeletedUser {
     fn names(&self, snapshot: &UsersSnapshot) -> Vec<String> {
         match self.kind {
             UserAuthenticationType::Mtls => names_with_certificates(&self.name, snapshot),
-            UserAuthenticationType::ScramSha512 | UserAuthenticationType::External => vec![self.name.clone()],
+            UserAuthenticationType::ScramSha512
+            | UserAuthenticationType::ServiceAccount
+            | UserAuthenticationType::External => vec![self.name.clone()],
         }
     }
 }

@@ -7,7 +7,7 @@ use super::known::{KnownUser, PartialSpec};
 use super::validation::UserFindings;
 use super::{admission, ownership, succession};
 use crate::planner::ready_state::ReadyState;
-use crate::planner::teams;
+use crate::planner::teams::{self, ledger::AmountsByTeam};
 use productionkafka_api::{KafkaUser, TeamResource};
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -55,6 +55,11 @@ impl UsersPlan {
         &self.findings.refused
     }
 
+    /// What the teams use of their budgets for users.
+    pub const fn declared(&self) -> &AmountsByTeam {
+        &self.findings.budgets.used
+    }
+
     /// Adds the decisions about one user to what is known of it. Those about a deleted user stay as they were, because
     /// they say what it has in Kafka.
     pub fn record(&self, name: &str, known: &mut KnownUser, is_staying: bool) {
@@ -69,6 +74,7 @@ impl UsersPlan {
         let partial = self.findings.partial.get(name).cloned();
         known.access.partial = partial.map(|state| PartialSpec { state, acls: None });
         known.access.is_withheld = self.findings.refused.contains_key(name);
+        known.access.is_over_budget = self.findings.budgets.rejections.contains_key(name);
         known.succession.predecessor = self.predecessors.get(name).cloned();
         known.status.warning = self.findings.tolerated.get(name).cloned();
     }

@@ -16,8 +16,7 @@ pub fn has_finalizer(user: &KafkaUser) -> bool {
 
 /// The user's name in Kafka, without `User:`. For a user with certificates, it's the name in the first one.
 pub fn name_of(user: &KafkaUser) -> String {
-    let given = user.spec.authentication.principal_name.clone();
-    given.unwrap_or_else(|| user.name_any())
+    user.name_in_kafka()
 }
 
 /// That name as a principal, with `User:`.

@@ -1,11 +1,13 @@
 //! Converts a user's quotas to Kafka's format, and finds what has to change. Quotas of the same user by client id,
 //! and keys without a field in the resource, aren't changed.
 
+use crate::planner::capacity::rates::whole;
 use productionkafka_api::Quotas;
 use productionkafka_kafka_client::{QuotaChange, QuotaEntity, QuotaName, QuotaValues};
 use std::collections::{BTreeMap, BTreeSet};
 
 pub(crate) const PRODUCER_BYTE_RATE: &str = "producer_byte_rate";
+pub(crate) const CONSUMER_BYTE_RATE: &str = "consumer_byte_rate";
 
 /// The quotas of one user, for all its client ids.
 pub fn entity(user: &str) -> QuotaEntity {
@@ -30,13 +32,32 @@ fn table(quotas: &Quotas) -> [(&'static str, Option<f64>); 4] {
     let rate = |value: Option<i64>| value.map(|value| value as f64);
     [
         (PRODUCER_BYTE_RATE, rate(quotas.producer_byte_rate)),
-        ("consumer_byte_rate", rate(quotas.consumer_byte_rate)),
+        (CONSUMER_BYTE_RATE, rate(quotas.consumer_byte_rate)),
         ("request_percentage", quotas.request_percentage.map(f64::from)),
         (
             "controller_mutation_rate",
             quotas.controller_mutation_rate.map(f64::from),
         ),
     ]
+}
+
+/// The byte rates among the quotas that Kafka has.
+pub(super) fn byte_rates(actual: &QuotaValues) -> Quotas {
+    let rate = |key: &str| i64::try_from(whole(*actual.get(key)?)).ok();
+    Quotas {
+        producer_byte_rate: rate(PRODUCER_BYTE_RATE),
+        consumer_byte_rate: rate(CONSUMER_BYTE_RATE),
+        ..Quotas::default()
+    }
+}
+
+/// Leaves out what would give the entity more than it has. `None` if nothing remains.
+pub(super) fn without_increases(mut change: QuotaChange, actual: Option<&QuotaValues>) -> Option<QuotaChange> {
+    change.ops.retain(|key, wanted| {
+        let current = actual.and_then(|actual| actual.get(key));
+        wanted.is_some_and(|wanted| current.is_none_or(|current| wanted < *current))
+    });
+    (!change.ops.is_empty()).then_some(change)
 }
 
 /// Kafka's keys of the requested quotas.

@@ -2,10 +2,13 @@
 
 use super::foreign_access::was_applied;
 use super::input::{ClusterFacts, Users};
-use super::principals::{FINALIZER, has_finalizer, principal_of};
+use super::principals::{FINALIZER, has_finalizer, name_of, names_in_kafka, principal_of};
+use super::quotas;
 use super::snapshot::UsersSnapshot;
+use crate::model::Cluster;
 use crate::planner::ready_state::ReadyState;
-use crate::planner::teams;
+use crate::planner::teams::ledger::Amounts;
+use crate::planner::teams::{self, budget};
 use crate::planner::users::acl::neighbours::Reach;
 use crate::planner::users::acl::{bindings, fence};
 use jiff::Timestamp;
@@ -120,6 +123,21 @@ pub fn team_rejection(
         .any(|acl| !teams::allows(team, acl));
     let adoption = (has_excess && !users.is_applied(user)).then(|| teams::adoption_rejection(user));
     teams::grant_rejection(user, team, facts.cluster.default_user_quotas.as_ref()).or(adoption)
+}
+
+/// The byte rates that a user has in Kafka. They are empty for a new user.
+pub fn held_rates(users: Users<'_>, user: &KafkaUser, cluster: &Cluster, snapshot: Option<&UsersSnapshot>) -> Amounts {
+    if !users.is_applied(user) {
+        return Amounts::new();
+    }
+    // No quota changes before Kafka is observed.
+    let Some(snapshot) = snapshot else {
+        return budget::wanted_rates(user, cluster);
+    };
+
+    let mut names = names_in_kafka(user, snapshot).into_iter().chain([name_of(user)]);
+    let actual = names.find_map(|name| snapshot.quotas.get(&quotas::entity(&name)));
+    budget::rates(actual.map(quotas::byte_rates).as_ref(), cluster)
 }
 
 /// Changes of ACLs that the owner's decisions need, even if the spec of a team's user isn't applied. Such a user

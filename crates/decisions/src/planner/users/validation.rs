@@ -14,6 +14,7 @@ use crate::model::validate::metadata;
 use crate::model::{Finding, Findings, principals, quantities};
 use crate::planner::ready_state::{self, ReadyState};
 use crate::planner::reasons::UserReason;
+use crate::planner::teams::budget::Verdict;
 use crate::planner::users::acl::bindings;
 use jiff::Timestamp;
 use kube::ResourceExt;
@@ -48,6 +49,8 @@ pub struct UserFindings {
     pub partial: HashMap<String, ReadyState>,
     /// Users that keep something which a new user wouldn't get.
     pub tolerated: HashMap<String, Finding>,
+    /// Users whose quotas don't fit into their team's budget, and what the others use.
+    pub budgets: Verdict,
 }
 
 /// Names in Kafka of all users that may have them.

@@ -6,6 +6,7 @@
 //! | client, `Mtls` | SSL | both sides by certificate | clients CA |
 //! | client, `ScramSha512`, `Plain` | SASL_SSL | broker by certificate, client by password | – |
 //! | client, `OAuth` | SASL_SSL | broker by certificate, client by signed token | keys of the JWKS endpoint |
+//! | client, `ServiceAccount` | SASL_SSL | broker by certificate, client by signed token | Kubernetes' signing keys |
 //! | client, `Kerberos` | SASL_SSL | broker by certificate and ticket, client by ticket | the realm |
 //! | client, with an exception | PLAINTEXT, SASL_PLAINTEXT or SSL | none, or client by password | – |
 
@@ -13,7 +14,9 @@ use crate::model::listeners::ports;
 use crate::model::principals::{self, Principals};
 use crate::model::{ClientAuth, ClientListener, Cluster, ListenerAddress, Node, node_address_key, with_port};
 use crate::render::input::Input;
-use crate::render::pods::file_paths::{KERBEROS, LISTENER_FILES, SERVER_TLS, TLS, certificate_file, oauth_authority};
+use crate::render::pods::file_paths::{
+    KERBEROS, LISTENER_FILES, SERVER_TLS, TLS, certificate_file, oauth_authority, signing_keys_url,
+};
 use productionkafka_api::{Kerberos, NodeAddressType, OAuth};
 use std::collections::BTreeMap;
 
@@ -49,7 +52,7 @@ pub fn add(settings: &mut BTreeMap<String, String>, input: &Input<'_>, node: &No
     if node.roles.broker {
         mutual_tls(settings, REPLICATION, input.state.principals);
         for listener in reachable(input, node) {
-            add_client_listener_security(settings, listener, node);
+            add_client_listener_security(settings, input, listener, node);
         }
     }
 }
@@ -174,9 +177,11 @@ fn protocols(input: &Input<'_>, node: &Node<'_>) -> String {
             ClientAuth::Mtls | ClientAuth::Anonymous => "SSL",
             ClientAuth::PlaintextAnonymous => "PLAINTEXT",
             ClientAuth::PlaintextScram => "SASL_PLAINTEXT",
-            ClientAuth::ScramSha512 | ClientAuth::Plain(_) | ClientAuth::OAuth(_) | ClientAuth::Kerberos(_) => {
-                "SASL_SSL"
-            }
+            ClientAuth::ScramSha512
+            | ClientAuth::Plain(_)
+            | ClientAuth::OAuth(_)
+            | ClientAuth::ServiceAccount
+            | ClientAuth::Kerberos(_) => "SASL_SSL",
         };
         format!("{}:{protocol}", listener.kafka_name())
     }));
@@ -214,7 +219,12 @@ fn key_store(settings: &mut BTreeMap<String, String>, listener: &str, file: &str
     settings.insert(format!("{prefix}ssl.keystore.location"), file.to_owned());
 }
 
-fn add_client_listener_security(settings: &mut BTreeMap<String, String>, listener: &ClientListener, node: &Node<'_>) {
+fn add_client_listener_security(
+    settings: &mut BTreeMap<String, String>,
+    input: &Input<'_>,
+    listener: &ClientListener,
+    node: &Node<'_>,
+) {
     let name = listener.kafka_name();
     let key_file = if listener.certificate.is_some() {
         format!("{LISTENER_FILES}/{}", certificate_file(&listener.name))
@@ -237,6 +247,7 @@ fn add_client_listener_security(settings: &mut BTreeMap<String, String>, listene
         // The users are in the JAAS file that the JVM loads at start.
         ClientAuth::Plain(_) => vec![(MECHANISMS, "PLAIN".to_owned())],
         ClientAuth::OAuth(oauth) => oauth_bearer(&listener.name, oauth),
+        ClientAuth::ServiceAccount => oauth_bearer(&listener.name, &kubernetes_as_provider(input)),
         ClientAuth::Kerberos(kerberos) => gssapi(kerberos, node),
         ClientAuth::Mtls | ClientAuth::Anonymous | ClientAuth::PlaintextAnonymous => Vec::new(),
     };
@@ -298,6 +309,19 @@ fn oauth_bearer(listener: &str, oauth: &OAuth) -> Keys {
             oauth.principal_claim.clone(),
         ),
     ]
+}
+
+/// A broker only has such a listener once the issuer is known.
+fn kubernetes_as_provider(input: &Input<'_>) -> OAuth {
+    let keys = input.addresses.usable_signing_keys();
+    OAuth {
+        jwks_endpoint: signing_keys_url(),
+        issuer: keys.map_or_default(|keys| keys.issuer.clone()),
+        audience: vec![input.cluster.names.token_audience()],
+        principal_claim: "sub".into(),
+        ca_secret_name: None,
+        more_ports: Vec::new(),
+    }
 }
 
 /// The principal of a broker contains the host name by which clients reach it. The broker only accepts tickets, for

@@ -1,7 +1,7 @@
 //! Environment variables of the containers, most of them for Kafka's start scripts. They must not contain secrets:
 //! keys and passwords are in files.
 
-use super::file_paths::{JAAS, KERBEROS, LISTENER_FILES};
+use super::file_paths::{JAAS, KERBEROS, LISTENER_FILES, signing_keys_url};
 use super::pod_additions;
 use crate::model::listeners::ports;
 use crate::model::pool::is_collector;
@@ -235,7 +235,9 @@ fn options(input: &Input<'_>, node: &Node<'_>) -> String {
 fn modules(listeners: &[&ClientListener]) -> String {
     let named = listeners.iter().filter_map(|listener| match listener.authentication {
         ClientAuth::Plain(_) => Some("org.apache.kafka.common.security.plain.PlainLoginModule"),
-        ClientAuth::OAuth(_) => Some("org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule"),
+        ClientAuth::OAuth(_) | ClientAuth::ServiceAccount => {
+            Some("org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule")
+        }
         ClientAuth::Kerberos(_) => Some("com.sun.security.auth.module.Krb5LoginModule"),
         _ => None,
     });
@@ -253,7 +255,8 @@ fn authentication_options(listeners: &[&ClientListener]) -> Vec<String> {
     for listener in listeners {
         match &listener.authentication {
             ClientAuth::Plain(_) => has_plain = true,
-            ClientAuth::OAuth(oauth) => jwks_endpoints.push(oauth.jwks_endpoint.as_str()),
+            ClientAuth::OAuth(oauth) => jwks_endpoints.push(oauth.jwks_endpoint.clone()),
+            ClientAuth::ServiceAccount => jwks_endpoints.push(signing_keys_url()),
             ClientAuth::Kerberos(_) => has_kerberos = true,
             _ => {}
         }

@@ -22,6 +22,16 @@ pub const JAAS: &str = "jaas.conf";
 
 pub(crate) const OAUTH: &str = "/etc/kafka/oauth";
 
+/// Directory with the keys with which Kubernetes signs tokens.
+pub const SIGNING_KEYS: &str = "/etc/kafka/oauth-signing-keys";
+
+pub fn signing_keys_url() -> String {
+    format!(
+        "file:{SIGNING_KEYS}/{}",
+        crate::model::listeners::signing_keys::KEYS_FILE
+    )
+}
+
 /// CA certificate for the JWKS endpoint of an OAuth listener.
 pub fn oauth_authority(listener: &str) -> String {
     format!("{OAUTH}-{listener}/ca.crt")

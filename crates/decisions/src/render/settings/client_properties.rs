@@ -39,6 +39,8 @@ pub enum ClientCredentials<'a> {
     },
     /// PEM texts.
     Mtls { certificate: &'a str, key: &'a str },
+    /// The pod has the token of its ServiceAccount in the file `token` at [`MOUNT`].
+    Token,
 }
 
 /// The configuration files, by name. With an empty `ca`, clients trust the CAs of their system.
@@ -120,6 +122,20 @@ pub(crate) fn java(bootstrap_servers: &str, ca: &str, credentials: ClientCredent
             set("ssl.keystore.certificate.chain", certificate.to_owned());
             set("ssl.keystore.key", key.to_owned());
         }
+        ClientCredentials::Token => {
+            let package = "org.apache.kafka.common.security.oauthbearer";
+            set("security.protocol", "SASL_SSL".into());
+            set("sasl.mechanism", "OAUTHBEARER".into());
+            set(
+                "sasl.jaas.config",
+                format!("{package}.OAuthBearerLoginModule required;"),
+            );
+            set(
+                "sasl.login.callback.handler.class",
+                format!("{package}.OAuthBearerLoginCallbackHandler"),
+            );
+            set("sasl.oauthbearer.token.endpoint.url", format!("file:{MOUNT}/token"));
+        }
     }
 
     settings
@@ -174,6 +190,11 @@ fn librdkafka_settings(
             set("security.protocol", "SSL".into());
             set("ssl.certificate.location", format!("{MOUNT}/user.crt"));
             set("ssl.key.location", format!("{MOUNT}/user.key"));
+        }
+        // No setting makes librdkafka read a token from a file, so the application needs a callback.
+        ClientCredentials::Token => {
+            set("security.protocol", "SASL_SSL".into());
+            set("sasl.mechanism", "OAUTHBEARER".into());
         }
     }
 

@@ -122,6 +122,11 @@ rules:
   name: kafka_server_quota_throttle_time_ms
   type: GAUGE
   labels: {quota: "$1", user: "$2"}
+- pattern: "kafka.server<type=(Produce|Fetch), user=([^,]+)><>byte-rate"
+  cache: true
+  name: kafka_server_quota_byte_rate
+  type: GAUGE
+  labels: {quota: "$1", user: "$2"}
 "#;
 
 /// The whole file. `plugin_domain` is the beginning of the JMX domains of a plugin for tiered storage.

@@ -1,5 +1,6 @@
-//! Checks that each name in Kafka has one owner at most, and that no team owns a privileged one.
+//! Checks that each name in Kafka has one owner at most, that no team owns a privileged one, and that budgets can be read.
 
+use crate::model::quantities;
 use crate::model::validate::findings::Findings;
 use productionkafka_api::{ProductionKafka, Team};
 
@@ -17,6 +18,10 @@ pub fn check(resource: &ProductionKafka, findings: &mut Findings) {
                 "namespace",
                 "is the cluster's own namespace, whose resources aren't restricted: remove this team".into(),
             );
+        }
+
+        for field in unreadable_limits(team) {
+            add(field, "isn't a number of bytes: write for example 10Mi".into());
         }
 
         let is_unknown = |name: &&String| spec.listeners.iter().all(|listener| listener.name != **name);
@@ -75,6 +80,19 @@ pub fn check(resource: &ProductionKafka, findings: &mut Findings) {
         findings,
     );
     overlaps(&spec.teams, "userPrefixes", |team| team.user_prefixes.clone(), findings);
+}
+
+fn unreadable_limits(team: &Team) -> impl Iterator<Item = &'static str> {
+    let limits = team.budget.iter().flat_map(|budget| {
+        [
+            ("budget.retainedBytes", &budget.retained_bytes),
+            ("budget.producerByteRate", &budget.producer_byte_rate),
+            ("budget.consumerByteRate", &budget.consumer_byte_rate),
+        ]
+    });
+    limits
+        .filter(|(_, limit)| limit.as_ref().is_some_and(|limit| quantities::bytes(limit).is_none()))
+        .map(|(field, _)| field)
 }
 
 fn overlaps(teams: &[Team], field: &str, prefixes: fn(&Team) -> Vec<String>, findings: &mut Findings) {

@@ -141,7 +141,7 @@ fn of_listeners(cluster: &Cluster, node: &Node<'_>, addresses: &ObservedListener
     let mut request = request(cluster, "kafka-server", Usages::Server);
     request.dns_names = node.names.dns_names();
 
-    let reachable = |listener: &&ClientListener| addresses.is_reachable(listener, node.id);
+    let reachable = |listener: &&ClientListener| addresses.has_address(listener, node.id);
     let mut services = vec![names.nodes_service()];
     services.extend_from_slice(&cluster.bootstrap_aliases);
     for listener in cluster.listeners.iter().filter(reachable) {

@@ -2,6 +2,7 @@
 
 use super::advertised::AdvertisedListeners;
 use super::{advertised, delegation_key, files};
+use crate::model::listeners::signing_keys::SigningKeys;
 use crate::model::{
     ClientAuth, ClientListener, Cluster, ClusterState, ListenerAddress, Node, ObservedListeners, node_address_key,
     with_port,
@@ -30,6 +31,8 @@ pub struct ListenerSnapshot {
     pub advertised: AdvertisedListeners,
     pub files: Option<SecretData>,
     pub delegation_key: Option<SecretData>,
+    /// As in the result.
+    pub signing_keys: Option<Result<SigningKeys, String>>,
 }
 
 #[derive(Clone, Debug)]
@@ -89,6 +92,7 @@ pub fn plan_addresses(
         None => None,
     };
 
+    addresses.signing_keys.clone_from(&snapshot.signing_keys);
     if let Some(data) = &snapshot.files {
         files::describe(data, &mut addresses);
     } else if files::any(view.cluster) {

@@ -27,7 +27,7 @@ pub fn keep(
     let mut used = AdvertisedListeners::new();
     for node in cluster.nodes(state).iter().filter(|node| node.roles.broker) {
         for listener in &cluster.listeners {
-            if found.is_reachable(listener, node.id) {
+            if found.has_address(listener, node.id) {
                 continue;
             }
 

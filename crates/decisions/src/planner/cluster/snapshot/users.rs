@@ -1,5 +1,9 @@
 //! What a cluster's status reports about its users.
 
+use crate::planner::teams::ledger::AmountsByTeam;
+use crate::planner::users::applications::activity::Activity;
+use std::sync::Arc;
+
 #[derive(Clone, Debug, Default)]
 pub struct UsersReport {
     /// Why ACLs can't be changed.
@@ -15,6 +19,10 @@ pub struct UsersReport {
     pub impostors: Option<Vec<String>>,
     /// `None`: no broker was read since this process started.
     pub applications: Option<productionkafka_api::ApplicationsStatus>,
+    /// The traffic and the denials of users.
+    pub activity: Arc<Activity>,
+    /// What the teams use of their budgets for users.
+    pub declared: AmountsByTeam,
     /// Only while a listener changes.
     pub secrets: Option<SecretsReport>,
 }

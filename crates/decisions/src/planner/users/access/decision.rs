@@ -109,7 +109,7 @@ impl Access {
     }
 
     /// Whether one of the ACLs allows it, and none denies it.
-    pub(crate) fn is_granted_by<'a>(&self, acls: impl IntoIterator<Item = &'a AclBinding>) -> bool {
+    pub fn is_granted_by<'a>(&self, acls: impl IntoIterator<Item = &'a AclBinding>) -> bool {
         let mut is_allowed = false;
         for acl in acls {
             if acl.permission == AclPermission::Allow {

@@ -159,16 +159,12 @@ fn kept_acls(users: Users<'_>) -> AclsByPrincipal {
 /// Whether a cluster that prunes may delete the ACLs of this principal. `knows_all_users`: of a team's namespace.
 pub fn is_prunable(principal: &str, facts: &ClusterFacts<'_>, knows_all_users: impl Fn(&str) -> bool) -> bool {
     let name = principal.trim_start_matches("User:");
-    let mut owners = facts
-        .cluster
-        .teams
-        .iter()
-        .filter(|team| teams::is_within(name, &team.user_prefixes));
+    let owner = teams::owner_of_user(name, &facts.cluster.teams);
     let is_managed_otherwise = principal == ANONYMOUS && facts.cluster.security.anonymous.is_some();
     let has_own_denials = facts.denies_writes || facts.cluster.tiered_storage.is_some();
     let is_of_operator = is_managed_otherwise || (principal == EVERYONE && has_own_denials);
 
-    !is_of_operator && owners.all(|team| knows_all_users(&team.namespace))
+    !is_of_operator && owner.is_none_or(|team| knows_all_users(&team.namespace))
 }
 
 /// Principals without a user that have more ACLs than `kept`, each with what it should have.

@@ -21,11 +21,12 @@ use crate::planner::ready_state::ReadyState;
 use crate::planner::reasons::UserReason;
 use crate::render::{self, ClientCredentials};
 use certificate::next_certificate;
+use credential_rotation::Rotation;
 use credentials_input::{CredentialsInput, NextCredentials, Supplies, Undecided};
 use password::{given_password, next_password};
 use productionkafka_api::{KafkaUser, UserAuthenticationType};
 use std::collections::BTreeMap;
-use stored_credentials::{CERTIFICATE, KEY, PASSWORD, ROTATION, StoredCredentials};
+use stored_credentials::{CERTIFICATE, KEY, PASSWORD, ROTATION, SecretTexts, StoredCredentials};
 
 /// What becomes of a user's Secret.
 pub enum CredentialsAction {
@@ -67,6 +68,7 @@ pub fn decide(input: &CredentialsInput<'_>, supplies: &Supplies) -> Result<Crede
     };
     let next = match method {
         ClientAuth::Mtls => next_certificate(input, supplies)?,
+        ClientAuth::ServiceAccount => Some(without_credentials(input)),
         _ => Some(next_password(input, given, supplies)?),
     };
     let (Some(mut next), Some(authority)) = (next, &endpoint.authority) else {
@@ -95,12 +97,26 @@ pub fn decide(input: &CredentialsInput<'_>, supplies: &Supplies) -> Result<Crede
     Ok(CredentialsAction::Write(Box::new(DesiredSecret { next, texts })))
 }
 
+/// Kubernetes issues the tokens of a ServiceAccount, so there is nothing to store or to rotate.
+fn without_credentials(input: &CredentialsInput<'_>) -> NextCredentials {
+    NextCredentials {
+        credentials: StoredCredentials {
+            texts: SecretTexts::of([]),
+            rotation: Rotation::first(None, input.now),
+            until: None,
+            partitioner: None,
+        },
+        entered_phase: None,
+    }
+}
+
 /// How the user logs in with the credentials in its Secret. `None`: it has no Secret.
 pub fn login_method(user: &KafkaUser) -> Option<ClientAuth> {
     match user.spec.authentication.kind {
         UserAuthenticationType::External => None,
         UserAuthenticationType::ScramSha512 => Some(ClientAuth::ScramSha512),
         UserAuthenticationType::Mtls => Some(ClientAuth::Mtls),
+        UserAuthenticationType::ServiceAccount => Some(ClientAuth::ServiceAccount),
     }
 }
 
@@ -158,6 +174,7 @@ fn secret_contents(
             certificate: text(CERTIFICATE),
             key: text(KEY),
         },
+        UserAuthenticationType::ServiceAccount => ClientCredentials::Token,
         _ => ClientCredentials::Scram {
             second: own.rotation.uses_second_mechanism(),
             username: &name,
@@ -173,10 +190,14 @@ fn secret_contents(
     }
     files.insert("username".into(), name);
     files.insert("bootstrap.servers".into(), bootstrap);
-    files.insert(
-        ROTATION.into(),
-        serde_json::to_string(&own.rotation).unwrap_or_default(),
-    );
+    if user.spec.authentication.kind == UserAuthenticationType::ServiceAccount {
+        files.insert("audience".into(), cluster.names.token_audience());
+    } else {
+        files.insert(
+            ROTATION.into(),
+            serde_json::to_string(&own.rotation).unwrap_or_default(),
+        );
+    }
     files
 }
 
