@@ -1,18 +1,29 @@
-//! `capacity`: compares what the workload in a file needs with what its cluster provides, and shows the arithmetic.
-//! Sends no requests. The condition `CapacitySufficient` contains the same numbers.
+//! `capacity`: compares what a workload needs with what its cluster provides, and shows the arithmetic. The workload of a
+//! running cluster is measured. That of a file is stated there, as for the condition `CapacitySufficient`.
 
-use super::error::exit_code;
+mod measurement;
+
+use super::cluster::selected::SelectedCluster;
+use super::error::{CommandError, exit_code};
+use super::flags::KubeFlags;
 use super::manifests::offline::{self, OfflineError, Source};
 use super::output;
+use crate::k8s::client::KubeContext;
 use productionkafka_decisions::model::Cluster;
+use productionkafka_decisions::model::validate::is_dns_label;
+use productionkafka_decisions::model::workload::Workload;
+use productionkafka_decisions::planner::capacity::growth::{self, FirstLimit};
 use productionkafka_decisions::planner::capacity::{Estimate, Figure, Supply, Unit, estimate, expected_disk_percent};
 use serde_json::{Value, json};
 use std::fmt::Write as _;
 use std::process::ExitCode;
 
+const MAX_FACTOR: f64 = 1_000_000.0;
+
 const AFTER_HELP: &str = "Exit codes: 0 the cluster is large enough; 3 it is too small; 1 an error.
 
-The workload is spec.capacity.workload; what one broker can do, if it's known, spec.capacity.broker.";
+With the name of a cluster instead of a file, the workload is that of the last hour. In a file, it is \
+spec.capacity.workload. What one broker can do, if it's known, is spec.capacity.broker.";
 
 /// Arguments of `capacity`.
 #[derive(Debug, clap::Args)]
@@ -20,9 +31,32 @@ The workload is spec.capacity.workload; what one broker can do, if it's known, s
 pub struct Args {
     #[command(flatten)]
     source: Source,
+    /// Calculate with this many times the records.
+    #[arg(long, default_value = "1", value_parser = factor)]
+    factor: f64,
+    #[command(flatten)]
+    context: KubeContext,
     /// For people, or for programs.
     #[arg(short, long, default_value = "table")]
     output: Output,
+}
+
+fn factor(text: &str) -> Result<f64, String> {
+    let factor = text
+        .parse()
+        .ok()
+        .filter(|factor| *factor > 0.0 && *factor <= MAX_FACTOR);
+    factor.ok_or_else(|| format!("isn't a number above 0 and up to {MAX_FACTOR}: write for example 1.5"))
+}
+
+impl Args {
+    /// The only argument, if it can be the name of a cluster and there is no such file.
+    fn cluster_name(&self) -> Option<&str> {
+        match (self.source.files.file.as_slice(), self.source.files.filename.as_slice()) {
+            ([only], []) if !only.exists() => only.to_str().filter(|name| is_dns_label(name)),
+            _ => None,
+        }
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
@@ -37,24 +71,33 @@ pub enum CapacityError {
     Offline(#[from] OfflineError),
     #[error("spec.capacity.workload is missing: set messagesPerSecond, messageBytes and retention")]
     NoWorkload,
+    #[error(
+        "nothing was written to ProductionKafka {0} in the last hour: try again under load, or pass a file with \
+         spec.capacity.workload"
+    )]
+    NoTraffic(String),
+    #[error(transparent)]
+    Command(#[from] CommandError),
 }
 
 struct Report {
     estimate: Estimate,
+    first_limit: Option<FirstLimit>,
     expected_disk_percent: Option<u64>,
     disk_warning_percent: u64,
 }
 
 impl Report {
-    fn of(cluster: &Cluster) -> Result<Self, CapacityError> {
-        let workload = cluster.workload.ok_or(CapacityError::NoWorkload)?;
+    fn of(cluster: &Cluster, present: &Workload, factor: f64) -> Self {
+        let workload = growth::multiplied(present, factor);
         let supply = Supply::of(cluster);
 
-        Ok(Self {
+        Self {
+            first_limit: growth::first_limit(present, &supply),
             estimate: estimate(&workload, &supply),
             expected_disk_percent: expected_disk_percent(&workload, &supply),
             disk_warning_percent: u64::from(cluster.thresholds.disk_warning_percent.unsigned_abs()),
-        })
+        }
     }
 
     /// Volumes that are large enough can still be so full that their alert never ends.
@@ -69,13 +112,41 @@ impl Report {
     }
 }
 
-pub fn run(args: &Args) -> Result<ExitCode, CapacityError> {
-    let report = Report::of(&offline::cluster(&args.source)?)?;
+pub async fn run(args: Args) -> Result<ExitCode, CapacityError> {
+    let (cluster, workload) = match args.cluster_name() {
+        Some(name) => Box::pin(measure(&args, name)).await?,
+        None => stated(offline::cluster(&args.source)?)?,
+    };
+
+    let report = Report::of(&cluster, &workload, args.factor);
     match args.output {
         Output::Table => output::print(report_table(&report)),
         Output::Json => output::json(&report_json(&report)),
     }
     Ok(exit_code(!report.estimate.suffices()))
+}
+
+fn stated(cluster: Cluster) -> Result<(Cluster, Workload), CapacityError> {
+    let workload = cluster.workload.ok_or(CapacityError::NoWorkload)?;
+    Ok((cluster, workload))
+}
+
+async fn measure(args: &Args, name: &str) -> Result<(Cluster, Workload), CapacityError> {
+    let kube = KubeFlags {
+        namespace: args.source.namespace.clone(),
+        cluster: args.context.clone(),
+    };
+    let selected = SelectedCluster::read(kube.clients().await.map_err(CommandError::from)?, name).await?;
+
+    let facts = offline::facts(&args.source.cluster_domain, args.source.zones.clone());
+    let cluster = offline::validated(&selected.resource, &facts).map_err(OfflineError::Refused)?;
+    let partitions = measurement::of_partitions(&selected.kafka().await?).await?;
+
+    let workload = growth::measured_workload(&partitions, &Supply::of(&cluster));
+    Ok((
+        cluster,
+        workload.ok_or_else(|| CapacityError::NoTraffic(name.to_owned()))?,
+    ))
 }
 
 /// One line for each number, the expected disk usage, and a last line with everything that isn't sufficient.
@@ -99,6 +170,13 @@ fn report_table(report: &Report) -> String {
 
     if let Some(percent) = report.expected_disk_percent {
         let _ = writeln!(text, "expected disk usage: {percent} %");
+    }
+    if let Some(FirstLimit { figure, factor }) = &report.first_limit {
+        let _ = writeln!(
+            text,
+            "first limit: {}, at {factor:.2} times the present traffic",
+            figure.title
+        );
     }
     if let Some(warning) = report.warning() {
         let _ = writeln!(text, "warning: {warning}");
@@ -134,6 +212,7 @@ fn report_json(report: &Report) -> Value {
     json!({
         "sufficient": report.estimate.suffices(),
         "expectedDiskPercent": report.expected_disk_percent,
+        "firstLimit": report.first_limit.as_ref().map(|limit| json!({"name": limit.figure.name, "factor": limit.factor})),
         "warnings": Vec::from_iter(report.warning()),
         "figures": report.estimate.0.iter().map(figure_json).collect::<Vec<_>>(),
     })
@@ -149,8 +228,12 @@ mod tests {
         offline::of_path(&path).unwrap()
     }
 
+    fn report_of(cluster: &Cluster) -> Report {
+        Report::of(cluster, &cluster.workload.unwrap(), 1.0)
+    }
+
     fn example() -> Report {
-        Report::of(&example_cluster()).unwrap()
+        report_of(&example_cluster())
     }
 
     #[test]
@@ -159,7 +242,7 @@ mod tests {
             let mut cluster = example_cluster();
             cluster.thresholds.disk_warning_percent = threshold;
 
-            let report = Report::of(&cluster).unwrap();
+            let report = report_of(&cluster);
             let text = report_table(&report);
             let document = report_json(&report);
 

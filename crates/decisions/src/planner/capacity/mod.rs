@@ -5,6 +5,7 @@
 mod estimate;
 mod fill_history;
 pub mod forecast;
+pub mod growth;
 mod moving_average;
 mod projection;
 pub mod rates;
