@@ -1,0 +1,188 @@
+//! What a team learns in its own namespace, and that it learns nothing of others.
+
+use crate::overview::dependents::Dependent;
+use crate::overview::entry::{Entry, Health, Topic};
+use crate::overview::snapshot::{Observed, Overview};
+use crate::tests::simulation::{Simulation, clock, on_one_thread};
+use crate::tests::users::teams::{edit, minutes, shared};
+use crate::tests::users::topic;
+use productionkafka_decisions::planner::teams::report::Report;
+use productionkafka_kafka_client::groups::lag::GroupLag;
+use serde_json::json;
+use std::sync::Arc;
+
+fn report(simulation: &Simulation, namespace: &str) -> Option<Report> {
+    let object = simulation.get("configmaps", &format!("{namespace}/kafka-report.kafka.orders"))?;
+    Some(Report::of_object(&serde_json::from_value(object).unwrap()).unwrap())
+}
+
+/// What `status` shows to the team `shop`.
+fn status(simulation: &Simulation) -> Entry {
+    let user = serde_json::from_value(simulation.get("kafkausers", "shop/app").unwrap()).unwrap();
+    let mut observed = vec![Observed::Dependent(Arc::new(Dependent::of_user(&user)))];
+    observed.extend(report(simulation, "shop").map(|report| Observed::Report("shop".into(), Arc::new(report))));
+    Overview::of(&observed, clock::now()).items.remove(0)
+}
+
+fn details(entry: &Entry, topic: Topic) -> String {
+    let facts = entry.facts.iter().filter(|fact| fact.topic == topic);
+    facts.map(|fact| fact.details.concat()).collect()
+}
+
+#[test]
+fn a_team_is_only_told_healthy_while_the_cluster_works() {
+    on_one_thread(async {
+        let mut simulation = shared().await;
+        assert_eq!(status(&simulation).diagnosis.health, Health::Healthy);
+
+        // One dead broker stops no client.
+        for (broker, expected) in [(100, Health::Healthy), (101, Health::Critical), (102, Health::Critical)] {
+            simulation.kafka.state().dead.insert(broker);
+            simulation.end_process(&format!("orders-brokers-{broker}-0"));
+            minutes(&mut simulation).await;
+            assert_eq!(
+                status(&simulation).diagnosis.health,
+                expected,
+                "{:?}",
+                report(&simulation, "shop")
+            );
+        }
+
+        simulation.kafka.state().dead.clear();
+        simulation.kill();
+        simulation.settle().await.unwrap();
+        assert_eq!(
+            status(&simulation).diagnosis.health,
+            Health::Healthy,
+            "{:?}",
+            report(&simulation, "shop")
+        );
+
+        edit(&simulation, |spec| spec["maintenance"]["hibernated"] = json!(true));
+        minutes(&mut simulation).await;
+        let diagnosis = status(&simulation).diagnosis;
+        assert_eq!(
+            (diagnosis.health, diagnosis.reason.as_str()),
+            (Health::Warning, "ClusterHibernated")
+        );
+
+        simulation.delete("configmaps", "shop/kafka-report.kafka.orders");
+        assert_ne!(status(&simulation).diagnosis.health, Health::Healthy);
+    });
+}
+
+#[test]
+fn a_team_sees_its_own_lag_traffic_and_denials_and_nothing_of_others() {
+    on_one_thread(async {
+        let mut simulation = shared().await;
+        let denial = |user: &str| {
+            format!(
+                "{} INFO Principal = User:{user}-app is Denied operation = WRITE from host = 10.9.9.7 on resource = \
+                 Topic:LITERAL:{user}.new for request = Produce with resourceRefCount = 1 based on rule DefaultDeny \
+                 (kafka.authorizer.logger)\n",
+                clock::now()
+            )
+        };
+        simulation.api.state().pod_log = denial("shop") + &denial("bank");
+        simulation.kafka.state().client_metrics = Some(
+            r#"kafka_server_socket_server_metrics_failed_authentication_rate{listener="SCRAM"} 0.0
+kafka_server_socket_server_metrics_failed_authentication_total{listener="SCRAM"} 0.0
+kafka_network_requestmetrics_errors_total{error="TOPIC_AUTHORIZATION_FAILED",request="Produce"} 2.0
+kafka_server_quota_byte_rate{quota="Produce",user="shop-app"} 10000.0
+kafka_server_quota_byte_rate{quota="Produce",user="bank-app"} 70000.0"#
+                .to_owned(),
+        );
+        for group in ["shop.checkout", "bank.audit"] {
+            let lag = GroupLag {
+                records: 40,
+                ..GroupLag::default()
+            };
+            simulation.kafka.state().group_lags.insert(group.into(), lag);
+        }
+        minutes(&mut simulation).await;
+
+        let entry = status(&simulation);
+        assert_eq!(details(&entry, Topic::Consumers), "shop.checkout: 40 records");
+        assert_eq!(
+            details(&entry, Topic::Access),
+            "user shop-app has no ACL for Write on Topic shop.new"
+        );
+
+        let own = report(&simulation, "shop").unwrap();
+        assert!(!format!("{own:?}").contains("bank"), "{own:?}");
+        let app = &own.details.unwrap().users[0];
+        assert_eq!(
+            (app.written_bytes_per_second, app.read_bytes_per_second),
+            (Some(30_000), None)
+        );
+        assert_eq!(report(&simulation, "kafka").unwrap().teams.len(), 2);
+        assert!(
+            simulation
+                .metrics()
+                .contains(r#"team_partitions{namespace="kafka",name="orders",team="shop"} 3"#)
+        );
+
+        simulation.edit("kafkausers", "shop/app", |user| {
+            user["spec"]["acls"] = json!([topic("shop.new", &["Write"])]);
+        });
+        minutes(&mut simulation).await;
+        assert_eq!(details(&status(&simulation), Topic::Access), "");
+    });
+}
+
+#[test]
+fn reports_cause_no_idle_writes_and_end_with_their_teams() {
+    on_one_thread(async {
+        let mut simulation = shared().await;
+        simulation.settle().await.unwrap();
+        simulation.stay_quiet().await.unwrap();
+
+        edit(&simulation, |spec| {
+            spec["teams"].as_array_mut().unwrap().remove(0);
+        });
+        minutes(&mut simulation).await;
+        assert!(report(&simulation, "shop").is_none() && report(&simulation, "bank").is_some());
+
+        edit(&simulation, |spec| spec["teams"] = json!([]));
+        minutes(&mut simulation).await;
+        assert!(report(&simulation, "bank").is_none() && report(&simulation, "kafka").is_none());
+    });
+}
+
+#[test]
+fn a_topic_is_not_deleted_while_a_group_reads_it() {
+    on_one_thread(async {
+        let mut simulation = shared().await;
+        let has_topic = |simulation: &Simulation, name: &str| simulation.kafka.state().topics.contains_key(name);
+        for (team, name) in [("shop", "shop.carts"), ("bank", "bank.accounts")] {
+            simulation
+                .kafka
+                .state()
+                .readers
+                .insert(name.into(), ["audit".to_owned()].into());
+            simulation.delete("kafkatopics", &format!("{team}/main"));
+        }
+        minutes(&mut simulation).await;
+
+        assert!(has_topic(&simulation, "shop.carts") && has_topic(&simulation, "bank.accounts"));
+        let ready = simulation.condition("kafkatopics", "shop/main", "Ready");
+        assert_eq!(ready["reason"], "InUse");
+        assert!(
+            ready["message"]
+                .as_str()
+                .unwrap()
+                .contains("stopped reading it: audit;")
+        );
+
+        simulation.kafka.state().readers.remove("shop.carts");
+        minutes(&mut simulation).await;
+        assert!(!has_topic(&simulation, "shop.carts") && has_topic(&simulation, "bank.accounts"));
+
+        simulation.edit("kafkatopics", "bank/main", |topic| {
+            topic["metadata"]["annotations"] = json!({"productionkafka.dev/ignore-readers": "true"});
+        });
+        minutes(&mut simulation).await;
+        assert!(!has_topic(&simulation, "bank.accounts"));
+        assert!(simulation.get("kafkatopics", "bank/main").is_none());
+    });
+}
