@@ -95,6 +95,19 @@ pub fn write(spec: &Spec) -> Result<()> {
     put(&folder.join("service-accounts.pub"), &tokens.public_key_pem())
 }
 
+/// After its next start, the API server signs tokens with a new key, and still accepts those of the former ones.
+pub fn add_signing_key(spec: &Spec) -> Result<()> {
+    let public = spec.certificates().join("service-accounts.pub");
+    let former = std::fs::read_to_string(&public)?;
+
+    let tokens = KeyPair::generate()?;
+    put(
+        &spec.certificates().join("service-accounts.key"),
+        &tokens.serialize_pem(),
+    )?;
+    put(&public, &(former + &tokens.public_key_pem()))
+}
+
 /// Paths of an identity's certificate and key.
 pub fn files(spec: &Spec, identity: &str) -> (PathBuf, PathBuf) {
     let folder = spec.certificates();

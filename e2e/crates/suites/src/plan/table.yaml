@@ -427,11 +427,14 @@ suites:
     sources: [src/cli/import, src/cli/cluster/switch, src/strimzi, e2e/inputs/strimzi, docs/move-from-strimzi.md]
 
   teams:
-    minutes: 7
-    code: [protection/teams.rs]
+    # It waits for the end of a token, which lasts at least ten minutes.
+    minutes: 16
+    code: [protection/teams]
     harness: [setups/own_cluster.rs]
     sources: [crates/api/src/cluster/team.rs, src/controller/not_allowed.rs, crates/decisions/src/planner/teams,
-      crates/decisions/src/planner/users/teams.rs, examples/dev.yaml, e2e/inputs/teams]
+      crates/decisions/src/planner/users/teams.rs, src/controller/cluster/team_reports.rs, src/controller/topics, src/cli/status/usage.rs,
+      src/cli/capacity, src/cli/cluster/topic, src/controller/cluster/listeners,
+      examples/applications/with_service_account.py, examples/dev.yaml, e2e/inputs/teams]
 
   tiered-faults:
     minutes: 26

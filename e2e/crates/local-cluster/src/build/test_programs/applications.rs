@@ -20,6 +20,7 @@ pub const LIBRDKAFKA: &str = "localhost/librdkafka:1";
 pub const MYSQL: &str = "localhost/mysql:1";
 
 pub const PYTHON_PROGRAMS: [&str; 2] = ["with_librdkafka.py", "with_kafka_python.py"];
+const SERVICE_ACCOUNT_PROGRAM: &str = "with_service_account.py";
 pub const NODE_PROGRAM: &str = "with-kafkajs.mjs";
 
 pub fn examples() -> PathBuf {
@@ -159,6 +160,7 @@ pub fn lint() -> Result<()> {
     exec::quietly(
         ruff.args(["check", "--no-cache"])
             .args(PYTHON_PROGRAMS)
+            .arg(SERVICE_ACCOUNT_PROGRAM)
             .current_dir(examples()),
     )?;
 
@@ -172,7 +174,12 @@ pub fn lint() -> Result<()> {
         "--cache-dir=/dev/null",
         "--python-executable",
     ]);
-    exec::quietly(mypy.arg(python).args(PYTHON_PROGRAMS).current_dir(examples()))?;
+    exec::quietly(
+        mypy.arg(python)
+            .args(PYTHON_PROGRAMS)
+            .arg(SERVICE_ACCOUNT_PROGRAM)
+            .current_dir(examples()),
+    )?;
 
     let folder = node_tools()?;
     fs::copy(examples().join(NODE_PROGRAM), folder.join(NODE_PROGRAM))?;

@@ -15,7 +15,12 @@ const MAY_BE_ABSENT: [&str; 2] = [
 ];
 
 /// Titles of the dashboards whose resources only other suites have.
-const OF_OTHER_SUITES: [&str; 3] = ["Kafka: backups", "Kafka: Connect", "Kafka: tiered storage"];
+const OF_OTHER_SUITES: [&str; 4] = [
+    "Kafka: backups",
+    "Kafka: Connect",
+    "Kafka: teams",
+    "Kafka: tiered storage",
+];
 
 pub fn run(context: &Context, prometheus: &Prometheus<'_>, report: &mut Report) {
     report.test("every query of every dashboard returns data", || {

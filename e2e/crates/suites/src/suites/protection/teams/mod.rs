@@ -1,14 +1,18 @@
 //! Two teams share a cluster from their own namespaces, on a local cluster of its own that enforces NetworkPolicies.
 
+mod bench;
+mod fixture;
+mod self_service;
+mod service_accounts;
+
 use anyhow::{Context as _, Result, ensure};
 use e2e_harness::client_pod::{BIN, Client};
 use e2e_harness::plugin::Plugin;
 use e2e_harness::setups::own_cluster;
 use e2e_harness::suite::Suite;
-use e2e_harness::{Context, Report, install, resources};
-use local_cluster::exec;
+use e2e_harness::{Context, Report, resources};
+use fixture::{LOGIN, READY, apply, start};
 use serde_json::{Value, json};
-use std::time::Duration;
 
 pub const SUITE: Suite = Suite {
     name: "teams",
@@ -18,10 +22,8 @@ pub const SUITE: Suite = Suite {
     operator: true,
     namespaces: &[],
     run,
-    bench: None,
+    bench: Some(bench::run),
 };
-
-const READY: Duration = Duration::from_mins(3);
 
 fn run(context: &Context) -> Result<Report> {
     let mut report = Report::of(context);
@@ -37,24 +39,34 @@ fn run(context: &Context) -> Result<Report> {
 fn tests(context: &Context, report: &mut Report) -> Result<()> {
     let table: Value = serde_saphyr::from_str(include_str!("../../../../../../inputs/teams/attempts.yaml"))?;
     if !report.setup("each team gets its topic, and a Secret in its own namespace", || {
-        start(context, &table)
+        start(context, table.get("teams").context("teams")?)
     }) {
         return Ok(());
     }
 
     let plugin = Plugin::install(context, "kafka")?;
     let shop = Client::start(context, "shop", "app", &["shop-app-kafka-credentials"])?;
-    let login = "--bootstrap-server $(cat /secrets/*/bootstrap.servers) --command-config /secrets/*/client.properties";
     let write = |topic: &str| {
         shop.attempt(
             20,
-            &format!("echo record | {BIN}/kafka-console-producer.sh {login} --sync --topic {topic}"),
+            &format!("echo record | {BIN}/kafka-console-producer.sh {LOGIN} --sync --topic {topic}"),
         )
     };
     // The listener has `allowedPeers`, so this also needs the NetworkPolicy of `shell`.
     let state = || {
         plugin.expect("shell dev -- sh -c 'L=\"--bootstrap-server $BOOTSTRAP --command-config $CONFIG\"; kafka-acls.sh $L --list; kafka-topics.sh $L --describe; kafka-configs.sh $L --describe --entity-type users' | grep -v shell- | sort", 0, &["User:bank-app"])
     };
+
+    // Kubernetes renews no token within eight minutes, so the other tests run meanwhile.
+    let mut applications = None;
+    report.test(
+        "Java and librdkafka log in with a ServiceAccount, and no other token works",
+        || {
+            applications
+                .insert(service_accounts::Applications::start(context)?)
+                .reject_other_tokens()
+        },
+    );
 
     report.test("a team writes to its own topic only", || {
         let own = write("shop.carts")?;
@@ -73,6 +85,8 @@ fn tests(context: &Context, report: &mut Report) -> Result<()> {
         },
     );
 
+    self_service::tests(context, &plugin, &shop, report);
+
     report.test("a lowered ceiling caps a user, and the cluster stays healthy", || {
         lower_ceiling(context)?;
         context.wait_until("Kafka has the lower quota", READY, || {
@@ -80,8 +94,18 @@ fn tests(context: &Context, report: &mut Report) -> Result<()> {
             ensure!(state.contains("'bank-app' are producer_byte_rate=20480"), "{state}");
             Ok(Some(()))
         })?;
-        plugin.expect("status dev", 0, &["Healthy", "not ready"]).map(drop)
+        plugin.eventually("status dev", 0, &["Healthy", "not ready"]).map(drop)
     });
+
+    report.test(
+        "they work through a new signing key and a renewed token, and an expired one fails",
+        || {
+            applications
+                .as_ref()
+                .context("the applications haven't started")?
+                .outlive_their_tokens()
+        },
+    );
 
     report.test(
         "a removed team loses its password, its ACLs and the network, and no topic",
@@ -126,62 +150,6 @@ fn lower_ceiling(context: &Context) -> Result<()> {
     let lowered = r#"{"spec": {"defaultUserQuotas": {"producerByteRate": 20480}}}"#;
     context.kubectl(&["-n", "kafka", "patch", "pk", "dev", "--type=merge", "-p", lowered])?;
     resources::wait_message(context, "bank", "pku/bank-app", &["is above 20480"]).map(drop)
-}
-
-/// Applies a resource with the permissions of the team alone.
-fn apply(context: &Context, team: &str, [kind, name]: [&str; 2], patch: &Value) -> Result<()> {
-    let mut spec = json!({"cluster": "dev", "clusterNamespace": "kafka"});
-    resources::merge(
-        &mut spec,
-        &json!({"authentication": (kind == "KafkaUser").then_some(json!({"type": "ScramSha512"}))}),
-    );
-    resources::merge(&mut spec, patch);
-    let resource =
-        json!({"apiVersion": "productionkafka.dev/v1alpha1", "kind": kind, "metadata": {"name": name}, "spec": spec});
-    exec::output_with_input(
-        &mut context.command(&["kubectl", "--as", team, "-n", team, "apply", "-f", "-"])?,
-        &resource.to_string(),
-    )
-    .map(drop)
-}
-
-fn start(context: &Context, table: &Value) -> Result<()> {
-    install::operator(context, "")?;
-    context.restricted_namespace("kafka")?;
-    let listener = json!({"name": "scram", "port": 9094, "authentication": {"type": "ScramSha512"}, "allowedPeers": [{"podSelector": {"matchLabels": {"app": "other"}}}]});
-    let spec = json!({"teams": table.get("teams"), "listeners": [listener], "defaultUserQuotas": {"producerByteRate": 1_000_000}});
-    context.apply(&resources::example("dev.yaml", "dev", &json!({"spec": spec}))?.to_string())?;
-
-    for (team, topic) in [("shop", "shop.carts"), ("bank", "bank.accounts")] {
-        context.restricted_namespace(team)?;
-        context.kubectl(&[
-            "-n",
-            team,
-            "create",
-            "rolebinding",
-            "team",
-            "--clusterrole=admin",
-            "--user",
-            team,
-        ])?;
-
-        apply(
-            context,
-            team,
-            ["KafkaTopic", topic],
-            &json!({"deletionPolicy": "Delete"}),
-        )?;
-        apply(
-            context,
-            team,
-            ["KafkaUser", &format!("{team}-app")],
-            &json!({"roles": [{"type": "Producer", "topic": {"name": topic}}]}),
-        )?;
-
-        resources::wait_ready(context, team, &format!("pku/{team}-app"), READY)?;
-        resources::wait_ready(context, team, &format!("pkt/{topic}"), READY)?;
-    }
-    Ok(())
 }
 
 fn attempts(context: &Context, table: &Value) -> Result<()> {
