@@ -5,6 +5,12 @@ use std::fmt::Write as _;
 /// Writes control characters and those that reorder text as `\u001b`, which means the same in a JSON string. Line
 /// breaks and tabs stay.
 pub fn text(text: &str) -> String {
+    // Without an early exit, the compiler checks many bytes at once.
+    let is_plain = |byte| matches!(byte, b' '..=b'~' | b'\n' | b'\t');
+    if text.bytes().fold(true, |all, byte| all & is_plain(byte)) {
+        return text.to_owned();
+    }
+
     let mut printable = String::with_capacity(text.len());
     for letter in text.chars() {
         let reorders = matches!(letter, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}');

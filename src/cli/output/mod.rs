@@ -32,7 +32,7 @@ pub fn note(text: impl Display) {
     eprintln!("{}", printable::text(&text.to_string()));
 }
 
-/// Prints a line of an endless stream. Returns false once nobody reads it.
+/// Prints lines of an endless stream. Returns false once nobody reads it.
 pub fn stream(line: &str) -> bool {
     io::Write::write_all(&mut io::stdout(), format!("{}\n", printable::text(line)).as_bytes()).is_ok()
 }

@@ -179,15 +179,24 @@ impl KafkaClient {
 
     /// Writes a batch that has no sequence number. After an error, Kafka may or may not have it.
     pub async fn produce_once(&self, log: &Log, batch: Bytes) -> Result<i64, KafkaError> {
+        let batches = vec![(log.partition.clone(), batch)];
+        let mut answer = self.produce_each_once(log.leader.id, batches).await;
+        take_offset(&mut answer, "Produce", log.leader.id, &log.partition)
+    }
+
+    /// Writes one batch to each partition, and doesn't repeat the request after an error.
+    pub async fn produce_each_once(
+        &self,
+        leader: i32,
+        batches: Vec<(TopicPartition, Bytes)>,
+    ) -> Result<Offsets, KafkaError> {
         let api = ProduceOnce(Produce {
-            batches: vec![(log.partition.clone(), batch)],
+            batches,
             transactional_id: None,
             needs_timestamps: false,
             timeout_ms: self.broker_timeout_ms(),
         });
-
-        let mut answer = self.caller.call(Target::Node(log.leader.id), api).await;
-        take_offset(&mut answer, "Produce", log.leader.id, &log.partition)
+        self.caller.call(Target::Node(leader), api).await
     }
 
     /// Deletes the records before these offsets. Returns the first offset that each log still has.

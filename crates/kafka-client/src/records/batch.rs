@@ -11,6 +11,8 @@ use bytes::{BufMut, Bytes, BytesMut};
 const BYTES_BEFORE_CHECKED_PART: usize = 21;
 /// A record takes at most this many bytes besides its content.
 const MAX_RECORD_OVERHEAD: usize = 21;
+/// The length of a field, or the number of headers, as a varint.
+const MAX_LENGTH_BYTES: usize = 5;
 
 /// Consecutive records that are also consecutive in another log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -45,6 +47,17 @@ pub struct Batch {
     pub end: LogPosition,
 }
 
+impl Fields<'_> {
+    /// The most that the record takes in a batch.
+    pub fn max_stored_bytes(&self) -> usize {
+        let fields = [&self.key, &self.value]
+            .into_iter()
+            .chain(self.headers.iter().flatten());
+        let bytes = fields.map(|field| MAX_LENGTH_BYTES + field.map_or(0, <[u8]>::len));
+        MAX_RECORD_OVERHEAD + MAX_LENGTH_BYTES + bytes.sum::<usize>()
+    }
+}
+
 impl Batch {
     /// The stored batch with all its records, which aren't decompressed. `None` if a producer can't write it like that:
     /// compaction has removed records, the broker's time replaces theirs, or it has an older format.
@@ -75,15 +88,10 @@ impl Batch {
         Self::of_contents([varint::content(None, Some(value))], time)
     }
 
-    /// A batch with one record.
-    pub fn of_fields(fields: &Fields<'_>, time: i64) -> Self {
-        Self::of_contents(
-            [varint::content_with_headers(
-                [fields.key, fields.value],
-                &fields.headers,
-            )],
-            time,
-        )
+    /// A batch of these records.
+    pub fn of_fields<'a>(records: impl IntoIterator<Item = &'a Fields<'a>>, time: i64) -> Self {
+        let content = |fields: &Fields<'_>| varint::content_with_headers([fields.key, fields.value], &fields.headers);
+        Self::of_contents(records.into_iter().map(content), time)
     }
 
     /// A batch of records with these keys and values. One without a value is a tombstone.

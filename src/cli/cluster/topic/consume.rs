@@ -11,14 +11,20 @@ use base64::engine::general_purpose::STANDARD;
 use jiff::Timestamp;
 use productionkafka_kafka_client::log::log_client::{Edge, Log, by_leader};
 use productionkafka_kafka_client::records::{CommittedBatches, Fields, Record, Unreadable};
-use productionkafka_kafka_client::{AclOperation, FetchedPartition, TopicPartition};
+use productionkafka_kafka_client::{AclOperation, FetchedPartition, KafkaError, LogPosition, TopicPartition};
 use serde_json::{Value, json};
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::ops::ControlFlow;
 use std::process::ExitCode;
 use std::time::Duration;
 
-const FETCH_BYTES: usize = 256 << 10;
+/// Small, because often only the first records are wanted. Each later request asks for twice as much.
+const FIRST_FETCH_BYTES: usize = 256 << 10;
+const MAX_FETCH_BYTES: usize = 4 << 20;
+const PARTITIONS_PER_FETCH: usize = 200;
+/// Lines are printed together, because a system call for each takes longer than reading it.
+const OUTPUT_BYTES: usize = 64 << 10;
 /// Of a record after it's decompressed.
 const MAX_RECORD_BYTES: usize = 100 << 20;
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -55,7 +61,18 @@ struct Consumer<'a> {
     is_json: bool,
     /// Records that may still be printed. It is 0 once nobody reads the output.
     remaining: u64,
+    fetch_bytes: usize,
+    unprinted: String,
 }
+
+/// The offsets of a partition that are still to be printed.
+struct Unread {
+    id: TopicPartition,
+    position: i64,
+    end: i64,
+}
+
+type Fetched = BTreeMap<TopicPartition, FetchedPartition>;
 
 pub async fn run(mut args: Args) -> CommandResult {
     let topic = args.session.cluster.name.take_last_argument(args.topic.take());
@@ -71,6 +88,8 @@ pub async fn run(mut args: Args) -> CommandResult {
         leaders,
         is_json: args.session.cluster.output.is_json(),
         remaining: args.num.unwrap_or(u64::MAX),
+        fetch_bytes: FIRST_FETCH_BYTES,
+        unprinted: String::new(),
     };
 
     loop {
@@ -78,11 +97,13 @@ pub async fn run(mut args: Args) -> CommandResult {
             .leaders
             .with_retries(async |session, logs| stable_ends(session, logs).await)
             .await?;
-        for (id, end) in ends {
-            if let Some(position) = positions.get_mut(&id) {
-                consumer.print_partition_records(&id, position, end).await?;
-            }
-        }
+        let behind = |(id, end)| {
+            let position = *positions.get(&id)?;
+            (position < end).then_some(Unread { id, position, end })
+        };
+        let mut unread: Vec<Unread> = ends.into_iter().filter_map(behind).collect();
+        consumer.print_all(&mut unread).await?;
+        positions.extend(unread.into_iter().map(|read| (read.id, read.position)));
 
         if !args.follow || consumer.remaining == 0 {
             return Ok(ExitCode::SUCCESS);
@@ -104,14 +125,46 @@ async fn stable_ends(session: &Session, logs: &[Log]) -> Result<Vec<(TopicPartit
     Ok(ends)
 }
 
-async fn fetch_records(session: &Session, log: &Log, offset: i64) -> Result<FetchedPartition, Failure> {
-    let id = &log.partition;
-    let fetched = session.kafka.fetch_one(log, offset, FETCH_BYTES).await;
-    let fetched = fetched.map_err(|error| session.explain(error, Needs::on_topic(AclOperation::Read, &id.topic)))?;
+/// Reads the first of these partitions. Its leader fills the rest of the answer with those that follow.
+async fn fetch_records(session: &Session, logs: &[Log], unread: &[Unread], most: usize) -> Result<Fetched, Failure> {
+    let Some(first) = unread.first() else {
+        return Ok(Fetched::new());
+    };
+    let leader = log_of(logs, &first.id)?.leader.id;
+    let led: BTreeMap<_, _> = (logs.iter().filter(|log| log.leader.id == leader))
+        .map(|log| (&log.partition, log))
+        .collect();
+    let from = |next: &Unread| Some(led.get(&next.id)?.from(LogPosition::at(next.position)));
+    let from: Vec<_> = unread.iter().filter_map(from).take(PARTITIONS_PER_FETCH).collect();
+
+    // Above a quota, Kafka answers with a pause instead of records.
+    let parts = loop {
+        let parts = session.kafka.fetch(leader, from.clone(), most, Duration::ZERO).await?;
+        let pause = session.kafka.take_throttle_time();
+        if pause.is_zero() || !parts.is_empty() {
+            break parts;
+        }
+        tokio::time::sleep(pause).await;
+    };
+
+    let mut fetched = Fetched::new();
+    for (id, part) in parts {
+        match part {
+            Ok(part) if !part.records.is_empty() => drop(fetched.insert(id, part)),
+            Err(error) if id == first.id => {
+                let error = KafkaError::rejected("Fetch", leader, error);
+                return Err(session
+                    .explain(error, Needs::on_topic(AclOperation::Read, &id.topic))
+                    .into());
+            }
+            // The error of another partition comes again when it's the first.
+            _ => {}
+        }
+    }
 
     // A new leader returns the last records only once its followers have fetched from it.
-    if fetched.records.is_empty() {
-        return Err(Failure::Transient(no_records(id, offset)));
+    if !fetched.contains_key(&first.id) {
+        return Err(Failure::Transient(no_records(&first.id, first.position)));
     }
     Ok(fetched)
 }
@@ -123,37 +176,54 @@ fn no_records(id: &TopicPartition, offset: i64) -> CommandError {
 }
 
 impl Consumer<'_> {
-    async fn print_partition_records(
-        &mut self,
-        id: &TopicPartition,
-        position: &mut i64,
-        end: i64,
-    ) -> Result<(), CommandError> {
-        let unreadable = |error: Unreadable| CommandError::Failed(format!("can't read {id}: {error}"));
-
-        while *position < end && self.remaining > 0 {
-            let before = *position;
-            let fetched = self
-                .leaders
-                .with_retries(async |session, logs| fetch_records(session, log_of(logs, id)?, before).await)
-                .await?;
-
-            for batch in CommittedBatches::of(&fetched) {
-                let batch = batch.map_err(unreadable)?;
-                if batch.is_visible {
-                    let visited = batch.each_record(*position, MAX_RECORD_BYTES, |record| self.print_one(id, &record));
-                    if visited.map_err(unreadable)?.is_break() {
-                        return Ok(());
-                    }
-                }
-                *position = batch.end().offset.max(*position);
+    /// Prints one partition after the other, and moves their positions.
+    async fn print_all(&mut self, mut unread: &mut [Unread]) -> Result<(), CommandError> {
+        let mut fetched = Fetched::new();
+        while let Some(first) = unread.first()
+            && self.remaining > 0
+        {
+            if first.position >= first.end {
+                unread.split_off_first_mut();
+                continue;
             }
 
-            if *position == before {
-                return Err(no_records(id, before));
+            let is_first_of_answer = !fetched.contains_key(&first.id);
+            if is_first_of_answer {
+                let step = async |session: &Session, logs: &[Log]| {
+                    fetch_records(session, logs, unread, self.fetch_bytes).await
+                };
+                fetched.extend(self.leaders.with_retries(step).await?);
+                self.fetch_bytes = MAX_FETCH_BYTES.min(self.fetch_bytes * 2);
+            }
+
+            if let Some(first) = unread.first_mut()
+                && let Some(part) = fetched.remove(&first.id)
+            {
+                let before = first.position;
+                self.print_part(first, &part)?;
+                // Only the first partition of an answer is sure to have a whole batch.
+                if is_first_of_answer && first.position == before && self.remaining > 0 {
+                    return Err(no_records(&first.id, before));
+                }
             }
         }
         Ok(())
+    }
+
+    fn print_part(&mut self, unread: &mut Unread, part: &FetchedPartition) -> Result<(), CommandError> {
+        let Unread { id, position, .. } = unread;
+        let unreadable = |error: Unreadable| CommandError::Failed(format!("can't read {id}: {error}"));
+
+        let read = CommittedBatches::of(part).try_for_each(|batch| {
+            let batch = batch?;
+            if batch.is_visible && self.remaining > 0 {
+                let _ = batch.each_record(*position, MAX_RECORD_BYTES, |record| self.print_one(id, &record))?;
+            }
+            *position = batch.end().offset.max(*position);
+            Ok(())
+        });
+        self.flush();
+        read.map_err(unreadable)
     }
 
     fn print_one(&mut self, id: &TopicPartition, record: &Record<'_>) -> ControlFlow<()> {
@@ -170,13 +240,26 @@ impl Consumer<'_> {
         } else {
             as_text(id, record, &fields)
         };
-        self.remaining = if output::stream(&line) { self.remaining - 1 } else { 0 };
+        self.unprinted.push_str(&line);
+        self.unprinted.push('\n');
+        self.remaining -= 1;
+        if self.unprinted.len() >= OUTPUT_BYTES {
+            self.flush();
+        }
 
         if self.remaining == 0 {
             ControlFlow::Break(())
         } else {
             ControlFlow::Continue(())
         }
+    }
+
+    fn flush(&mut self) {
+        let lines = self.unprinted.strip_suffix('\n');
+        if lines.is_some_and(|lines| !output::stream(lines)) {
+            self.remaining = 0;
+        }
+        self.unprinted.clear();
     }
 }
 

@@ -6,6 +6,7 @@ use crate::cli::error::CommandError;
 use crate::cli::output;
 use productionkafka_kafka_client::TopicPartition;
 use productionkafka_kafka_client::log::log_client::Log;
+use productionkafka_runtime::telemetry::with_causes;
 use std::time::{Duration, Instant};
 
 const PAUSE: Duration = Duration::from_millis(500);
@@ -51,7 +52,7 @@ impl<'a> Leaders<'a> {
                 Err(failure) => {
                     let cause = failure.allow_retry(start, Instant::now())?;
                     if !std::mem::replace(&mut has_retried, true) {
-                        output::note(format_args!("trying again: {cause}"));
+                        output::note(format_args!("trying again: {}", with_causes(&cause)));
                     }
                 }
             }

@@ -332,7 +332,7 @@ suites:
       crates/decisions/src/render/pods/affinity.rs, crates/runtime/src/dns.rs, e2e/programs/go/webhook]
 
   plugin:
-    minutes: 16
+    minutes: 19
     code: [monitoring/plugin]
     harness: [setups/six_nodes/mod.rs, tools/status_page.rs]
     sources: [src/cli, src/overview, crates/runtime/src/server, examples/capacity.yaml, e2e/programs/browser,

@@ -1,20 +1,21 @@
-//! `topic produce`: writes a few records, one request for each.
+//! `topic produce`: writes each line as a record, and prints where Kafka has put it.
 
-use super::leaders::{Leaders, log_of};
-use crate::cli::cluster::retry::Failure;
-use crate::cli::cluster::session::{Needs, SessionArgs};
+mod input;
+mod writer;
+
+use super::leaders::Leaders;
+use crate::cli::cluster::session::SessionArgs;
 use crate::cli::error::{CommandError, CommandResult};
 use crate::cli::output;
-use jiff::Timestamp;
+use input::{Input, MAX_CHUNKS};
 use productionkafka_kafka_client::log::log_client::Log;
-use productionkafka_kafka_client::records::{Batch, Fields, Origin};
-use productionkafka_kafka_client::{AclOperation, ErrorCode, KafkaError, Producer, TopicPartition};
-use std::collections::BTreeMap;
-use std::io::{self, BufRead, Read as _};
+use productionkafka_kafka_client::records::Fields;
 use std::process::ExitCode;
+use writer::{BATCH_BYTES, Place, Writer};
 
-/// Brokers accept 1 MiB unless a topic allows more.
-const MAX_LINE_BYTES: usize = 16 << 20;
+/// Of the records that are written together. Their headers can make them much larger than the lines.
+const ROUND_BYTES: usize = 8 << 20;
+const ROUND_RECORDS: usize = 50_000;
 
 #[derive(Debug, clap::Args)]
 #[command(mut_arg("user", |user| user.required(true).help(USER_HELP)))]
@@ -67,132 +68,90 @@ pub async fn run(mut args: Args) -> CommandResult {
         logs = logs.into_iter().skip(chosen).take(1).collect();
     }
 
-    let mut writer = Writer {
-        producer: new_producer(&mut leaders).await?,
-        leaders,
-        sequences: BTreeMap::new(),
-    };
+    let mut writer = Writer::new(leaders, logs.into_iter().map(|log| log.partition).collect()).await?;
+    let mut input = Input::start(std::io::stdin());
+    let unreadable = |error| CommandError::Io("read standard input".into(), error);
+    let mut lines_written = 0;
 
-    let headers = args
-        .header
-        .iter()
-        .map(|header| [Some(header.key.as_bytes()), Some(header.value.as_bytes())]);
-    let mut input = io::stdin().lock();
-    for log in logs.iter().cycle() {
-        let Some(line) =
-            next_line(&mut input).map_err(|error| CommandError::Io("read standard input".into(), error))?
-        else {
-            break;
-        };
-        let fields = Fields {
-            key: args.key.as_deref().map(str::as_bytes),
-            value: (!args.tombstone || !line.is_empty()).then_some(&line),
-            headers: headers.clone().collect(),
-        };
+    // Kafka answers a large request above a quota with a long pause, so requests only grow while there is none.
+    let mut chunks = 1;
+    while let Some(text) = input.next_text(chunks).await.map_err(unreadable)? {
+        let mut records = input::lines(&text).map(|line| args.record(line)).peekable();
+        while records.peek().is_some() {
+            let round = take_round(&mut records);
+            let (places, result) = writer.write(&round).await;
+            print_places(&places, lines_written, args.session.cluster.output.is_json());
 
-        let offset = writer.write(&log.partition, &fields).await?;
-
-        let partition = log.partition.partition;
-        if args.session.cluster.output.is_json() {
-            output::stream(&serde_json::json!({"partition": partition, "offset": offset}).to_string());
-        } else {
-            output::stream(&format!("wrote to partition {partition} at offset {offset}"));
+            result.inspect_err(|_| output::note(progress(&places, lines_written)))?;
+            lines_written += round.len();
         }
+        chunks = if writer.is_throttled() {
+            1
+        } else {
+            MAX_CHUNKS.min(chunks * 2)
+        };
     }
     Ok(ExitCode::SUCCESS)
 }
 
-/// `None` if Kafka refuses an id. It does so for a user who may write nowhere, and the first record names the ACL.
-async fn new_producer(leaders: &mut Leaders<'_>) -> Result<Option<Producer>, CommandError> {
-    leaders
-        .with_retries(async |session, logs| {
-            let Some(log) = logs.first() else { return Ok(None) };
-
-            match session.kafka.next_producer_id(log.leader.id).await {
-                Ok(id) => Ok(Some(Producer { id, epoch: 0 })),
-                Err(error) if error.is_transient() => Err(Failure::from(error)),
-                Err(_) => Ok(None),
-            }
-        })
-        .await
-}
-
-struct Writer<'a> {
-    leaders: Leaders<'a>,
-    /// With it, Kafka recognises a record that is sent again.
-    producer: Option<Producer>,
-    /// The number of the next record of each partition.
-    sequences: BTreeMap<TopicPartition, i32>,
-}
-
-impl Writer<'_> {
-    /// Returns the offset of the record.
-    async fn write(&mut self, id: &TopicPartition, fields: &Fields<'_>) -> Result<i64, CommandError> {
-        let origin = self.next_origin(id);
-        let batch = Batch::of_fields(fields, Timestamp::now().as_millisecond()).encode(origin);
-
-        let mut is_in_doubt = false;
-        let written = self
-            .leaders
-            .with_retries(async |session, logs| {
-                let error = match session.kafka.produce_once(log_of(logs, id)?, batch.clone()).await {
-                    Ok(offset) => return Ok(offset),
-                    Err(error) => error,
-                };
-
-                is_in_doubt |= may_have_written(&error);
-                let error = session.explain(error, Needs::on_topic(AclOperation::Write, &id.topic));
-                if is_in_doubt && origin.is_none() {
-                    return Err(Failure::Final(error));
-                }
-                Err(Failure::from(error))
-            })
-            .await;
-
-        if written.is_err() && is_in_doubt {
-            output::note(format_args!(
-                "warning: Kafka may have the record despite this error: read the end of {id} before you write it again"
-            ));
+impl Args {
+    fn record<'a>(&'a self, line: &'a [u8]) -> Fields<'a> {
+        let header = |header: &'a Header| [Some(header.key.as_bytes()), Some(header.value.as_bytes())];
+        Fields {
+            key: self.key.as_deref().map(str::as_bytes),
+            value: (!self.tombstone || !line.is_empty()).then_some(line),
+            headers: self.header.iter().map(header).collect(),
         }
-        written
-    }
-
-    fn next_origin(&mut self, id: &TopicPartition) -> Option<Origin> {
-        let next = self.sequences.entry(id.clone()).or_default();
-        let sequence = *next;
-        *next = sequence.checked_add(1).unwrap_or_default();
-
-        Some(Origin {
-            producer: self.producer?,
-            sequence,
-            is_transactional: false,
-        })
     }
 }
 
-/// A leader that is replaced while it waits for the replicas answers that it isn't the leader, although they may have
-/// the record.
-fn may_have_written(error: &KafkaError) -> bool {
-    match error.code() {
-        Some(ErrorCode::NOT_ENOUGH_REPLICAS) => false,
-        Some(code) => code.is_transient() || code == ErrorCode::UNKNOWN_SERVER_ERROR,
-        None => !error.is_certainly_not_sent(),
+/// A record that Kafka may find too large ends its round, so that no later one is written then.
+fn take_round<'a>(records: &mut impl Iterator<Item = Fields<'a>>) -> Vec<Fields<'a>> {
+    let mut round = Vec::new();
+    let mut bytes = 0;
+    for record in records.take(ROUND_RECORDS) {
+        let size = record.max_stored_bytes();
+        bytes += size;
+        round.push(record);
+        if size > BATCH_BYTES || bytes > ROUND_BYTES {
+            break;
+        }
+    }
+    round
+}
+
+/// One line for each record, in the order of the input. After a record that is missing, it has the number of its line.
+fn print_places(places: &[Option<Place>], lines_before: usize, is_json: bool) {
+    let mut has_gap = false;
+    let mut printed = Vec::new();
+    for (line, place) in (lines_before + 1..).zip(places) {
+        let Some(Place { partition, offset }) = place else {
+            has_gap = true;
+            continue;
+        };
+        printed.push(match [is_json, has_gap] {
+            [true, false] => format!(r#"{{"partition":{partition},"offset":{offset}}}"#),
+            [true, true] => format!(r#"{{"partition":{partition},"offset":{offset},"line":{line}}}"#),
+            [false, false] => format!("wrote to partition {partition} at offset {offset}"),
+            [false, true] => format!("wrote line {line} to partition {partition} at offset {offset}"),
+        });
+    }
+
+    if !printed.is_empty() {
+        output::stream(&printed.join("\n"));
     }
 }
 
-/// Without its line break, also that of Windows.
-fn next_line(input: &mut impl BufRead) -> io::Result<Option<Vec<u8>>> {
-    let mut line = Vec::new();
-    if input.take(MAX_LINE_BYTES as u64).read_until(b'\n', &mut line)? == 0 {
-        return Ok(None);
-    }
+/// Which lines Kafka has confirmed before an error.
+fn progress(places: &[Option<Place>], lines_before: usize) -> String {
+    let without_gap = places.iter().take_while(|place| place.is_some()).count();
+    let later = places.iter().flatten().count() - without_gap;
 
-    if line.pop_if(|byte| *byte == b'\n').is_some() {
-        line.pop_if(|byte| *byte == b'\r');
-    } else if line.len() == MAX_LINE_BYTES {
-        return Err(io::Error::other("a line has more than 16 MiB"));
+    let first_missing = lines_before + without_gap + 1;
+    if later == 0 {
+        return format!("Kafka has confirmed no line from line {first_missing} on");
     }
-    Ok(Some(line))
+    format!("Kafka hasn't confirmed line {first_missing}, but {later} of the later ones: the output has their numbers")
 }
 
 /// As `BuiltInPartitioner` of Kafka's producer.
@@ -207,37 +166,20 @@ fn partition_of(key: &[u8], partitions: usize) -> usize {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use productionkafka_kafka_client::{BrokerError, Target};
 
     #[test]
-    fn a_record_is_in_doubt_unless_the_error_proves_that_kafka_lacks_it() {
-        let rejected = |code| KafkaError::rejected("Produce", 0, BrokerError::new(code, None));
-        let disconnected = KafkaError::Disconnected {
-            address: "broker".to_owned(),
-            source: io::Error::from(io::ErrorKind::UnexpectedEof).into(),
-        };
-
-        for (error, is_in_doubt) in [
-            (disconnected, true),
-            (rejected(ErrorCode::NOT_LEADER_OR_FOLLOWER), true),
-            (rejected(ErrorCode::REQUEST_TIMED_OUT), true),
-            (rejected(ErrorCode::NOT_ENOUGH_REPLICAS), false),
-            (rejected(ErrorCode::MESSAGE_TOO_LARGE), false),
-            (
-                KafkaError::NoEndpoint {
-                    target: Target::Node(0),
-                },
-                false,
-            ),
-        ] {
-            assert_eq!(may_have_written(&error), is_in_doubt, "{error}");
-        }
-    }
-
-    #[test]
-    fn lines_lose_only_their_line_breaks() {
-        let mut input = &b"a\r\n\n b\xff"[..];
-        let lines: Vec<_> = std::iter::from_fn(|| next_line(&mut input).unwrap()).collect();
-        assert_eq!(lines, [&b"a"[..], b"", b" b\xff"]);
+    fn an_error_says_which_lines_are_written() {
+        let written = Some(Place {
+            partition: 0,
+            offset: 0,
+        });
+        assert_eq!(
+            progress(&[written, None, None], 10),
+            "Kafka has confirmed no line from line 12 on"
+        );
+        assert_eq!(
+            progress(&[None, written, None, written], 10),
+            "Kafka hasn't confirmed line 11, but 2 of the later ones: the output has their numbers"
+        );
     }
 }
