@@ -64,6 +64,7 @@ mod tests {
             retention: Duration::from_hours(1),
             consumer_groups: 1,
             consumers: None,
+            open_segments: None,
             partitions: None,
             producer_partition: None,
             consumer_partition: None,

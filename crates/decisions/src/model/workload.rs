@@ -22,6 +22,17 @@ pub struct Workload {
     /// Percentage of the capacity that should stay free.
     pub headroom: u64,
     pub tiered: Option<TieredShare>,
+    /// Only known if the workload was measured.
+    pub open_segments: Option<OpenSegments>,
+}
+
+/// What a replica has beyond its retention, as an average of all partitions.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct OpenSegments {
+    /// It has the writes of this time.
+    pub seconds: u64,
+    /// But no more than this.
+    pub most_bytes: u64,
 }
 
 /// The part of a workload whose older records are only in the bucket.

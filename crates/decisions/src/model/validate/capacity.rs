@@ -98,6 +98,7 @@ fn workload_of(stated: &Stated, tiered: Option<TieredShare>, findings: &mut Find
         consumer_partition,
         headroom: headroom?,
         tiered,
+        open_segments: None,
     })
 }
 

@@ -135,9 +135,11 @@ impl<'a> Totals<'a> {
             .unwrap_or_else(|| wanted_partitions(workload, ingress));
         let replicas = partitions.saturating_mul(supply.factor);
         let retained = ingress * time_on_disk(workload) * supply.factor;
-        let written = ingress.each_of(partitions) * SEGMENT_ROLL_TIME;
 
-        let mut open = written.min(supply.segment) * replicas;
+        let measured = workload.open_segments;
+        let roll_time = measured.map_or(SEGMENT_ROLL_TIME, |open| Seconds(open.seconds));
+        let segment = measured.map_or(supply.segment, |open| Bytes(open.most_bytes));
+        let mut open = (ingress.each_of(partitions) * roll_time).min(segment) * replicas;
         if let Some(tiered) = workload.tiered {
             open = open.and_percent(tiered.percent) + INDEX_CACHE * supply.brokers;
         }

@@ -4,7 +4,7 @@ use super::estimate::{Figure, estimate};
 use super::rates::whole;
 use super::retention::Retention;
 use super::supply::Supply;
-use crate::model::workload::Workload;
+use crate::model::workload::{OpenSegments, Workload};
 use crate::planner::reassignment::load::float;
 use std::time::Duration;
 
@@ -34,6 +34,22 @@ impl MeasuredPartition {
             self.stored_bytes
         }
     }
+
+    /// The most that it has beyond its retention, at any rate of writes.
+    fn largest_segment(&self) -> f64 {
+        let bytes = self.retention.segment_bytes;
+        if self.bytes_per_second > 0.0 && bytes.is_finite() {
+            bytes
+        } else {
+            0.0
+        }
+    }
+
+    fn open_segment(&self) -> f64 {
+        self.retention
+            .segment(self.bytes_per_second)
+            .min(self.largest_segment())
+    }
 }
 
 /// One workload that needs as much as these partitions together. Its retention is the time in which their writes would
@@ -53,8 +69,14 @@ pub fn measured_workload(partitions: &[MeasuredPartition], supply: &Supply) -> O
     let share = |partition: &MeasuredPartition| float(partition.replicas as u64) / float(supply.factor);
     let kept = sum(&|partition| partition.level() * share(partition));
     let read = sum(&|partition| partition.bytes_per_second * float(partition.groups as u64));
+    let open = sum(&|partition| partition.open_segment() * share(partition));
+    let most_open = sum(&|partition| partition.largest_segment() * share(partition));
 
     Some(Workload {
+        open_segments: Some(OpenSegments {
+            seconds: whole((open / float(messages_per_second) / float(message_bytes)).ceil()),
+            most_bytes: whole((most_open / sum(&share).ceil()).ceil()),
+        }),
         messages_per_second,
         message_bytes,
         retention: Duration::from_secs(whole((kept / float(messages_per_second) / float(message_bytes)).ceil())),
@@ -147,6 +169,22 @@ mod tests {
         assert_eq!((workload.messages_per_second, workload.message_bytes), (2000, 1000));
         assert_eq!((workload.retention.as_secs(), workload.consumer_groups), (1000, 2));
         assert!(measured_workload(&partitions[2..], &supply).is_none());
+    }
+
+    #[test]
+    fn an_idle_partition_has_no_open_segment_and_a_busy_one_has_its_own_size() {
+        let supply = Supply::of(&valid_cluster());
+        let with_segments = |bytes_per_second, segment_bytes| {
+            let mut partition = partition(bytes_per_second, 0.0, 10.0, 1);
+            partition.retention.segment_seconds = 604_800.0;
+            partition.retention.segment_bytes = segment_bytes;
+            partition
+        };
+        let partitions = [with_segments(MB, 10.0 * MB), with_segments(0.0, 1000.0 * MB)];
+
+        let figures = estimate(&measured_workload(&partitions, &supply).unwrap(), &supply).0;
+        let disk = figures.iter().find(|figure| figure.name == "disk").unwrap();
+        assert_eq!(disk.needed, (12_000_000 + 10_000_000) * 3);
     }
 
     #[test]

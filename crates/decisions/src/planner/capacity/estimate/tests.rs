@@ -22,6 +22,7 @@ fn one_week() -> Workload {
         consumer_partition: None,
         headroom: 20,
         tiered: None,
+        open_segments: None,
     }
 }
 
@@ -136,6 +137,7 @@ fn nothing_divides_by_zero_or_overflows() {
         producer_partition: Some(1),
         consumer_partition: Some(1),
         headroom: 999,
+        open_segments: None,
         tiered: Some(TieredShare {
             percent: 100,
             local_retention: Duration::MAX,
