@@ -3,9 +3,9 @@
 use productionkafka_api::{KafkaTopic, KafkaUser, TeamResource};
 use productionkafka_decisions::model::Cluster;
 use productionkafka_decisions::model::names::{ClusterKey, cluster_key};
-use productionkafka_decisions::planner::teams::budget::{self, TopicExtent, Verdict};
+use productionkafka_decisions::planner::teams::budget::{self, Verdict};
 use productionkafka_decisions::planner::teams::ledger::Amounts;
-use productionkafka_decisions::planner::topics::{Owners, name_of};
+use productionkafka_decisions::planner::topics::Owners;
 use productionkafka_decisions::planner::users::foreign_access::was_applied;
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -24,11 +24,9 @@ fn of_cluster<'a, K: TeamResource>(all: &'a [K], cluster: &Cluster) -> impl Iter
 }
 
 pub(super) fn of_topics(cluster: &Cluster, owners: &Owners, live: &LiveResources) -> Verdict {
-    let existing = of_cluster(&live.topics, cluster)
-        .filter_map(|topic| Some((name_of(topic), TopicExtent::of_status(topic, cluster)?)));
-
+    let existing = budget::extents_in_statuses(of_cluster(&live.topics, cluster), cluster);
     let claimants: Vec<Arc<KafkaTopic>> = owners.values().cloned().collect();
-    budget::of_topics(cluster, &claimants, &existing.collect())
+    budget::of_topics(cluster, &claimants, &existing)
 }
 
 pub(super) fn of_users(cluster: &Cluster, users: &[Arc<KafkaUser>], live: &LiveResources) -> Verdict {

@@ -4,6 +4,7 @@
 //! operator, but differences are reported instead of written. It must not change anything: its client sends only reads,
 //! its context is never the leader, and Kafka is only queried.
 
+mod budgets;
 mod capacity;
 pub(crate) mod draft;
 mod exceptions;
@@ -132,6 +133,13 @@ pub async fn draft_with_request(
 
     let before = before.and_then(|before| validate(&before, &facts).ok());
     preview.capacity = capacity::change(before.as_ref(), &cluster);
+    if let Some(before) = &before {
+        let topics = context.stores.topics.naming(&key).objects;
+        let users = context.stores.users.naming(&key).objects;
+        for warning in budgets::warnings(&topics, &users, before, &cluster) {
+            preview.warn_of_spec("OverBudget", warning);
+        }
+    }
     for warning in requests::warnings(context, before.as_ref(), &cluster).await? {
         preview.warn(warning);
     }

@@ -9,6 +9,7 @@ use crate::model::Cluster;
 use crate::planner::ready_state::ReadyState;
 use crate::planner::reasons::CommonReason;
 use crate::planner::topics::{self, ExistingTopic};
+use crate::planner::users::foreign_access::was_applied;
 use productionkafka_api::{KafkaTopic, KafkaUser, Quotas, TeamResource};
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -43,7 +44,7 @@ impl TopicExtent {
     }
 
     /// What a topic has according to its resource. `None` if that was never applied.
-    pub fn of_status(topic: &KafkaTopic, cluster: &Cluster) -> Option<Self> {
+    fn of_status(topic: &KafkaTopic, cluster: &Cluster) -> Option<Self> {
         let status = topic.status.as_ref().filter(|_| topics::was_applied(topic))?;
         Some(Self {
             partitions: status.partitions?,
@@ -78,6 +79,12 @@ impl TopicExtent {
         let bytes = self.bytes_of_replica.map(|bytes| bytes.saturating_mul(replicas));
         amounts([(Item::Partitions, Some(replicas)), (Item::RetainedBytes, bytes)])
     }
+}
+
+/// For a caller that doesn't ask Kafka.
+pub fn extents_in_statuses<'a>(resources: impl Iterator<Item = &'a KafkaTopic>, cluster: &Cluster) -> TopicExtents {
+    let extent = |topic| Some((topics::name_of(topic), TopicExtent::of_status(topic, cluster)?));
+    resources.filter_map(extent).collect()
 }
 
 /// Kafka deletes a segment only if `retention.bytes` remain without it, so a replica grows by a segment beyond that.
@@ -128,6 +135,15 @@ pub fn rates(own: Option<&Quotas>, cluster: &Cluster) -> Amounts {
 pub fn wanted_rates(user: &KafkaUser, cluster: &Cluster) -> Amounts {
     let own = capped_quotas(user, cluster.default_user_quotas.as_ref());
     rates(own.as_ref(), cluster)
+}
+
+/// What a user has in Kafka, for a caller that doesn't ask Kafka.
+pub fn applied_rates(user: &KafkaUser, cluster: &Cluster) -> Amounts {
+    if was_applied(user) {
+        wanted_rates(user, cluster)
+    } else {
+        Amounts::new()
+    }
 }
 
 /// `held`: the rates that a user has in Kafka, which are empty for a new one.
