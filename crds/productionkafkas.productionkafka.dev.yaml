@@ -4125,8 +4125,8 @@ spec:
                     type: integer
                   rejectedOfTeams:
                     description: >-
-                      Number of those topics and users that are rejected in a team's namespace. They
-                      don't affect the cluster's health.
+                      Number of those topics and users in a team's namespace that are rejected, or
+                      whose deletion waits for readers. They don't affect the cluster's health.
                     format: int32
                     nullable: true
                     type: integer

@@ -174,6 +174,10 @@ fn a_topic_is_not_deleted_while_a_group_reads_it() {
                 .contains("stopped reading it: audit;")
         );
 
+        minutes(&mut simulation).await;
+        let not_ready = &simulation.get("productionkafkas", "orders").unwrap()["status"]["notReady"];
+        assert_eq!([&not_ready["topics"], &not_ready["rejectedOfTeams"]], [2, 2]);
+
         simulation.kafka.state().readers.remove("shop.carts");
         minutes(&mut simulation).await;
         assert!(!has_topic(&simulation, "shop.carts") && has_topic(&simulation, "bank.accounts"));

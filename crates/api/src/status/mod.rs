@@ -138,7 +138,7 @@ pub struct NotReadyStatus {
     pub users: i32,
     /// Number of those users that have worked, and have lost their access by a change of `spec.teams`.
     pub locked_out_users: i32,
-    /// Number of those topics and users that are rejected in a team's namespace. They don't affect the cluster's health.
+    /// Number of those topics and users in a team's namespace that are rejected, or whose deletion waits for readers. They don't affect the cluster's health.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rejected_of_teams: Option<i32>,
     /// The first five with their reasons: those that are locked out first, and the teams' mistakes last.

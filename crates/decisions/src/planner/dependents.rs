@@ -1,6 +1,6 @@
 //! The health of the `KafkaTopic`s and `KafkaUser`s of a cluster, from their statuses.
 
-use crate::planner::reasons::CommonReason;
+use crate::planner::reasons::{CommonReason, TopicReason};
 use crate::planner::teams::team_of;
 use jiff::{SignedDuration, Timestamp};
 use productionkafka_api::conditions::is_true;
@@ -143,7 +143,8 @@ impl NotReady {
     }
 
     fn add_example(&mut self, resource: &str, readiness: &Readiness, stage: Stage) {
-        let is_mistake_of_team = readiness.is_of_team && stage == Stage::Rejected;
+        let waits_for_readers = readiness.reason == TopicReason::InUse.into_str();
+        let is_mistake_of_team = readiness.is_of_team && (stage == Stage::Rejected || waits_for_readers);
         if is_mistake_of_team {
             *self.status.rejected_of_teams.get_or_insert(0) += 1;
         }
