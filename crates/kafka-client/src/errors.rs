@@ -121,11 +121,13 @@ impl BrokerError {
 
     /// `Ok` for Kafka's error code 0.
     pub(crate) fn check(code: i16, message: Option<&str>) -> Result<(), Self> {
+        // To a request that it denies, Kafka can answer with a dump of its own object for that request.
+        let says_something = |text: &&str| !text.is_empty() && !text.starts_with("Request Request(");
         match code {
             0 => Ok(()),
             code => Err(Self::new(
                 ErrorCode(code),
-                message.filter(|text| !text.is_empty()).map(str::to_owned),
+                message.filter(says_something).map(str::to_owned),
             )),
         }
     }

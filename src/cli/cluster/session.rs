@@ -39,7 +39,8 @@ pub struct SessionArgs {
 
 pub struct Session {
     pub kafka: KafkaClient,
-    user: Option<String>,
+    /// `None` for the operator.
+    pub user: Option<String>,
 }
 
 /// An ACL that a request needs.

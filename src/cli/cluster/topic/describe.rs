@@ -69,7 +69,7 @@ pub async fn run(mut args: Args) -> CommandResult {
     let has_all_leaders = partitions.iter().all(|partition| partition.leader.is_some());
     let (settings, used) = futures::join!(
         describe_settings(&session, &topic, &args),
-        users::read(&session.kafka, &topic, &leaders, has_all_leaders)
+        users::read(&session, &topic, &leaders, has_all_leaders)
     );
 
     let ids = partitions

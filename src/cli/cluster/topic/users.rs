@@ -2,6 +2,7 @@
 //! client with the permission for it, so a part that is missing fails nothing.
 
 use crate::cli::cluster::group::lag::{self, MeasuredGroup};
+use crate::cli::cluster::session::Session;
 use crate::cli::output::terminal::{known, plain, table};
 use crate::overview::text::{duration, number};
 use jiff::Timestamp;
@@ -34,6 +35,8 @@ const OPERATIONS: [AclOperation; 6] = [
 #[serde(rename_all = "camelCase")]
 pub struct TopicUse {
     groups: Option<Vec<Group>>,
+    /// Kafka leaves out, without a sign, the groups that a user may not describe.
+    may_lack_groups: bool,
     users: Option<Vec<User>>,
     last_write: Option<LastWrite>,
     #[serde(skip)]
@@ -64,7 +67,8 @@ struct LastWrite {
 }
 
 /// `leaders`: of the topic's partitions. `has_all_leaders`: no partition is offline.
-pub async fn read(kafka: &KafkaClient, topic: &str, leaders: &ByLeader, has_all_leaders: bool) -> TopicUse {
+pub async fn read(session: &Session, topic: &str, leaders: &ByLeader, has_all_leaders: bool) -> TopicUse {
+    let kafka = &session.kafka;
     let mut notes = Vec::new();
     let (groups, acls, last_write) = futures::join!(
         in_time("the groups", groups_of(kafka, topic, &mut notes)),
@@ -74,6 +78,7 @@ pub async fn read(kafka: &KafkaClient, topic: &str, leaders: &ByLeader, has_all_
 
     TopicUse {
         groups: groups.map_err(|why| notes.push(why)).ok(),
+        may_lack_groups: session.user.is_some(),
         users: acls
             .map(|acls| users_of(topic, &acls))
             .map_err(|why| notes.push(why))
@@ -166,7 +171,13 @@ impl TopicUse {
 
         let groups = match self.groups.as_deref() {
             None => "groups: unknown\n".to_owned(),
+            Some([]) if self.may_lack_groups => {
+                "groups: none that this user may describe; others may read the topic\n".to_owned()
+            }
             Some([]) => "groups: none\n".to_owned(),
+            Some(groups) if self.may_lack_groups => {
+                groups_table(groups) + "groups that this user may not describe aren't listed\n"
+            }
             Some(groups) => groups_table(groups),
         };
         let users = match self.users.as_deref() {

@@ -152,6 +152,13 @@ fn readers(context: &Context, plugin: &Plugin<'_>, shop: &Client<'_>) -> Result<
         &["shop.checkout  yes", "User:shop-app  Read, Write", " ago)"],
     )?);
 
+    let of_team =
+        plugin.sh("kubectl productionkafka topic describe dev bank.accounts -n bank --user bank-app 2>&1 || true")?;
+    ensure!(
+        of_team.contains("none that this user may describe") && !of_team.contains("Request("),
+        "{of_team}"
+    );
+
     context.kubectl(&["-n", "shop", "delete", "pkt", READ_TOPIC, "--wait=false"])?;
     resources::wait_message(
         context,
