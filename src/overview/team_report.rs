@@ -1,9 +1,11 @@
 //! What a team's status takes from the operator's report: whether the cluster works, and what Kafka has denied.
 
+use super::applications;
 use super::entry::{Diagnosis, Fact, Health, Topic};
 use super::runbook::Runbook;
 use super::text::{age, count};
 use jiff::Timestamp;
+use productionkafka_api::ApplicationsStatus;
 use productionkafka_decisions::planner::capacity::units::Bytes;
 use productionkafka_decisions::planner::teams::report::{Denial, GroupUsage, Report, Service};
 
@@ -68,6 +70,12 @@ pub fn facts(report: &Report, namespace: &str, now: Timestamp) -> Vec<Fact> {
             ..Fact::new(Topic::Consumers, "behind", behind)
         });
     }
+
+    let of_pods = ApplicationsStatus {
+        failed_logins: details.failed_logins.clone(),
+        ..ApplicationsStatus::default()
+    };
+    facts.extend(applications::problems(&of_pods, now));
 
     if !details.denials.is_empty() {
         let value = format!("{} denied", count(details.denials.len(), "request"));

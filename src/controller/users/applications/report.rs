@@ -3,6 +3,7 @@
 use crate::controller::users::reconciliation::Reconciliation;
 use productionkafka_api::{ApplicationsStatus, TeamResource};
 use productionkafka_decisions::model::names::ClusterKey;
+use productionkafka_decisions::planner::users::applications::activity::Activity;
 use productionkafka_decisions::planner::users::applications::findings;
 use productionkafka_decisions::planner::users::foreign_access::was_applied;
 use std::sync::Arc;
@@ -56,8 +57,10 @@ pub async fn observe(reconciliation: &mut Reconciliation<'_>) {
         lasting.unknown_throttling.clear();
     }
     if let Some(snapshot) = snapshot {
-        reconciliation.cache.report.activity =
-            Arc::new(monitor.activity(&reconciliation.staying, snapshot, context.now()));
+        reconciliation.cache.report.activity = Arc::new(Activity {
+            failed_logins: monitor.findings.without_user(&lasting.failed_logins),
+            ..monitor.activity(&reconciliation.staying, snapshot, context.now())
+        });
     }
 
     if tell_users(reconciliation, &lasting) {

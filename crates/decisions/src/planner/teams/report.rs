@@ -7,7 +7,7 @@ use crate::planner::cluster::cause::{Cause, Health};
 use crate::planner::cluster::status::summary;
 use crate::render::{self, DesiredObject};
 use kube::core::DynamicObject;
-use productionkafka_api::{ProductionKafkaStatus, QuotaField};
+use productionkafka_api::{FailedLogin, ProductionKafkaStatus, QuotaField};
 use serde::{Deserialize, Serialize};
 
 const KEY: &str = "report.json";
@@ -120,6 +120,9 @@ pub struct Details {
     /// The one that is furthest behind first. `None` if they can't be read.
     pub groups: Option<Vec<GroupUsage>>,
     pub denials: Vec<Denial>,
+    /// Of pods that have the Secrets of several users, or of none. The others are in the status of their user.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub failed_logins: Vec<FailedLogin>,
     /// Topics, users and groups for which the lists have no room.
     pub unlisted: usize,
 }

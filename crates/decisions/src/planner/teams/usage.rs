@@ -140,7 +140,9 @@ fn details(input: &UsageInput<'_>, team: &Team, mut topics: Vec<TopicUsage>, mut
     let unlisted = shorten(&mut topics) + shorten(&mut users) + groups.as_mut().map_or(0, shorten);
 
     let denials = input.activity.denials.get(&team.namespace).into_iter().flatten();
+    let failed_logins = input.activity.failed_logins.get(&team.namespace).into_iter().flatten();
     Details {
+        failed_logins: failed_logins.take(MAX_LISTED).cloned().collect(),
         topics,
         users,
         groups,

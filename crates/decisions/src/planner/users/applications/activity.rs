@@ -9,7 +9,9 @@ use crate::planner::users::principals::principal_of;
 use crate::planner::users::quotas::{CONSUMER_BYTE_RATE, PRODUCER_BYTE_RATE};
 use crate::planner::users::snapshot::UsersSnapshot;
 use jiff::{SignedDuration, Timestamp};
-use productionkafka_api::{KafkaResource as _, KafkaUser, QuotaField, Team};
+use productionkafka_api::{FailedLogin, KafkaResource as _, KafkaUser, QuotaField, Team};
+use productionkafka_kafka_client::topics::internal_topics::is_internal;
+use productionkafka_kafka_client::{AclOperation, AclResourceType};
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
@@ -33,6 +35,8 @@ pub struct Activity {
     pub consumed: Option<RatesByUser>,
     /// By team.
     pub denials: BTreeMap<String, Vec<Access>>,
+    /// Those that no user's status has, by the namespace of the pod.
+    pub failed_logins: BTreeMap<String, Vec<FailedLogin>>,
 }
 
 /// When each was last seen, by team.
@@ -45,6 +49,16 @@ impl Denials {
         let Some(team) = owner_of_user(user, teams) else {
             return;
         };
+
+        // Tools try these and do without them, and no team can get the ACLs.
+        let is_beyond_teams = match access.resource_type {
+            AclResourceType::Cluster => access.operation == AclOperation::Describe,
+            AclResourceType::Topic => is_internal(&access.name),
+            _ => false,
+        };
+        if is_beyond_teams {
+            return;
+        }
 
         let access = Access {
             principal: first_chars(&access.principal, MAX_NAME_CHARS),
@@ -102,6 +116,7 @@ impl Activity {
             denials: by_team
                 .map(|(team, all)| (team.clone(), all.keys().cloned().collect()))
                 .collect(),
+            failed_logins: BTreeMap::new(),
         }
     }
 }

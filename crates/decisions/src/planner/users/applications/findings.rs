@@ -4,12 +4,14 @@ use super::sightings::{MEMORY, Sightings};
 use super::source::Source;
 use crate::model::principals;
 use crate::model::text::first_chars;
+use crate::planner::users::access::workload::Client;
 use crate::planner::users::principals::{mtls_names, name_of};
 use jiff::{SignedDuration, Timestamp};
 use productionkafka_api::conditions::rfc3339;
 use productionkafka_api::{
     ApplicationsStatus, FailedLogin, KafkaUser, LoginFailure, QuotaField, TeamResource, ThrottledUser,
 };
+use std::collections::BTreeMap;
 
 /// Older lines of a log can't change a result.
 pub const LONGEST_LOG: SignedDuration = SignedDuration::from_secs(MEMORY);
@@ -18,12 +20,17 @@ const MAX_LISTED: usize = 20;
 /// As in `principalName`. An identity provider may issue longer names.
 const MAX_NAME_CHARS: usize = 256;
 
+/// Longer than a failed login is reported after its last attempt.
+const NAMESPACE_MEMORY: SignedDuration = SignedDuration::from_hours(1);
+
 #[derive(Clone, Debug, Default)]
 pub struct Findings {
     logins: Sightings<Login>,
     throttles: Sightings<Throttle>,
     /// Brokers that count failed logins which their log doesn't show.
     unexplained: Sightings<i32>,
+    /// Of the pods whose logins have failed lately, with the time of the last failure, by `Login::client`.
+    namespaces: BTreeMap<String, (String, Timestamp)>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -51,7 +58,24 @@ impl Findings {
             reason,
             user: source.users.first().filter(|_| source.users.len() == 1).cloned(),
         };
+        if let Client::Workload(workload) = &source.client {
+            self.namespaces
+                .retain(|_, (_, last)| at.duration_since(*last) < NAMESPACE_MEMORY);
+            self.namespaces
+                .insert(login.client.clone(), (workload.namespace.clone(), at));
+        }
         self.logins.note(login, at);
+    }
+
+    /// Those of `logins` that have no user, by the namespace of their pod.
+    pub fn without_user(&self, logins: &[FailedLogin]) -> BTreeMap<String, Vec<FailedLogin>> {
+        let mut by_namespace: BTreeMap<String, Vec<FailedLogin>> = BTreeMap::new();
+        for login in logins.iter().filter(|login| login.user.is_none()) {
+            if let Some((namespace, _)) = self.namespaces.get(&login.client) {
+                by_namespace.entry(namespace.clone()).or_default().push(login.clone());
+            }
+        }
+        by_namespace
     }
 
     pub fn note_throttle(&mut self, user: &str, quota: QuotaField, at: Timestamp) {

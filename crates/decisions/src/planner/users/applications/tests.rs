@@ -1,6 +1,6 @@
 use super::findings::{self, Findings};
 use super::source::Source;
-use crate::planner::users::access::workload::Client;
+use crate::planner::users::access::workload::{Client, Workload};
 use crate::planner::users::tests::{at, user};
 use k8s_openapi::api::core::v1::Pod;
 use productionkafka_api::{LoginFailure, QuotaField};
@@ -36,6 +36,34 @@ fn changes(failures: &[i64]) -> Vec<i64> {
         }
     }
     changes
+}
+
+#[test]
+fn a_pod_without_exactly_one_user_is_reported_to_its_namespace() {
+    let mut findings = Findings::default();
+    for (name, users) in [("none", &[][..]), ("one", &["shop/a"]), ("two", &["shop/a", "shop/b"])] {
+        let client = Client::Workload(Workload {
+            namespace: "shop".into(),
+            kind: "Pod".into(),
+            name: name.into(),
+            is_managed: false,
+        });
+        let source = Source {
+            client,
+            ..source(0, users)
+        };
+        for second in 0..60 {
+            findings.note_login(&source, LoginFailure::Credentials, at(second));
+        }
+    }
+
+    let lasting = findings.judge(at(60)).failed_logins;
+    let by_namespace = findings.without_user(&lasting);
+    let clients: Vec<&str> = by_namespace["shop"].iter().map(|login| login.client.as_str()).collect();
+    assert_eq!(
+        (by_namespace.len(), clients),
+        (1, vec!["Pod shop/none", "Pod shop/two"])
+    );
 }
 
 #[test]
