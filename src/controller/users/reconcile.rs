@@ -4,7 +4,7 @@
 //! While nothing changes, a reconciliation reads and writes nothing. Once a minute everything is compared with Kafka.
 
 use super::cache::UsersCache;
-use super::reconciliation::{CHUNK, Reconciliation, cluster_facts};
+use super::reconciliation::{Reconciliation, cluster_facts};
 use super::refresh::Observation;
 use super::{
     acl_job, acls, anonymous, applications, change, deletion, pending_deletions, refresh, reverts, revocation,
@@ -95,7 +95,7 @@ async fn run(reconciliation: &mut Reconciliation<'_>, key: &ClusterKey) -> Resul
     let context = reconciliation.context;
     let due = missing_finalizers(reconciliation);
     let (attempts, result) = futures::join!(
-        finalizers::write_next(context, FINALIZER, due, CHUNK),
+        finalizers::write_next(context, FINALIZER, due, reconciliation.chunk()),
         run_steps(reconciliation, key)
     );
 

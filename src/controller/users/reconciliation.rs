@@ -12,6 +12,8 @@ use std::sync::Arc;
 /// Secrets that one reconciliation writes at most, and finalizers that it adds. The rest follows at once in the next
 /// one.
 pub(crate) const CHUNK: usize = 200;
+/// A new user needs about six reconciliations until it's ready, so they must be short while another team has many.
+const CHUNK_WITH_TEAMS: usize = 32;
 
 /// One reconciliation of all users of a cluster.
 pub(crate) struct Reconciliation<'a> {
@@ -38,6 +40,12 @@ impl Reconciliation<'_> {
             known: &self.cache.users,
             acls: &self.cache.acls,
         }
+    }
+
+    /// For how many users this reconciliation writes a finalizer, and a Secret.
+    pub fn chunk(&self) -> usize {
+        let has_teams = self.cluster.is_some_and(|handle| !handle.cluster.teams.is_empty());
+        if has_teams { CHUNK_WITH_TEAMS } else { CHUNK }
     }
 
     /// Whether ACLs of principals without a `KafkaUser` are deleted. That's only so if the cluster asks for it, and

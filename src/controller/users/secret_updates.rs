@@ -191,7 +191,7 @@ fn due_users(reconciliation: &mut Reconciliation<'_>, handle: &ClusterHandle, is
         longest_retry: LONGEST_RETRY,
         now: context.now(),
     };
-    let due = due_secrets(&input, CHUNK);
+    let due = due_secrets(&input, reconciliation.chunk());
 
     if due.has_more {
         reconciliation.requeue.sooner(Duration::ZERO);

@@ -1,6 +1,6 @@
 //! Writes the statuses of users that have changed.
 
-use super::reconciliation::{CHUNK, Reconciliation};
+use super::reconciliation::Reconciliation;
 use crate::controller::context::Context;
 use crate::controller::events::publish_warning;
 use crate::controller::queue::requeue::RECHECK_INTERVAL;
@@ -73,6 +73,7 @@ fn changed_statuses(
     ready_states: &mut BTreeMap<String, ReadyState>,
     is_full: bool,
 ) -> Vec<UserState> {
+    let limit = reconciliation.chunk() * 2;
     let mut work = Vec::new();
     for user in &reconciliation.staying {
         let name = user.full_name();
@@ -114,7 +115,7 @@ fn changed_statuses(
             continue;
         }
 
-        if work.len() == CHUNK * 2 {
+        if work.len() == limit {
             reconciliation.requeue.sooner(Duration::ZERO);
             break;
         }

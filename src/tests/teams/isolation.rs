@@ -159,6 +159,6 @@ fn the_resources_of_a_team_overtake_the_flood_of_another() {
             .take_while(|write| !write.contains("shop-new-kafka-credentials"))
             .filter(|write| write.contains("bank-") && write.contains("-kafka-credentials"))
             .count();
-        assert!(secrets_before < FLOOD / 2, "{secrets_before}");
+        assert!(secrets_before < FLOOD / 10, "{secrets_before}");
     });
 }
