@@ -93,6 +93,12 @@ suites:
       src/controller/users/applications, src/overview/applications.rs, src/overview/consumers.rs, e2e/programs/lag,
       e2e/crates/local-cluster/src/build/test_programs/streams.rs]
 
+  commands:
+    minutes: 4
+    code: [monitoring/commands]
+    harness: [setups/six_nodes/mod.rs]
+    sources: [src/cli/cluster/topic, crates/kafka-client/src/log, crates/kafka-client/src/records]
+
   connect:
     minutes: 16
     code: [copies/connect]
@@ -332,7 +338,7 @@ suites:
       crates/decisions/src/render/pods/affinity.rs, crates/runtime/src/dns.rs, e2e/programs/go/webhook]
 
   plugin:
-    minutes: 19
+    minutes: 16
     code: [monitoring/plugin]
     harness: [setups/six_nodes/mod.rs, tools/status_page.rs]
     sources: [src/cli, src/overview, crates/runtime/src/server, examples/capacity.yaml, e2e/programs/browser,

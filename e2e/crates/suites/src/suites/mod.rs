@@ -18,7 +18,7 @@ use e2e_harness::suite::Suite;
 use environments::{applications, neighbours, networks, platforms, scale};
 use installation::{defaults, gitops, install, kafka_settings, manifests, release};
 use migration::{bitnami, hardening, strimzi};
-use monitoring::{clients, observability, plugin, traffic};
+use monitoring::{clients, commands, observability, plugin, traffic};
 use operations::{
     balance, capacity, chaos, grey_failures, incidents, out_of_service, quorum, rolling_updates, tiered_storage,
 };
@@ -100,6 +100,7 @@ pub const ALL: &[Suite] = &[
     balance::SUITE,
     chaos::SUITE,
     plugin::SUITE,
+    commands::SUITE,
     manifests::SUITE,
     kafka_settings::SUITE,
     gitops::ARGO_CD,

@@ -73,6 +73,10 @@ pub fn for_peak_memory() -> Result<()> {
     ensure(&[package("time", "/usr/bin/time")])
 }
 
+pub fn for_kcat() -> Result<()> {
+    ensure(&[package("kcat", "kcat")])
+}
+
 pub fn for_zsh() -> Result<()> {
     ensure(&[package("zsh", "zsh")])
 }

@@ -4,7 +4,6 @@ pub mod commands;
 mod json_output;
 mod load;
 mod page;
-mod records;
 mod runbooks;
 
 use anyhow::Result;
@@ -69,14 +68,6 @@ fn run(context: &Context) -> Result<Report> {
         report.test("replace gives a broker and a controller empty disks", || {
             commands::replace(plugin)
         });
-        report.test(
-            "produce and consume lose, repeat and reorder nothing while a leader crashes",
-            || records::outlive_a_leader(plugin),
-        );
-        report.test(
-            "produce and consume keep to quotas and to the topic's largest batch",
-            || records::keep_to_limits(plugin),
-        );
         report.test("renew, hibernate and wake", || commands::other_edits(plugin));
         report.test(
             "the page shows each situation and 100 clusters, with the role view alone",

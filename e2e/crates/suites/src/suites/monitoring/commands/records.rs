@@ -1,32 +1,14 @@
 //! `topic produce` and `topic consume` with many records.
 
-use super::commands::{LOGIN, topic};
+use super::fixture::{command, create_topic_and_user, delete_topic_and_user};
 use anyhow::{Result, ensure};
-use e2e_harness::Processes;
 use e2e_harness::plugin::Plugin;
-use e2e_harness::setups::six_nodes::READY;
-use e2e_harness::tools::status_page::NAMESPACE;
-use e2e_harness::{Context, resources, say};
+use e2e_harness::setups::six_nodes::NAMESPACE;
+use e2e_harness::{Processes, say};
 use serde_json::{Value, json};
 use std::time::Duration;
 
-/// A user with the name of the topic that it may write and read.
-fn create_user(context: &Context, name: &str, quotas: &Value) -> Result<()> {
-    let own = json!({"name": name});
-    let roles = json!([{"type": "Producer", "topic": own}, {"type": "Consumer", "topic": own, "group": own}]);
-    let spec =
-        json!({"cluster": "orders", "authentication": {"type": "ScramSha512"}, "roles": roles, "quotas": quotas});
-    context.apply(&resources::resource("KafkaUser", NAMESPACE, name, &spec).to_string())?;
-    resources::wait_ready(context, NAMESPACE, &format!("pku/{name}"), READY).map(drop)
-}
-
-fn command(verb: &str, name: &str) -> String {
-    format!("productionkafka topic {verb} orders {name} -n {NAMESPACE} --user {name}")
-}
-
-fn delete(context: &Context, name: &str) -> Result<()> {
-    context.kubectl(&["-n", NAMESPACE, "delete", "pku,pkt", name]).map(drop)
-}
+const LOGIN: &str = "--bootstrap-server $BOOTSTRAP --command-config $CONFIG";
 
 /// Runs a line of the shell, and kills a broker three seconds later.
 fn run_through_a_crash(plugin: &Plugin<'_>, line: &str, pod: &str) -> Result<()> {
@@ -40,8 +22,7 @@ fn run_through_a_crash(plugin: &Plugin<'_>, line: &str, pod: &str) -> Result<()>
 }
 
 pub fn outlive_a_leader(plugin: &Plugin<'_>) -> Result<()> {
-    topic(plugin.context, "lines", 3)?;
-    create_user(plugin.context, "lines", &Value::Null)?;
+    create_topic_and_user(plugin.context, "lines", &json!({"partitions": 12}), &Value::Null)?;
     plugin.sh("seq -f %0100g 200000 > lines")?;
 
     let slowly = "awk '{print} NR % 2000 == 0 {system(\"sleep 0.1\")}'";
@@ -61,16 +42,13 @@ pub fn outlive_a_leader(plugin: &Plugin<'_>) -> Result<()> {
          awk '{{print $4 \"\\t\" $7}}' places | paste - lines | sort -s -n -k1,1 | cmp - stored
          cut -f1,2,5 ours | cmp - stored"
     ))?;
-    delete(plugin.context, "lines")
+    delete_topic_and_user(plugin.context, "lines")
 }
 
 pub fn keep_to_limits(plugin: &Plugin<'_>) -> Result<()> {
-    let spec = json!({"cluster": "orders", "partitions": 1, "config": {"max.message.bytes": 100_000}, "deletionPolicy": "Delete"});
-    let limited = resources::resource("KafkaTopic", NAMESPACE, "limited", &spec);
-    plugin.context.apply(&limited.to_string())?;
+    let spec = json!({"partitions": 1, "config": {"max.message.bytes": 100_000}});
     let quotas = json!({"producerByteRate": 500_000, "consumerByteRate": 500_000});
-    create_user(plugin.context, "limited", &quotas)?;
-    resources::wait_ready(plugin.context, NAMESPACE, "pkt/limited", READY)?;
+    create_topic_and_user(plugin.context, "limited", &spec, &quotas)?;
 
     plugin.sh("seq -f %01000g 12000 > fitting; (cat fitting; seq -f %0200000g 1; echo later) > all")?;
     let errors = plugin.sh(&format!("! {} < all 2>&1 > places", command("produce", "limited")))?;
@@ -81,5 +59,5 @@ pub fn keep_to_limits(plugin: &Plugin<'_>) -> Result<()> {
     );
 
     plugin.sh(&format!("{} | cut -f5 | cmp - fitting", command("consume", "limited")))?;
-    delete(plugin.context, "limited")
+    delete_topic_and_user(plugin.context, "limited")
 }

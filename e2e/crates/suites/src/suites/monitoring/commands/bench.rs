@@ -1,0 +1,191 @@
+//! Times the commands that only read on a small and on a large cluster, and records beside kcat.
+
+use super::fixture::{self, command, create_topic_and_user, delete_topic_and_user};
+use anyhow::{Result, ensure};
+use e2e_harness::kafka_tools::Admin;
+use e2e_harness::plugin::Plugin;
+use e2e_harness::setups::six_nodes::{self, CLUSTER, NAMESPACE};
+use e2e_harness::{Context, Figures, Measurement, resources};
+use local_cluster::build::toolchains::packages;
+use serde_json::{Value, json};
+use std::ops::Range;
+use std::time::{Duration, Instant};
+
+const ROUNDS: usize = 5;
+const RECORDS: usize = 200_000;
+/// The command then connects to the brokers directly, as kcat does. Elsewhere it forwards their ports.
+const AS_IN_A_POD: &str = "KUBERNETES_SERVICE_HOST=kubernetes.default.svc";
+
+/// The name of the figure, the words of the command, and Kafka's own tool with its arguments if there is one.
+const READING: [(&str, &str, Option<[&str; 2]>); 15] = [
+    ("status", "status orders", None),
+    ("topics", "topics orders", Some(["kafka-topics.sh", "--describe"])),
+    (
+        "topic_describe",
+        "topic describe orders app-0",
+        Some(["kafka-topics.sh", "--describe --topic app-0"]),
+    ),
+    ("topic_empty", "topic empty orders app-0", None),
+    (
+        "groups",
+        "groups orders",
+        Some(["kafka-consumer-groups.sh", "--describe --all-groups"]),
+    ),
+    (
+        "group_describe",
+        "group describe orders app-0",
+        Some(["kafka-consumer-groups.sh", "--describe --group app-0"]),
+    ),
+    (
+        "quorum",
+        "quorum orders",
+        Some(["kafka-metadata-quorum.sh", "describe --status"]),
+    ),
+    ("verify", "verify orders", None),
+    ("logs", "logs orders --tail 100", None),
+    ("capacity", "capacity orders", None),
+    ("plan", "plan cluster.json", None),
+    ("restart", "restart orders --dry-run", None),
+    ("demote", "demote orders --node 102 --dry-run", None),
+    ("replace", "replace orders --node 102", None),
+    ("rebalance", "rebalance orders --dry-run", None),
+];
+
+pub fn run(context: &Context) -> Result<Vec<Measurement>> {
+    let is_selected = |name: &str| context.only.is_empty() || context.only.iter().any(|only| only == name);
+    let plugin = &Plugin::install(context, NAMESPACE)?;
+    let cluster = large_cluster();
+    six_nodes::start_as(context, &cluster)?;
+    std::fs::write(plugin.folder().join("cluster.json"), cluster.to_string())?;
+
+    let mut figures = Figures::default();
+    if is_selected("records") {
+        packages::for_kcat()?;
+        plugin.sh(&format!("seq -f %01000g {RECORDS} > lines"))?;
+        for partitions in [12, 300] {
+            time_records(plugin, partitions, &mut figures)?;
+        }
+    }
+    if is_selected("reading") {
+        add_applications(plugin, 0..2)?;
+        plugin.sh(&format!("seq 1000 | {}", command("produce", "app-0")))?;
+        time_reading(plugin, "small", &mut figures)?;
+        add_applications(plugin, 2..500)?;
+        time_reading(plugin, "large", &mut figures)?;
+    }
+
+    resources::clean(context, NAMESPACE)?;
+    Ok(figures.0)
+}
+
+fn large_cluster() -> Value {
+    let mut brokers = resources::pool("brokers", "Broker", 3);
+    let memory = json!({"requests": {"memory": "3Gi"}, "limits": {"memory": "3Gi"}});
+    resources::merge(
+        &mut brokers,
+        &json!({"resources": memory, "storage": {"volumes": [{"size": "100Gi"}]}}),
+    );
+
+    let mut cluster = fixture::cluster();
+    let pools = json!([resources::pool("controllers", "Controller", 3), brokers]);
+    resources::merge(&mut cluster, &json!({"spec": {"nodePools": pools, "tuning": null}}));
+    cluster
+}
+
+fn seconds_of(work: impl FnOnce() -> Result<String>) -> Result<f64> {
+    let begun = Instant::now();
+    work()?;
+    Ok(begun.elapsed().as_secs_f64())
+}
+
+/// Runs both in turns, after one round that warms the brokers up.
+fn compare(name: &str, figures: &mut Figures, mut round: impl FnMut() -> Result<[f64; 2]>) -> Result<()> {
+    round()?;
+    let rounds = (0..ROUNDS).map(|_| round()).collect::<Result<Vec<_>>>()?;
+    figures.add_spread(name, rounds.iter().map(|[ours, _]| *ours).collect(), "s");
+    let ratios = rounds.iter().map(|[ours, theirs]| ours / theirs);
+    figures.add_spread(&format!("{name}_to_kcat"), ratios.collect(), "ratio");
+    Ok(())
+}
+
+fn time_records(plugin: &Plugin<'_>, partitions: u32, figures: &mut Figures) -> Result<()> {
+    let name = format!("lines-{partitions}");
+    create_topic_and_user(plugin.context, &name, &json!({"partitions": partitions}), &Value::Null)?;
+    for file in ["kcat.conf", "ca.crt", "user.crt", "user.key"] {
+        let text = resources::secret_text(plugin.context, NAMESPACE, &format!("{name}-kafka-credentials"), file)?;
+        std::fs::write(plugin.folder().join(file), text.replace("/etc/kafka-credentials/", ""))?;
+    }
+    let kcat = format!("kcat -q -F kcat.conf -t {name}");
+
+    let write = |program: &str| {
+        plugin.expect(&format!("topic empty {CLUSTER} {name} --execute"), 0, &[])?;
+        seconds_of(|| plugin.sh(&format!("{program} < lines > /dev/null")))
+    };
+    compare(&format!("produce_{partitions}_partitions"), figures, || {
+        let theirs = write(&format!("{kcat} -P -X enable.idempotence=true"))?;
+        Ok([write(&format!("{AS_IN_A_POD} {}", command("produce", &name)))?, theirs])
+    })?;
+    let forwarded = write(&command("produce", &name))?;
+    figures.add(&format!("produce_{partitions}_partitions_forwarded"), forwarded, "s");
+
+    let read = |program: &str| seconds_of(|| plugin.sh(&format!("test $({program} | wc -l) = {RECORDS}")));
+    for (format, ours, theirs) in [("text", "", ""), ("json", "-o json", "-J")] {
+        compare(&format!("consume_{format}_{partitions}_partitions"), figures, || {
+            let ours = read(&format!("{AS_IN_A_POD} {} {ours}", command("consume", &name)))?;
+            Ok([ours, read(&format!("{kcat} -C -e -o beginning {theirs}"))?])
+        })?;
+    }
+    let forwarded = read(&command("consume", &name))?;
+    figures.add(
+        &format!("consume_text_{partitions}_partitions_forwarded"),
+        forwarded,
+        "s",
+    );
+    delete_topic_and_user(plugin.context, &name)
+}
+
+/// Each has a user, a group, and five topics of two partitions.
+fn add_applications(plugin: &Plugin<'_>, numbers: Range<u32>) -> Result<()> {
+    let context = plugin.context;
+    let names: Vec<String> = numbers.map(|number| format!("app-{number}")).collect();
+
+    let mut items = Vec::new();
+    for name in &names {
+        items.push(fixture::user(name, &Value::Null));
+        let topic = |suffix| fixture::topic(&format!("{name}{suffix}"), &json!({"partitions": 2}));
+        items.extend(["", ".a", ".b", ".c", ".d"].map(topic));
+    }
+    let list = json!({"apiVersion": "v1", "kind": "List", "items": items});
+    std::fs::write(plugin.folder().join("applications.json"), list.to_string())?;
+    plugin.sh("kubectl create --validate=false -f applications.json")?;
+
+    context.wait_until("all topics and users are ready", Duration::from_mins(10), || {
+        let ready = r#"jsonpath={.items[*].status.conditions[?(@.type=="Ready")].status}"#;
+        let states = context.kubectl(&["-n", NAMESPACE, "get", "pkt,pku", "-o", ready])?;
+        let count = states.matches("True").count();
+        ensure!(count >= items.len() && !states.contains("False"), "{count} are ready");
+        Ok(Some(()))
+    })?;
+
+    plugin.sh(&format!(
+        "printf '%s\\n' {} | xargs -P 2 -I@ productionkafka group seek {CLUSTER} @ -n {NAMESPACE} --topics @ --to start --execute",
+        names.join(" ")
+    ))?;
+    plugin.eventually("status orders", 0, &["Healthy"]).map(drop)
+}
+
+fn time_reading(plugin: &Plugin<'_>, size: &str, figures: &mut Figures) -> Result<()> {
+    let admin = Admin::start(plugin.context, NAMESPACE, CLUSTER, "orders-brokers-100-0")?;
+    for (name, words, tool) in READING {
+        // With 3, a command has its result, and finds it worth a look.
+        let line = format!("productionkafka {words} -n {NAMESPACE} > /dev/null || test $? = 3");
+        let times = (0..ROUNDS).map(|_| seconds_of(|| plugin.sh(&line)));
+        figures.add_spread(&format!("{size}_{name}"), times.collect::<Result<_>>()?, "s");
+
+        if let Some([tool, arguments]) = tool {
+            let seconds = seconds_of(|| admin.tool_within(300, tool, arguments))?;
+            figures.add(&format!("{size}_{name}_with_kafkas_tool"), seconds, "s");
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,44 @@
+//! `topic produce` and `topic consume` with many records, and the time that each command takes.
+
+mod bench;
+mod fixture;
+mod records;
+
+use anyhow::Result;
+use e2e_harness::plugin::Plugin;
+use e2e_harness::setups::six_nodes::{self, NAMESPACE};
+use e2e_harness::suite::Suite;
+use e2e_harness::{Context, Report, resources};
+use local_cluster::versions::DEFAULT_KAFKA;
+
+pub const SUITE: Suite = Suite {
+    name: "commands",
+    about: "many records through `topic produce` and `topic consume`; benchmarks of the commands",
+    nodes: 3,
+    kafka: &[DEFAULT_KAFKA],
+    operator: true,
+    namespaces: &[NAMESPACE],
+    run,
+    bench: Some(bench::run),
+};
+
+fn run(context: &Context) -> Result<Report> {
+    let mut report = Report::of(context);
+    if !context.is_local() {
+        report.skip("the commands", "it kills processes of the local cluster");
+        return Ok(report);
+    }
+
+    let plugin = &Plugin::install(context, NAMESPACE)?;
+    if report.setup("three controllers and three brokers are Ready", || {
+        six_nodes::start_as(context, &fixture::cluster())
+    }) {
+        report.test("no record is lost, repeated or reordered while a leader crashes", || {
+            records::outlive_a_leader(plugin)
+        });
+        report.test("both commands keep to quotas and to the topic's largest batch", || {
+            records::keep_to_limits(plugin)
+        });
+    }
+    resources::end(context, NAMESPACE, report)
+}
