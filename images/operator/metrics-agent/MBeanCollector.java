@@ -24,7 +24,7 @@ import javax.management.JMRuntimeException;
 import javax.management.MBeanServer;
 
 /**
- * Reads only the attributes that a request asks for. The JMX exporter's own collector exports the same series. But for
+ * Reads only the attributes that a request asks for. The JMX exporter's own collector has the same names. But for
  * each request, it reads every attribute of every MBean and looks it up once for each rule. That takes a broker with
  * 1,000 topics seconds, and fills its heap.
  */

@@ -3,9 +3,11 @@ package dev.productionkafka.metrics;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.management.InstanceNotFoundException;
@@ -22,6 +24,9 @@ import javax.management.ObjectName;
  * attributes change.
  */
 final class SeriesIndex {
+    /** Alerts and dashboards expect these requests also from an idle broker. */
+    private static final Set<String> ALWAYS_EXPORTED = Set.of("Produce", "Fetch", "FetchConsumer", "FetchFollower");
+
     private final MBeanServer server;
     private final Configuration configuration;
     private final Map<ObjectName, Registration> registrations = new ConcurrentHashMap<>();
@@ -61,7 +66,11 @@ final class SeriesIndex {
 
     private Map<String, List<Series>> group() {
         Map<String, List<Series>> grouped = new HashMap<>();
+        Set<String> requests = exportedRequests();
         registrations.forEach((name, registration) -> {
+            if (isAboutRequest(name) && !requests.contains(name.getKeyProperty("request"))) {
+                return;
+            }
             if (registration.series == null) {
                 registration.series = seriesOf(name);
             }
@@ -78,6 +87,26 @@ final class SeriesIndex {
             }
         }
         return grouped;
+    }
+
+    /**
+     * Kafka has histograms for all kinds of request, most of which never occur. It registers the counters of a kind with
+     * its first request.
+     */
+    private Set<String> exportedRequests() {
+        Set<String> requests = new HashSet<>(ALWAYS_EXPORTED);
+        for (ObjectName name : registrations.keySet()) {
+            if (isAboutRequest(name) && name.getKeyProperty("name").endsWith("PerSec")) {
+                requests.add(name.getKeyProperty("request"));
+            }
+        }
+        return requests;
+    }
+
+    private static boolean isAboutRequest(ObjectName name) {
+        return "RequestMetrics".equals(name.getKeyProperty("type"))
+                && name.getKeyProperty("name") != null
+                && name.getKeyProperty("request") != null;
     }
 
     private List<Series> seriesOf(ObjectName name) {

@@ -112,12 +112,29 @@ fn compare(cluster: &Cluster<'_>, node: &Node, query: &str) -> Result<String> {
     let answer = cluster.scrape(node, METRICS_PORT, query)?;
     let plain = cluster.scrape(node, EXPORTER_PORT, query)?;
     let actual = stable_lines(&answer);
-    let expected = stable_lines(&plain);
+    let mut expected = stable_lines(&plain);
+    let unused = unused_requests(&cluster.scrape(node, EXPORTER_PORT, "")?);
+    ensure!(unused.len() > 10, "{}: only {unused:?} haven't occurred", node.pod);
+    expected.retain(|line| !unused.iter().any(|label| line.contains(label)));
 
     let differences: Vec<_> = actual.symmetric_difference(&expected).take(10).collect();
     ensure!(differences.is_empty(), "{}: only one has {differences:#?}", node.pod);
-    ensure!(actual.len() > 100, "{} has only {} series", node.pod, actual.len());
+    let least = if query.is_empty() { 100 } else { 20 };
+    ensure!(actual.len() > least, "{} has only {} series", node.pod, actual.len());
     Ok(answer)
+}
+
+/// The labels of the requests that the agent leaves out.
+fn unused_requests(text: &str) -> Vec<String> {
+    let label = |line: &str| {
+        let series = line.strip_prefix("kafka_network_requestmetrics_totaltimems_count")?;
+        Some(series.split_once('{')?.1.strip_suffix("} 0.0")?.to_owned())
+    };
+    let always = ["Produce", "Fetch", "FetchConsumer", "FetchFollower"].map(|name| format!(r#"request="{name}""#));
+    text.lines()
+        .filter_map(label)
+        .filter(|label| !always.contains(label))
+        .collect()
 }
 
 fn stable_lines(text: &str) -> BTreeSet<&str> {
@@ -125,8 +142,8 @@ fn stable_lines(text: &str) -> BTreeSet<&str> {
 
     let mut lines = BTreeSet::new();
     for line in text.lines() {
-        // The agent leaves out the users that aren't throttled.
-        if line.starts_with("# HELP") || line.starts_with("# UNIT") || line.contains("quota_throttle_time") {
+        // The agent leaves out the users that are idle, or aren't throttled.
+        if line.starts_with("# HELP") || line.starts_with("# UNIT") || line.contains("kafka_server_quota_") {
             continue;
         }
 
