@@ -1,6 +1,6 @@
 # Lets teams share a cluster: each team manages only its own topics and users. A team is a group of your identity
 # provider whose name begins with `team:`. The names of everything that belongs to the team `billing` begin with
-# `billing-`. See docs/shared-clusters.md.
+# `billing-`. See docs/team-namespaces.md.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
