@@ -1,5 +1,6 @@
 //! `run`: the operator. Starts the watches, waits for leadership, then reconciles. Exits if it loses the lease.
 
+use crate::controller::cluster::traffic_server;
 use crate::controller::connections::Network;
 use crate::controller::gauges::scrape;
 use crate::controller::probe;
@@ -209,6 +210,10 @@ async fn run_operator(args: Args) -> Result<(), RunError> {
     let reconcilers = Arc::new(Reconcilers::new(reconciler_context(
         &args, &clients, stores, metrics, fence,
     )));
+    tokio::spawn(traffic_server::serve(
+        Arc::clone(&reconcilers.clusters),
+        shutdown.clone(),
+    ));
     let polling = tokio::spawn(fencing_poll::run(
         Arc::clone(&reconcilers),
         triggers.clone(),

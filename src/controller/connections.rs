@@ -32,6 +32,11 @@ pub trait Connections: Send + Sync {
     /// Metrics that a node exports; `None` if it doesn't answer.
     fn metrics(&self, address: String, path: String, limit: Duration) -> BoxFuture<'_, Option<String>>;
 
+    /// What the leader among the operator's pods in this namespace answers on its port for previews.
+    fn ask_operator(&self, _namespace: String, _path: String) -> BoxFuture<'_, io::Result<String>> {
+        async { Err(io::ErrorKind::Unsupported.into()) }.boxed()
+    }
+
     /// The TTL with which cluster DNS answers for a name. Only the operator's pod can ask it.
     fn dns_ttl(&self, _name: String, _limit: Duration) -> BoxFuture<'_, io::Result<Duration>> {
         async { Err(io::ErrorKind::Unsupported.into()) }.boxed()

@@ -42,8 +42,8 @@ type Reconciled = Option<Result<Requeue, ReconcileError>>;
 pub struct Reconcilers {
     pub context: Context,
     pub probes: Arc<Probes>,
-    /// Shared with the scrapes, which compute the gauges from it.
-    clusters: Arc<ByCluster<Arc<ClusterCache>>>,
+    /// Shared with the scrapes, which compute the gauges from it, and with the server for previews.
+    pub clusters: Arc<ByCluster<Arc<ClusterCache>>>,
     users: ByCluster<UsersCache>,
     topics: ByCluster<TopicsCache>,
     mirrors: ByCluster<MirrorsCache>,

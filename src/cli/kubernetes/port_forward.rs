@@ -1,8 +1,12 @@
 //! Reaches the pods of a cluster through the API server, from a computer that has no route to them.
 
+use crate::controller::cluster::traffic_server;
 use crate::controller::connections::Connections;
-use futures::future::BoxFuture;
+use bytes::Bytes;
+use futures::future::{BoxFuture, select_ok};
+use http::{Request, header};
 use k8s_openapi::api::core::v1::{Pod, Secret};
+use kube::ResourceExt as _;
 use kube::api::{Api, ListParams};
 use productionkafka_decisions::model::names::ClusterKey;
 use productionkafka_decisions::planner::cluster::snapshot::pod::KafkaPod;
@@ -11,12 +15,19 @@ use productionkafka_kafka_client::connection::served_certificate;
 use productionkafka_kafka_client::{
     ClientIdentity, ClientOptions, Dialer, Direct, Endpoints, KafkaAdmin, KafkaClient, Stream, TlsError, Transport,
 };
+use productionkafka_runtime::http::exchange;
 use productionkafka_runtime::scrape;
+use productionkafka_runtime::telemetry::message;
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::OnceCell;
 use tokio::time::timeout;
+
+/// Selects the operator's Deployment and its pods.
+pub const OPERATOR_SELECTOR: &str = "app.kubernetes.io/name=productionkafka";
+/// The traffic of 130,000 partitions takes a third of it.
+const MAX_ANSWER_BYTES: usize = 16 << 20;
 
 const DIRECT_DIAL_TIMEOUT: Duration = Duration::from_secs(2);
 const DIAL_TIMEOUT: Duration = Duration::from_secs(6);
@@ -155,4 +166,31 @@ impl Connections for PortForward {
         let fetch = async move { scrape::over(self.dial(&address).await.ok()?, &address, &path).await };
         Box::pin(async move { timeout(limit, fetch).await.ok()? })
     }
+
+    fn ask_operator(&self, namespace: String, path: String) -> BoxFuture<'_, io::Result<String>> {
+        let api = Api::namespaced(self.api.clone().into_client(), &namespace);
+        Box::pin(async move { timeout(DIAL_TIMEOUT, ask_leader(&api, &path)).await? })
+    }
+}
+
+/// Asks all pods of the operator, of which only the leader listens.
+async fn ask_leader(api: &Api<Pod>, path: &str) -> io::Result<String> {
+    let selector = ListParams::default().labels(OPERATOR_SELECTOR);
+    let pods = api.list_metadata(&selector).await;
+    let pods = pods.map_err(|error| io::Error::other(format!("list the operator's pods: {}", message(&error))))?;
+    if pods.items.is_empty() {
+        return Err(io::Error::other("the operator has no pod"));
+    }
+
+    let ask = async |pod: String| {
+        let stream = forward_port(api, &pod, traffic_server::PORT).await?;
+        let request = Request::get(path).header(header::HOST, "localhost").body(Bytes::new());
+        let response = exchange(stream, request.map_err(io::Error::other)?, MAX_ANSWER_BYTES).await?;
+        if !response.status().is_success() {
+            return Err(io::Error::other(format!("pod {pod} answers {}", response.status())));
+        }
+        String::from_utf8(response.into_body().into()).map_err(io::Error::other)
+    };
+    let (answer, _) = select_ok(pods.iter().map(|pod| Box::pin(ask(pod.name_any())))).await?;
+    Ok(answer)
 }

@@ -1,5 +1,6 @@
 //! Finds out with which flags the operator runs, so that a plan accepts what the operator accepts.
 
+use crate::cli::kubernetes::port_forward::OPERATOR_SELECTOR;
 use crate::k8s::request::bounded;
 use k8s_openapi::api::apps::v1::Deployment;
 use kube::ResourceExt as _;
@@ -32,7 +33,7 @@ impl OperatorFlags {
         }
 
         let api: Api<Deployment> = Api::all(client.clone());
-        let parameters = ListParams::default().labels("app.kubernetes.io/name=productionkafka");
+        let parameters = ListParams::default().labels(OPERATOR_SELECTOR);
         let all = bounded("list", "Deployment", "", "", api.list(&parameters))
             .await
             .map_err(|error| error.chain())?;

@@ -23,3 +23,4 @@ pub(crate) mod snapshot;
 pub(crate) mod state;
 pub mod status_writer;
 pub(crate) mod team_reports;
+pub(crate) mod traffic_server;

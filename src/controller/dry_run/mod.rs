@@ -205,7 +205,7 @@ async fn fill_preview(
             && !std::mem::replace(&mut has_measured, true)
             && let Some(admin) = admin.as_deref()
         {
-            rebalance::measure_traffic(context, admin, &mut draft.input, preview).await;
+            rebalance::add_traffic(draft, admin, preview).await;
         }
 
         // The dry run of a pod needs the permission to create one.

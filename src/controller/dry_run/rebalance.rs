@@ -1,11 +1,14 @@
 //! What a rebalance would do to the load of each broker.
 
+use super::draft::Draft;
 use super::{LoadChange, Preview, VolumeMove};
 use crate::controller::cluster::snapshot::broker_load;
 use crate::controller::cluster::snapshot::disks::disk_usage;
+use crate::controller::cluster::traffic_server;
 use crate::controller::context::Context;
 use futures::{StreamExt as _, stream};
-use productionkafka_decisions::planner::capacity::rates::{ConsumerRates, PartitionRates, whole};
+use productionkafka_decisions::model::names::cluster_key;
+use productionkafka_decisions::planner::capacity::rates::{ConsumerRates, PartitionRates, TrafficByTopic, whole};
 use productionkafka_decisions::planner::cluster::forecast::Forecast;
 use productionkafka_decisions::planner::cluster::input::ClusterInput;
 use productionkafka_decisions::planner::reassignment::load::{Load, Measured};
@@ -20,13 +23,33 @@ const INTERVAL: Duration = Duration::from_secs(5);
 const INTERVALS: u32 = 3;
 const MAX_CONCURRENT_READS: usize = 8;
 
-/// The operator keeps its measurements in memory, so a preview takes short ones of its own.
-pub async fn measure_traffic(
-    context: &Context,
-    admin: &dyn KafkaAdmin,
-    input: &mut ClusterInput,
-    preview: &mut Preview,
-) {
+/// Takes the traffic that the operator would plan with, or else measures it.
+pub async fn add_traffic(draft: &mut Draft<'_>, admin: &dyn KafkaAdmin, preview: &mut Preview) {
+    match traffic_of_operator(draft).await {
+        Ok(traffic) => draft.input.snapshot.rates = Some(Arc::new(PartitionRates::of_traffic(traffic))),
+        Err(why) => {
+            preview.notes.push(format!(
+                "the operator's moves, which may differ: this command has measured the traffic for {} s, because {why}",
+                (INTERVAL * INTERVALS).as_secs()
+            ));
+            measure_traffic(draft.context, admin, &mut draft.input, preview).await;
+        }
+    }
+}
+
+async fn traffic_of_operator(draft: &Draft<'_>) -> Result<TrafficByTopic, String> {
+    let namespace = draft.settings.operator_namespace.clone();
+    let namespace = namespace.ok_or("no NetworkPolicy of the cluster names the operator's namespace")?;
+    let path = traffic_server::path(&cluster_key(&draft.input.cluster.names));
+
+    let answer = draft.context.connections.ask_operator(namespace, path).await;
+    let answer = answer.map_err(|error| format!("it can't ask the operator: {error}"))?;
+    let traffic: Option<TrafficByTopic> = serde_json::from_str(&answer)
+        .map_err(|error| format!("it can't read the answer of another version of the operator: {error}"))?;
+    traffic.ok_or_else(|| "the operator hasn't measured five minutes of it yet".to_owned())
+}
+
+async fn measure_traffic(context: &Context, admin: &dyn KafkaAdmin, input: &mut ClusterInput, preview: &mut Preview) {
     let Some((kafka, view)) = input.kafka().zip(input.partitions()) else {
         return;
     };
@@ -69,11 +92,6 @@ pub async fn measure_traffic(
     rates.record_consumers(&ConsumerRates::by_topic(consumers.values()));
     rates.assume_known();
     input.snapshot.rates = Some(Arc::new(rates));
-
-    preview.notes.push(format!(
-        "the traffic was measured for {} s; the operator uses the last hour, so it may choose other moves",
-        (INTERVAL * INTERVALS).as_secs()
-    ));
 }
 
 async fn read_consumers(

@@ -73,6 +73,9 @@ impl PartitionRate {
     }
 }
 
+/// The bytes per second that each partition of a topic is written and read with. It's all that a rebalance needs.
+pub type TrafficByTopic = BTreeMap<String, Vec<[u64; 2]>>;
+
 #[derive(Clone, Debug, Default)]
 pub struct PartitionRates {
     /// The index is the number of the partition.
@@ -187,6 +190,35 @@ impl PartitionRates {
 
     pub fn is_known(&self) -> bool {
         self.are_writes_known() && self.has_consumers
+    }
+
+    /// `None` until it's known.
+    pub fn traffic(&self) -> Option<TrafficByTopic> {
+        let pair = |Traffic { produced, consumed }| [produced, consumed];
+        let of_topic = |rates: &[PartitionRate]| rates.iter().map(PartitionRate::traffic).map(pair).collect();
+        let all = self.topics.iter().map(|(name, rates)| (name.clone(), of_topic(rates)));
+        self.is_known().then(|| all.collect())
+    }
+
+    /// The opposite of [`Self::traffic`], for a preview.
+    pub fn of_traffic(traffic: TrafficByTopic) -> Self {
+        let rate = |[produced, consumed]: [u64; 2]| {
+            let mut rate = PartitionRate {
+                consumed,
+                ..PartitionRate::default()
+            };
+            rate.written.add(float(produced), 1.0);
+            rate
+        };
+        let topics = traffic.into_iter();
+        Self {
+            topics: topics
+                .map(|(name, all)| (name, all.into_iter().map(rate).collect()))
+                .collect(),
+            seconds: MIN_SECONDS,
+            has_consumers: true,
+            ..Self::default()
+        }
     }
 
     /// Lets a short measurement count, for a preview.

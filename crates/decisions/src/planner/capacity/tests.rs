@@ -293,3 +293,10 @@ fn one_sample_a_day_is_kept_for_90_days_and_a_single_jump_is_no_trend() {
     }
     assert_eq!((samples.len(), samples.keys().next()), (90, Some(&10)));
 }
+
+#[test]
+fn a_preview_gets_the_same_traffic_once_it_is_known() {
+    let traffic = std::collections::BTreeMap::from([("hot".to_owned(), vec![[1_000_000, 3_000_000], [0, 7]])]);
+    assert_eq!(PartitionRates::of_traffic(traffic.clone()).traffic(), Some(traffic));
+    assert_eq!(PartitionRates::default().traffic(), None);
+}

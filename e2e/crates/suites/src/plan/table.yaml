@@ -94,10 +94,11 @@ suites:
       e2e/crates/local-cluster/src/build/test_programs/streams.rs]
 
   commands:
-    minutes: 4
+    minutes: 10
     code: [monitoring/commands]
     harness: [setups/six_nodes/mod.rs]
-    sources: [src/cli/cluster/topic, crates/kafka-client/src/log, crates/kafka-client/src/records]
+    sources: [src/cli/cluster/topic, crates/kafka-client/src/log, crates/kafka-client/src/records,
+      src/controller/dry_run/rebalance.rs, src/controller/cluster/traffic_server.rs]
 
   connect:
     minutes: 16

@@ -1,6 +1,6 @@
 //! Times the commands that only read on a small and on a large cluster, and records beside kcat.
 
-use super::fixture::{self, command, create_topic_and_user, delete_topic_and_user};
+use super::fixture::{self, AS_IN_A_POD, command, create_topic_and_user, delete_topic_and_user};
 use anyhow::{Result, ensure};
 use e2e_harness::kafka_tools::Admin;
 use e2e_harness::plugin::Plugin;
@@ -13,8 +13,6 @@ use std::time::{Duration, Instant};
 
 const ROUNDS: usize = 5;
 const RECORDS: usize = 200_000;
-/// The command then connects to the brokers directly, as kcat does. Elsewhere it forwards their ports.
-const AS_IN_A_POD: &str = "KUBERNETES_SERVICE_HOST=kubernetes.default.svc";
 
 /// The name of the figure, the words of the command, and Kafka's own tool with its arguments if there is one.
 const READING: [(&str, &str, Option<[&str; 2]>); 15] = [
@@ -54,7 +52,8 @@ const READING: [(&str, &str, Option<[&str; 2]>); 15] = [
 pub fn run(context: &Context) -> Result<Vec<Measurement>> {
     let is_selected = |name: &str| context.only.is_empty() || context.only.iter().any(|only| only == name);
     let plugin = &Plugin::install(context, NAMESPACE)?;
-    let cluster = large_cluster();
+    let mut cluster = fixture::cluster("3Gi");
+    resources::merge(&mut cluster, &json!({"spec": {"tuning": null}}));
     six_nodes::start_as(context, &cluster)?;
     std::fs::write(plugin.folder().join("cluster.json"), cluster.to_string())?;
 
@@ -76,20 +75,6 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
 
     resources::clean(context, NAMESPACE)?;
     Ok(figures.0)
-}
-
-fn large_cluster() -> Value {
-    let mut brokers = resources::pool("brokers", "Broker", 3);
-    let memory = json!({"requests": {"memory": "3Gi"}, "limits": {"memory": "3Gi"}});
-    resources::merge(
-        &mut brokers,
-        &json!({"resources": memory, "storage": {"volumes": [{"size": "100Gi"}]}}),
-    );
-
-    let mut cluster = fixture::cluster();
-    let pools = json!([resources::pool("controllers", "Controller", 3), brokers]);
-    resources::merge(&mut cluster, &json!({"spec": {"nodePools": pools, "tuning": null}}));
-    cluster
 }
 
 fn seconds_of(work: impl FnOnce() -> Result<String>) -> Result<f64> {

@@ -6,13 +6,23 @@ use e2e_harness::{Context, resources};
 use local_cluster::versions::DEFAULT_KAFKA;
 use serde_json::{Value, json};
 
-pub fn cluster() -> Value {
+/// The command then connects to the brokers directly, as kcat does. Elsewhere it forwards their ports.
+pub const AS_IN_A_POD: &str = "KUBERNETES_SERVICE_HOST=kubernetes.default.svc";
+
+pub fn cluster(memory_of_brokers: &str) -> Value {
+    let memory = json!({"memory": memory_of_brokers});
+    let mut brokers = resources::pool("brokers", "Broker", 3);
+    let size =
+        json!({"resources": {"requests": memory, "limits": memory}, "storage": {"volumes": [{"size": "100Gi"}]}});
+    resources::merge(&mut brokers, &size);
+    let pools = json!([resources::pool("controllers", "Controller", 3), brokers]);
+
     let mut cluster = six_nodes::resource_to_apply();
     // The volumes are folders of a disk that other programs fill, too.
     let thresholds = json!({"diskWarningPercent": 98, "diskCriticalPercent": 99});
     // The kcat of Debian 12 can't log in to Kafka 4 with SCRAM.
     let listener = json!({"name": "mtls", "port": 9094, "authentication": {"type": "Mtls"}});
-    let spec = json!({"version": DEFAULT_KAFKA, "listeners": [listener], "monitoring": {"thresholds": thresholds}});
+    let spec = json!({"version": DEFAULT_KAFKA, "nodePools": pools, "listeners": [listener], "monitoring": {"thresholds": thresholds}});
     resources::merge(&mut cluster, &json!({"spec": spec}));
     cluster
 }

@@ -1,7 +1,8 @@
-//! `topic produce` and `topic consume` with many records, and the time that each command takes.
+//! `topic produce` and `topic consume` with many records, the preview of a rebalance, and the time that each command takes.
 
 mod bench;
 mod fixture;
+mod preview;
 mod records;
 
 use anyhow::Result;
@@ -13,7 +14,7 @@ use local_cluster::versions::DEFAULT_KAFKA;
 
 pub const SUITE: Suite = Suite {
     name: "commands",
-    about: "many records through `topic produce` and `topic consume`; benchmarks of the commands",
+    about: "many records through `topic produce` and `topic consume`, and a rebalance's preview; benchmarks of the commands",
     nodes: 3,
     kafka: &[DEFAULT_KAFKA],
     operator: true,
@@ -31,11 +32,15 @@ fn run(context: &Context) -> Result<Report> {
 
     let plugin = &Plugin::install(context, NAMESPACE)?;
     if report.setup("three controllers and three brokers are Ready", || {
-        six_nodes::start_as(context, &fixture::cluster())
+        six_nodes::start_as(context, &fixture::cluster("1Gi"))
     }) {
-        report.test("no record is lost, repeated or reordered while a leader crashes", || {
-            records::outlive_a_leader(plugin)
+        report.test("the preview of a rebalance shows the moves that happen", || {
+            preview::shows_the_moves_that_happen(plugin)
         });
+        report.test(
+            "no record is lost, repeated or reordered while a leader crashes",
+            || records::outlive_a_leader(plugin),
+        );
         report.test("both commands keep to quotas and to the topic's largest batch", || {
             records::keep_to_limits(plugin)
         });
