@@ -57,17 +57,30 @@ pub async fn as_applied(
 
 /// Fills the watch caches from lists. Returns notes on what it may not list.
 pub async fn fill(context: &Context, key: &ClusterKey, teams: &[Team]) -> Result<Vec<String>, ReconcileError> {
-    children::<ConfigMap>(context, key, ObjectKind::ConfigMap).await?;
-    children::<Service>(context, key, ObjectKind::Service).await?;
-    children::<NetworkPolicy>(context, key, ObjectKind::NetworkPolicy).await?;
-    children::<PodDisruptionBudget>(context, key, ObjectKind::PodDisruptionBudget).await?;
-    children::<PersistentVolumeClaim>(context, key, ObjectKind::PersistentVolumeClaim).await?;
-    children::<StatefulSet>(context, key, ObjectKind::StatefulSet).await?;
-    children::<Job>(context, key, ObjectKind::Job).await?;
+    let (children, notes) = futures::join!(
+        Box::pin(all_children(context, key)),
+        topics_and_users(context, key, teams)
+    );
+    children.and(notes)
+}
 
-    let pods: Vec<Pod> = list_of(context, &key.namespace, &objects_of(key)).await?;
+async fn all_children(context: &Context, key: &ClusterKey) -> Result<(), ReconcileError> {
+    let selector = objects_of(key);
+    let (pods, ..) = futures::try_join!(
+        list_of::<Pod>(context, &key.namespace, &selector),
+        children::<ConfigMap>(context, key, ObjectKind::ConfigMap),
+        children::<Service>(context, key, ObjectKind::Service),
+        children::<NetworkPolicy>(context, key, ObjectKind::NetworkPolicy),
+        children::<PodDisruptionBudget>(context, key, ObjectKind::PodDisruptionBudget),
+        children::<PersistentVolumeClaim>(context, key, ObjectKind::PersistentVolumeClaim),
+        children::<StatefulSet>(context, key, ObjectKind::StatefulSet),
+        children::<Job>(context, key, ObjectKind::Job),
+    )?;
     feed(pods, |event| drop(context.stores.pod_event(&None, event)));
+    Ok(())
+}
 
+async fn topics_and_users(context: &Context, key: &ClusterKey, teams: &[Team]) -> Result<Vec<String>, ReconcileError> {
     let namespaces: BTreeSet<&String> = teams
         .iter()
         .map(|team| &team.namespace)
