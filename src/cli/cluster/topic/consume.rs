@@ -1,25 +1,22 @@
-//! `topic consume`: prints records. Anybody may have written them, so they stay text in the terminal.
+//! `topic consume`: prints records, one partition after the other.
 
 use super::leaders::{Leaders, log_of};
+use super::record_format::{as_json, as_text};
+use super::request_size::RequestSize;
 use crate::cli::cluster::offsets::{self, Place};
 use crate::cli::cluster::retry::Failure;
 use crate::cli::cluster::session::{Needs, Session, SessionArgs};
 use crate::cli::error::{CommandError, CommandResult};
 use crate::cli::output;
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
-use jiff::Timestamp;
 use productionkafka_kafka_client::log::log_client::{Edge, Log, by_leader};
-use productionkafka_kafka_client::records::{CommittedBatches, Fields, Record, Unreadable};
+use productionkafka_kafka_client::records::{CommittedBatches, Record, Unreadable};
 use productionkafka_kafka_client::{AclOperation, FetchedPartition, KafkaError, LogPosition, TopicPartition};
-use serde_json::{Value, json};
 use std::collections::BTreeMap;
-use std::fmt::Write as _;
 use std::ops::ControlFlow;
 use std::process::ExitCode;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-/// Small, because often only the first records are wanted. Each later request asks for twice as much.
+/// Small, because often only the first records are wanted.
 const FIRST_FETCH_BYTES: usize = 256 << 10;
 const MAX_FETCH_BYTES: usize = 4 << 20;
 const PARTITIONS_PER_FETCH: usize = 200;
@@ -61,7 +58,7 @@ struct Consumer<'a> {
     is_json: bool,
     /// Records that may still be printed. It is 0 once nobody reads the output.
     remaining: u64,
-    fetch_bytes: usize,
+    fetch_bytes: RequestSize,
     unprinted: String,
 }
 
@@ -88,7 +85,7 @@ pub async fn run(mut args: Args) -> CommandResult {
         leaders,
         is_json: args.session.cluster.output.is_json(),
         remaining: args.num.unwrap_or(u64::MAX),
-        fetch_bytes: FIRST_FETCH_BYTES,
+        fetch_bytes: RequestSize::between(FIRST_FETCH_BYTES, MAX_FETCH_BYTES),
         unprinted: String::new(),
     };
 
@@ -190,10 +187,11 @@ impl Consumer<'_> {
             let is_first_of_answer = !fetched.contains_key(&first.id);
             if is_first_of_answer {
                 let step = async |session: &Session, logs: &[Log]| {
-                    fetch_records(session, logs, unread, self.fetch_bytes).await
+                    fetch_records(session, logs, unread, self.fetch_bytes.present).await
                 };
+                let begun = Instant::now();
                 fetched.extend(self.leaders.with_retries(step).await?);
-                self.fetch_bytes = MAX_FETCH_BYTES.min(self.fetch_bytes * 2);
+                self.fetch_bytes.adjust(begun.elapsed());
             }
 
             if let Some(first) = unread.first_mut()
@@ -236,7 +234,7 @@ impl Consumer<'_> {
         };
 
         let line = if self.is_json {
-            as_json(id, record, &fields).to_string()
+            as_json(id, record, &fields)
         } else {
             as_text(id, record, &fields)
         };
@@ -260,65 +258,5 @@ impl Consumer<'_> {
             self.remaining = 0;
         }
         self.unprinted.clear();
-    }
-}
-
-fn as_text(id: &TopicPartition, record: &Record<'_>, fields: &Fields<'_>) -> String {
-    let time =
-        Timestamp::from_millisecond(record.time).map_or_else(|_| record.time.to_string(), |time| format!("{time:.3}"));
-    format!(
-        "{}\t{}\t{time}\t{}\t{}",
-        id.partition,
-        record.offset,
-        escaped(fields.key),
-        escaped(fields.value)
-    )
-}
-
-/// On one line, so that a record can't pass for another one. The output escapes the other control characters.
-fn escaped(field: Option<&[u8]>) -> String {
-    let Some(bytes) = field else { return "null".to_owned() };
-
-    let mut text = String::new();
-    for chunk in bytes.utf8_chunks() {
-        text.push_str(&chunk.valid().replace('\n', "\\n").replace('\t', "\\t"));
-        for byte in chunk.invalid() {
-            let _ = write!(text, "\\x{byte:02x}");
-        }
-    }
-    text
-}
-
-fn as_json(id: &TopicPartition, record: &Record<'_>, fields: &Fields<'_>) -> Value {
-    let field = |bytes: Option<&[u8]>| match bytes {
-        None => Value::Null,
-        Some(bytes) => {
-            std::str::from_utf8(bytes).map_or_else(|_| json!({"base64": STANDARD.encode(bytes)}), Value::from)
-        }
-    };
-    let headers = fields
-        .headers
-        .iter()
-        .map(|[key, value]| json!({"key": field(*key), "value": field(*value)}));
-
-    json!({
-        "topic": id.topic,
-        "partition": id.partition,
-        "offset": record.offset,
-        "timestamp": record.time,
-        "key": field(fields.key),
-        "value": field(fields.value),
-        "headers": headers.collect::<Vec<_>>(),
-    })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_record_stays_one_line_of_text() {
-        let printed = productionkafka_runtime::printable::text(&escaped(Some(b"a\n0\t\x1b[2J\xff\xc3\xa4")));
-        assert_eq!(printed, r"a\n0\t\u001b[2J\xffä");
     }
 }

@@ -6,6 +6,8 @@ mod empty;
 mod leaders;
 pub mod list;
 mod produce;
+mod record_format;
+mod request_size;
 mod users;
 
 use crate::cli::error::CommandResult;

@@ -8,7 +8,7 @@ const MAX_LINE_BYTES: usize = 16 << 20;
 /// As much as a pipe holds.
 const CHUNK_BYTES: usize = 64 << 10;
 /// Chunks that are read ahead.
-pub const MAX_CHUNKS: usize = 64;
+pub const MAX_CHUNKS: usize = 256;
 
 pub struct Input {
     chunks: mpsc::Receiver<io::Result<Vec<u8>>>,

@@ -4,6 +4,7 @@ mod input;
 mod writer;
 
 use super::leaders::Leaders;
+use super::request_size::RequestSize;
 use crate::cli::cluster::session::SessionArgs;
 use crate::cli::error::{CommandError, CommandResult};
 use crate::cli::output;
@@ -11,10 +12,11 @@ use input::{Input, MAX_CHUNKS};
 use productionkafka_kafka_client::log::log_client::Log;
 use productionkafka_kafka_client::records::Fields;
 use std::process::ExitCode;
+use std::time::Instant;
 use writer::{BATCH_BYTES, Place, Writer};
 
 /// Of the records that are written together. Their headers can make them much larger than the lines.
-const ROUND_BYTES: usize = 8 << 20;
+const ROUND_BYTES: usize = 20 << 20;
 const ROUND_RECORDS: usize = 50_000;
 
 #[derive(Debug, clap::Args)]
@@ -73,9 +75,9 @@ pub async fn run(mut args: Args) -> CommandResult {
     let unreadable = |error| CommandError::Io("read standard input".into(), error);
     let mut lines_written = 0;
 
-    // Kafka answers a large request above a quota with a long pause, so requests only grow while there is none.
-    let mut chunks = 1;
-    while let Some(text) = input.next_text(chunks).await.map_err(unreadable)? {
+    let mut chunks = RequestSize::between(1, MAX_CHUNKS);
+    while let Some(text) = input.next_text(chunks.present).await.map_err(unreadable)? {
+        let begun = Instant::now();
         let mut records = input::lines(&text).map(|line| args.record(line)).peekable();
         while records.peek().is_some() {
             let round = take_round(&mut records);
@@ -85,11 +87,12 @@ pub async fn run(mut args: Args) -> CommandResult {
             result.inspect_err(|_| output::note(progress(&places, lines_written)))?;
             lines_written += round.len();
         }
-        chunks = if writer.is_throttled() {
-            1
-        } else {
-            MAX_CHUNKS.min(chunks * 2)
-        };
+
+        chunks.adjust(begun.elapsed());
+        // Above a quota, Kafka answers a large request with a long pause.
+        if writer.is_throttled() {
+            chunks.reset();
+        }
     }
     Ok(ExitCode::SUCCESS)
 }
