@@ -1,4 +1,4 @@
-# Installed in every local cluster: DNS and four storage classes.
+# Installed in every local cluster: DNS and five storage classes.
 apiVersion: storage.k8s.io/v1
 kind: StorageClass
 metadata:
@@ -36,6 +36,15 @@ kind: StorageClass
 metadata: {name: ext4}
 provisioner: productionkafka.dev/directory
 parameters: {fileSystem: ext4}
+volumeBindingMode: WaitForFirstConsumer
+reclaimPolicy: Delete
+---
+# Every Kubernetes node can mount these volumes, like network disks.
+apiVersion: storage.k8s.io/v1
+kind: StorageClass
+metadata: {name: network}
+provisioner: productionkafka.dev/directory
+parameters: {movable: "true"}
 volumeBindingMode: WaitForFirstConsumer
 reclaimPolicy: Delete
 ---

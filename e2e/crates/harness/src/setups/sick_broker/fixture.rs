@@ -37,7 +37,16 @@ impl<'a> Deref for Fixture<'a> {
 
 impl<'a> Fixture<'a> {
     pub fn start(context: &'a Context, namespace: &'a str, witness: &Witness<'a>) -> Result<Self> {
-        let cluster = three_nodes::start_cluster(context, namespace, Some(CLASS))?;
+        Self::start_with_class(context, namespace, witness, CLASS)
+    }
+
+    pub fn start_with_class(
+        context: &'a Context,
+        namespace: &'a str,
+        witness: &Witness<'a>,
+        class: &str,
+    ) -> Result<Self> {
+        let cluster = three_nodes::start_cluster(context, namespace, Some(class))?;
         let pods = cluster.pods()?.into_iter();
         let machines: BTreeSet<String> = pods.filter_map(|pod| pod.spec.node_name).collect();
         ensure!(machines.len() == BROKERS.len(), "the brokers share {machines:?}");

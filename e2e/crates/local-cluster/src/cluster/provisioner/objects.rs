@@ -96,5 +96,11 @@ pub struct Class {
     pub metadata: Metadata,
     pub reclaim_policy: Option<String>,
     #[serde(default)]
-    pub parameters: BTreeMap<String, String>,
+    parameters: BTreeMap<String, String>,
+}
+
+impl Class {
+    pub fn has_parameter(&self, key: &str, wanted: &str) -> bool {
+        self.parameters.get(key).is_some_and(|value| value == wanted)
+    }
 }

@@ -51,11 +51,9 @@ pub enum Backing {
 
 impl Backing {
     fn of(class: &Class) -> Self {
-        let has = |key: &str, wanted: &str| class.parameters.get(key).is_some_and(|value| value == wanted);
-
-        if has("bounded", "true") {
+        if class.has_parameter("bounded", "true") {
             Self::Tmpfs
-        } else if has("fileSystem", "ext4") {
+        } else if class.has_parameter("fileSystem", "ext4") {
             Self::Ext4
         } else {
             Self::Shared
@@ -96,7 +94,11 @@ fn creation<'a>(claim: &'a Claim, objects: &[Object], folder: &Path) -> Option<A
     };
 
     let is_bounded = directory.backing == Backing::Tmpfs;
-    let on_node = json!({"key": "kubernetes.io/hostname", "operator": "In", "values": [node]});
+    let on_node = if class.has_parameter("movable", "true") {
+        json!({"key": "kubernetes.io/hostname", "operator": "Exists"})
+    } else {
+        json!({"key": "kubernetes.io/hostname", "operator": "In", "values": [node]})
+    };
     let volume = json!({
         "apiVersion": "v1",
         "kind": "PersistentVolume",

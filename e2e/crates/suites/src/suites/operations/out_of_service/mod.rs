@@ -3,6 +3,7 @@
 
 mod bench;
 mod commands;
+mod dead_machines;
 mod repairs;
 
 use anyhow::Result;
@@ -27,7 +28,7 @@ pub const SUITE: Suite = Suite {
 type Test = fn(&Fixture<'_>) -> Result<()>;
 
 /// The last two change the cluster for good.
-const TESTS: [(&str, Test); 8] = [
+const ON_LOCAL_DISKS: [(&str, Test); 8] = [
     ("a command refuses beside a wrong entry", commands::wrong_entry),
     ("a topic is emptied after a preview", commands::empty_topic),
     (
@@ -44,7 +45,18 @@ const TESTS: [(&str, Test); 8] = [
         "the last step of the quorum's recovery runs as printed",
         repairs::metadata_log,
     ),
-    ("a node on a dead machine comes back elsewhere", repairs::dead_machine),
+    ("a node on a dead machine comes back elsewhere", dead_machines::replace),
+];
+
+const ON_NETWORK_DISKS: [(&str, Test); 2] = [
+    (
+        "a node leaves a dead machine with its network disk",
+        dead_machines::move_with_disk,
+    ),
+    (
+        "a node on a dead machine gets a new network disk",
+        dead_machines::replace,
+    ),
 ];
 
 fn run(context: &Context) -> Result<Report> {
@@ -55,18 +67,34 @@ fn run(context: &Context) -> Result<Report> {
     }
 
     let witness = Witness::new(context);
-    let mut started = None;
-    report.setup("three nodes are Ready, and have a witness and records", || {
-        let fixture = started.insert(Fixture::start(context, NAMESPACE, &witness)?);
-        commands::fill_topic(fixture, commands::TOPIC)
-    });
-
-    if let Some(fixture) = started {
-        for (name, test) in TESTS {
-            report.test(name, || test(&fixture));
+    for (class, tests) in [("ext4", ON_LOCAL_DISKS.as_slice()), ("network", &ON_NETWORK_DISKS)] {
+        if tests.iter().any(|(name, _)| report.selects(name)) {
+            on_new_cluster(context, &witness, class, tests, &mut report);
         }
     }
 
     witness.judge(&mut report);
     resources::end(context, NAMESPACE, report)
+}
+
+/// `class` is the StorageClass of its volumes.
+fn on_new_cluster<'a>(
+    context: &'a Context,
+    witness: &Witness<'a>,
+    class: &str,
+    tests: &[(&str, Test)],
+    report: &mut Report,
+) {
+    let mut started = None;
+    report.setup("three nodes are Ready, and have a witness and records", || {
+        witness.leave()?;
+        let fixture = started.insert(Fixture::start_with_class(context, NAMESPACE, witness, class)?);
+        commands::fill_topic(fixture, commands::TOPIC)
+    });
+
+    if let Some(fixture) = started {
+        for (name, test) in tests {
+            report.test(name, || test(&fixture));
+        }
+    }
 }

@@ -1,20 +1,16 @@
-//! Work on the volumes of a stopped node, and `replace`.
+//! Work on the volumes of a stopped node.
 
 use super::commands::{NAMESPACE, RECORDS, TOPIC, count_records, fill_topic, run};
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Result, ensure};
 use e2e_harness::setups::sick_broker::fixture::{Fixture, TIMEOUT};
-use e2e_harness::setups::three_nodes::{self, BROKERS};
-use e2e_harness::tools::machine::Machine;
-use e2e_harness::witness::Outcome;
-use e2e_harness::{documented, resources, say};
-use jiff::Timestamp;
+use e2e_harness::setups::three_nodes;
+use e2e_harness::{documented, resources};
 use serde_json::{Value, json};
 use std::process::Stdio;
-use std::time::Duration;
 
 const BALLAST: &str = "/var/lib/kafka/data-0/ballast";
 
-fn wait_in_sync(fixture: &Fixture<'_>) -> Result<()> {
+pub fn wait_in_sync(fixture: &Fixture<'_>) -> Result<()> {
     fixture.wait_for("all nodes are in sync", 3 * TIMEOUT, |resource| {
         ["Ready", "FullyReplicated", "QuorumHealthy"]
             .iter()
@@ -147,49 +143,4 @@ pub fn metadata_log(fixture: &Fixture<'_>) -> Result<()> {
 
     resources::merge(&mut extra, &json!({"replicas": 0}));
     set_pool(&extra).map(drop)
-}
-
-pub fn dead_machine(fixture: &Fixture<'_>) -> Result<()> {
-    wait_in_sync(fixture)?;
-    // Only the witness and the operator may keep a Kubernetes node from being chosen.
-    fixture.kubectl(&["delete", "pod", "admin", "--force", "--grace-period=0"])?;
-    let mut machine = Machine::pick(fixture.context, NAMESPACE)?;
-    let pods = machine.kafka_pods()?;
-    let node = BROKERS.into_iter().find(|id| pods.contains(&three_nodes::pod(*id)));
-    let node = node.context("a Kafka node on that machine")?;
-
-    let begun = Timestamp::now();
-    machine.stop()?;
-    let replace = format!("replace orders -n {NAMESPACE} --node {node}");
-    fixture.wait_for("the status advises the command", Duration::from_mins(4), |resource| {
-        resource.status.has_node_message(&replace)
-    })?;
-
-    let typed = Timestamp::now();
-    run(
-        fixture,
-        &format!("replace orders --node {node} --yes"),
-        0,
-        &["deleted PVC", "by force"],
-    )?;
-    wait_in_sync(fixture)?;
-    say(&format!(
-        "in sync after {} s",
-        Timestamp::now().duration_since(typed).as_secs()
-    ));
-    ensure!(
-        fixture.pod(node)?.spec.node_name.as_ref() != Some(&machine.name),
-        "the pod hasn't moved"
-    );
-
-    let records = fixture
-        .plugin
-        .expect(&format!("topic consume orders {TOPIC} --offset start -o json"), 0, &[])?;
-    ensure!(
-        records.lines().count() == usize::try_from(RECORDS)?,
-        "{TOPIC} has lost records"
-    );
-    let has_lost = fixture.client()?.outcomes_since(begun)?.contains(&Outcome::Lost);
-    ensure!(!has_lost, "the witness has lost an acknowledged record");
-    machine.start()
 }
