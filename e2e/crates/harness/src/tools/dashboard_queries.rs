@@ -20,7 +20,7 @@ pub fn check_one(context: &Context, title: &str) -> Result<()> {
 }
 
 pub fn check_with(context: &Context, prometheus: &Prometheus<'_>, title: &str) -> Result<()> {
-    let mut queries = queries(".*")?;
+    let mut queries = queries_for(".*", ".*")?;
     queries.retain(|(panel, _)| panel.starts_with(title));
     ensure!(!queries.is_empty(), "{title} has no queries");
     await_data(context, prometheus, queries.iter().collect())
@@ -51,6 +51,10 @@ pub fn await_data(context: &Context, prometheus: &Prometheus<'_>, mut left: Vec<
 
 /// All queries with the names of dashboard and panel. Variables are replaced by values.
 pub fn queries(namespace: &str) -> Result<Vec<(String, String)>> {
+    queries_for(namespace, CLUSTER)
+}
+
+fn queries_for(namespace: &str, cluster: &str) -> Result<Vec<(String, String)>> {
     let folder = paths::repository().join("charts/productionkafka/dashboards");
     let mut all = Vec::new();
     for file in fs::read_dir(&folder).context("list the dashboards")? {
@@ -61,7 +65,7 @@ pub fn queries(namespace: &str) -> Result<Vec<(String, String)>> {
         for panel in board.get("panels").and_then(Value::as_array).into_iter().flatten() {
             for target in panel.get("targets").and_then(Value::as_array).into_iter().flatten() {
                 let name = format!("{}, {}", text(&board, "title"), text(panel, "title"));
-                let expression = filled_in(&text(target, "expr"), namespace);
+                let expression = filled_in(&text(target, "expr"), namespace, cluster);
                 if text(panel, "type") == "stat" {
                     all.push((name, only_known(&expression)));
                 } else {
@@ -78,10 +82,10 @@ fn only_known(expression: &str) -> String {
     format!("({expression}) >= 0")
 }
 
-fn filled_in(expression: &str, namespace: &str) -> String {
+fn filled_in(expression: &str, namespace: &str, cluster: &str) -> String {
     let variables = [
         ("$namespace", namespace),
-        ("$name", CLUSTER),
+        ("$name", cluster),
         ("$node", ".*"),
         ("$group", ".*"),
         ("$__range", "3h"),

@@ -315,7 +315,7 @@ suites:
     sources: [charts/productionkafka/templates, e2e/crates/harness/src/permissions.rs, docs/security.md]
 
   out-of-service:
-    minutes: 12
+    minutes: 17
     code: [operations/out_of_service]
     harness: [setups/sick_broker, setups/three_nodes.rs, tools/machine.rs, witness]
     sources: [crates/decisions/src/planner/out_of_service, crates/decisions/src/planner/cluster/out_of_service,
@@ -435,9 +435,9 @@ suites:
 
   teams:
     # It waits for the end of a token, which lasts at least ten minutes.
-    minutes: 16
+    minutes: 19
     code: [protection/teams]
-    harness: [setups/own_cluster.rs]
+    harness: [setups/own_cluster.rs, setups/three_nodes.rs, tools/dashboard_queries.rs, tools/prometheus.rs]
     sources: [crates/api/src/cluster/team.rs, src/controller/not_allowed.rs, crates/decisions/src/planner/teams,
       crates/decisions/src/planner/users/teams.rs, src/controller/cluster/team_reports.rs, src/controller/topics, src/cli/status/usage.rs,
       src/cli/capacity, src/cli/cluster/topic, src/controller/cluster/listeners,

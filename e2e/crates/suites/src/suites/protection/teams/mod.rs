@@ -2,6 +2,7 @@
 
 mod bench;
 mod fixture;
+mod restarts;
 mod self_service;
 mod service_accounts;
 
@@ -137,6 +138,10 @@ fn tests(context: &Context, report: &mut Report) -> Result<()> {
             Ok(())
         },
     );
+
+    report.test("a topic that is made through Kafka's API holds up no restart", || {
+        restarts::pass_a_topic_without_a_spare_replica(context)
+    });
     Ok(())
 }
 

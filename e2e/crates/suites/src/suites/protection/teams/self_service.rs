@@ -4,6 +4,8 @@ use super::fixture::{LOGIN, READY, apply};
 use anyhow::{Context as _, Result, ensure};
 use e2e_harness::client_pod::{BIN, Client};
 use e2e_harness::plugin::Plugin;
+use e2e_harness::tools::dashboard_queries;
+use e2e_harness::tools::prometheus::Prometheus;
 use e2e_harness::{Context, Report, resources, say};
 use serde_json::{Value, json};
 
@@ -18,6 +20,9 @@ pub fn tests(context: &Context, plugin: &Plugin<'_>, shop: &Client<'_>, report: 
         "a team sees its size, its lag and its denials, and nothing of others",
         || diagnosis(context, plugin, shop),
     );
+    report.test("every query of the dashboard for teams returns data", || {
+        dashboard(context)
+    });
     report.test("`capacity` measures the running cluster", || capacity(plugin));
     report.test("a topic names its users, and stays while a group reads it", || {
         readers(context, plugin, shop)
@@ -117,6 +122,40 @@ fn diagnosis(context: &Context, plugin: &Plugin<'_>, shop: &Client<'_>) -> Resul
     let mut lines = usage.lines().chain(status.lines());
     ensure!(lines.all(|line| !line.contains("bank") || line.contains("has no ACL for Describe on Topic bank.")));
     Ok(())
+}
+
+/// The team's producer is still writing.
+fn dashboard(context: &Context) -> Result<()> {
+    let set_budget = |budget: &Value| {
+        let patch = json!([{"op": "replace", "path": "/spec/teams/0/budget", "value": budget}]);
+        context.kubectl(&[
+            "-n",
+            "kafka",
+            "patch",
+            "pk",
+            "dev",
+            "--type=json",
+            "-p",
+            &patch.to_string(),
+        ])
+    };
+    let former = context.kubectl(&[
+        "-n",
+        "kafka",
+        "get",
+        "pk",
+        "dev",
+        "-o",
+        "jsonpath={.spec.teams[0].budget}",
+    ])?;
+    set_budget(
+        &json!({"partitions": 4, "retainedBytes": "1Ti", "producerByteRate": "1Mi", "consumerByteRate": "1Mi"}),
+    )?;
+
+    let prometheus = Prometheus::start_packaged(context, "kafka")?;
+    let checked = dashboard_queries::check_with(context, &prometheus, "Kafka: teams");
+    set_budget(&serde_json::from_str(&former)?)?;
+    checked
 }
 
 fn capacity(plugin: &Plugin<'_>) -> Result<()> {

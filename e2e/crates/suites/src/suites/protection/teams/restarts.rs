@@ -1,0 +1,33 @@
+//! No topic of a team holds up a restart. This needs a second Kafka cluster, which has spare replicas.
+
+use anyhow::{Result, ensure};
+use e2e_harness::setups::three_nodes;
+use e2e_harness::{Context, resources};
+use serde_json::json;
+
+const NAMESPACE: &str = "three-nodes";
+
+pub fn pass_a_topic_without_a_spare_replica(context: &Context) -> Result<()> {
+    let cluster = three_nodes::start_cluster(context, NAMESPACE, None)?;
+    let team = json!({"namespace": "shop", "topicPrefixes": ["shop."], "userPrefixes": ["shop-"]});
+    cluster.wait_settled(cluster.change(&json!({"teams": [team]}))?)?;
+
+    let admin = cluster.start_admin(&three_nodes::pod(0))?;
+    admin.tool("kafka-topics.sh", "--create --topic shop.single --replica-assignment 1")?;
+    let records = "--topic shop.single --num-records 100 --record-size 100 --throughput -1";
+    admin.tool("kafka-producer-perf-test.sh", records)?;
+
+    let pod = format!("pod/{}", three_nodes::pod(1));
+    let before = cluster.field(&pod, ".metadata.uid")?;
+    cluster.wait_settled(cluster.request_restart()?)?;
+    ensure!(
+        cluster.field(&pod, ".metadata.uid")? != before,
+        "{pod} hasn't restarted"
+    );
+
+    let events = cluster.kubectl(&["get", "events", "--field-selector=reason=RestartingPods"])?;
+    ensure!(events.contains("shop.single-0 (team shop)"), "{events}");
+    let offsets = admin.tool("kafka-get-offsets.sh", "--topic shop.single")?;
+    ensure!(offsets.contains("shop.single:0:100"), "{offsets}");
+    resources::discard(context, NAMESPACE)
+}
