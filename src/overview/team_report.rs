@@ -62,6 +62,21 @@ pub fn facts(report: &Report, namespace: &str, now: Timestamp) -> Vec<Fact> {
         ..Fact::new(Topic::Disks, stored, [])
     }));
 
+    if !details.without_spare_replica.is_empty() {
+        let value = format!(
+            "{} without a spare replica",
+            count(details.without_spare_replica.len(), "topic")
+        );
+        let advice = |topic| {
+            format!("{topic} may be unavailable while a broker restarts: give it a KafkaTopic with more replicas")
+        };
+        facts.push(Fact::new(
+            Topic::Partitions,
+            value,
+            details.without_spare_replica.iter().map(advice),
+        ));
+    }
+
     let groups = details.groups.iter().flatten();
     let behind: Vec<String> = groups.filter_map(|group| lag(group, now)).collect();
     if !behind.is_empty() {

@@ -234,7 +234,7 @@ fn snapshot(context: &Context, base: &BaseInput<'_>, lost_claims: &BTreeSet<Stri
         writing_connectors: reads_connectors
             .then(|| WritingConnectors::of(&context.stores.connectors_with_workers(&key))),
         not_ready: context.stores.not_ready(cluster, base.now),
-        unready_team_topics: context.stores.unready_team_topics(cluster),
+        team_topics_without_spare: context.stores.team_topics_without_spare(cluster),
         consumer_lag: measured.and_then(|measured| measured.consumer_lag.clone()),
         losses: measured.map(|measured| measured.losses.clone()),
         probe: steps.filter(|_| is_probed).and_then(|steps| steps.probe.clone()),

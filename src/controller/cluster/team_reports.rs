@@ -15,6 +15,7 @@ use productionkafka_decisions::planner::cluster::snapshot::users::UsersReport;
 use productionkafka_decisions::planner::teams::ledger::AmountsByTeam;
 use productionkafka_decisions::planner::teams::report::{self, Details, Report, Service, TeamUsage};
 use productionkafka_decisions::planner::teams::usage::{self, UsageInput};
+use productionkafka_decisions::planner::topics;
 use productionkafka_decisions::render::ObjectKind;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -63,7 +64,7 @@ pub async fn renew(
         return last;
     }
 
-    let of_teams = measure(context, cluster, &observed);
+    let of_teams = measure(context, key, cluster, &observed);
     let usage: Vec<TeamUsage> = of_teams.iter().map(|(usage, _)| usage.clone()).collect();
     let report = |teams, details| Report {
         cluster_namespace: key.namespace.clone(),
@@ -113,7 +114,12 @@ fn namespaces_with_report(context: &Context, key: &ClusterKey, cluster: &Cluster
     teams.chain([&key.namespace]).cloned().collect()
 }
 
-fn measure(context: &Context, cluster: &Cluster, observed: &Observations<'_>) -> Vec<(TeamUsage, Details)> {
+fn measure(
+    context: &Context,
+    key: &ClusterKey,
+    cluster: &Cluster,
+    observed: &Observations<'_>,
+) -> Vec<(TeamUsage, Details)> {
     let monitors = &observed.cache.monitors;
     let view = observed
         .cache
@@ -122,8 +128,12 @@ fn measure(context: &Context, cluster: &Cluster, observed: &Observations<'_>) ->
         .as_ref()
         .and_then(|kafka| kafka.partitions.as_ref());
 
+    let resources = context.stores.topics.naming(key).objects;
+
     usage::of_teams(&UsageInput {
         teams: &cluster.teams,
+        min_in_sync_replicas: usize::try_from(cluster.min_in_sync_replicas).unwrap_or_default(),
+        managed_topics: &resources.iter().map(|topic| topics::name_of(topic)).collect(),
         partitions: view.map(|view| view.partitions.as_slice()),
         rates: &monitors.disk_usage.rates,
         lags: monitors.consumer_lag.of_all_groups().as_deref(),

@@ -293,9 +293,9 @@ impl WatchCache {
         productionkafka_decisions::planner::dependents::not_ready(&topics, &users, &cluster.teams, now)
     }
 
-    pub fn unready_team_topics(&self, cluster: &Cluster) -> std::collections::BTreeMap<String, String> {
+    pub fn team_topics_without_spare(&self, cluster: &Cluster) -> std::collections::BTreeMap<String, String> {
         let topics = self.topics.naming(&cluster_key(&cluster.names)).objects;
-        teams::unready_topics(&topics, &cluster.teams)
+        teams::accepted_without_spare(&topics, cluster)
     }
 
     /// The mirrors that copy to a cluster, sorted by name.

@@ -50,29 +50,29 @@ fn no_spec_of_a_team_takes_the_spare_replica_of_a_topic() {
 }
 
 #[test]
-fn a_restart_names_the_team_whose_topic_it_waits_for_until_that_has_more_replicas() {
+fn a_restart_names_the_accepted_topic_that_it_waits_for_until_that_has_more_replicas() {
     on_one_thread(async {
         let mut simulation = shared().await;
-        for name in ["shop.old", "bank.unmanaged"] {
-            let replicas = vec![vec![100]];
-            simulation.kafka.state().put_topic(name, replicas, BTreeMap::new());
-        }
+        let set_policy = |simulation: &Simulation, policy: &str| {
+            edit(simulation, |spec| {
+                spec["maintenance"]["singleReplicaPartitions"] = json!(policy);
+            });
+        };
+        set_policy(&simulation, "Restart");
+        let spec = json!({"topicName": "shop.old", "partitions": 3, "replicationFactor": 1});
+        put(&simulation, "KafkaTopic", "shop/old", &spec);
         minutes(&mut simulation).await;
-        put(&simulation, "KafkaTopic", "shop/old", &json!({"topicName": "shop.old"}));
+        set_policy(&simulation, "Wait");
         minutes(&mut simulation).await;
         assert!(is_rejected_for_spare(&simulation, "shop/old"));
 
         simulation.rollout_restart("orders-brokers-100");
         minutes(&mut simulation).await;
         let blocked = status(&simulation)["rollout"]["blockedBy"].to_string();
-        for named in ["shop.old-0 (team shop, KafkaTopic old)", "bank.unmanaged-0 (team bank)"] {
-            assert!(blocked.contains(named), "{blocked}");
-        }
+        assert!(blocked.contains("(team shop, KafkaTopic old)"), "{blocked}");
 
-        let spec = json!({"replicationFactor": 3});
-        put(&simulation, "KafkaTopic", "bank/bank.unmanaged", &spec);
         simulation.edit("kafkatopics", "shop/old", |topic| {
-            json_patch::merge(&mut topic["spec"], &spec);
+            topic["spec"]["replicationFactor"] = json!(3);
         });
         minutes(&mut simulation).await;
         simulation.settle().await.unwrap();
@@ -81,6 +81,44 @@ fn a_restart_names_the_team_whose_topic_it_waits_for_until_that_has_more_replica
             "True"
         );
         assert_eq!(status(&simulation)["rollout"]["blockedBy"], Value::Null);
+    });
+}
+
+#[test]
+fn only_the_owner_can_hold_up_a_restart_through_the_api_of_kafka() {
+    on_one_thread(async {
+        let mut simulation = shared().await;
+        let create = |simulation: &Simulation, name: &str, replicas: &[i32], minimum: &str| {
+            let config = BTreeMap::from([("min.insync.replicas".to_owned(), minimum.to_owned())]);
+            simulation
+                .kafka
+                .state()
+                .put_topic(name, vec![replicas.to_vec()], config);
+        };
+        let pod =
+            |simulation: &Simulation| simulation.get("pods", "orders-brokers-100-0").unwrap()["metadata"]["uid"].take();
+
+        create(&simulation, "shop.single", &[100], "1");
+        create(&simulation, "shop.strict", &[100, 101, 102], "3");
+        create(&simulation, "shop.declared-later", &[100], "1");
+        minutes(&mut simulation).await;
+        put(&simulation, "KafkaTopic", "shop/shop.declared-later", &json!({}));
+        minutes(&mut simulation).await;
+        assert!(is_rejected_for_spare(&simulation, "shop/shop.declared-later"));
+
+        let before = pod(&simulation);
+        simulation.rollout_restart("orders-brokers-100");
+        minutes(&mut simulation).await;
+        assert_ne!(pod(&simulation), before, "{}", status(&simulation)["rollout"]);
+
+        create(&simulation, "of-the-owner", &[101], "1");
+        simulation.rollout_restart("orders-brokers-101");
+        minutes(&mut simulation).await;
+        let blocked = status(&simulation)["rollout"]["blockedBy"].to_string();
+        assert!(
+            blocked.contains("of-the-owner-0") && !blocked.contains("shop."),
+            "{blocked}"
+        );
     });
 }
 

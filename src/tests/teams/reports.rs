@@ -9,6 +9,7 @@ use crate::tests::users::topic;
 use productionkafka_decisions::planner::teams::report::Report;
 use productionkafka_kafka_client::groups::lag::GroupLag;
 use serde_json::json;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 fn report(simulation: &Simulation, namespace: &str) -> Option<Report> {
@@ -127,6 +128,25 @@ kafka_server_quota_byte_rate{quota="Produce",user="bank-app"} 70000.0"#
         });
         minutes(&mut simulation).await;
         assert_eq!(details(&status(&simulation), Topic::Access), "");
+    });
+}
+
+#[test]
+fn a_team_is_told_of_its_own_topics_without_a_spare_replica() {
+    on_one_thread(async {
+        let mut simulation = shared().await;
+        for name in ["shop.single", "bank.single"] {
+            simulation
+                .kafka
+                .state()
+                .put_topic(name, vec![vec![100]], BTreeMap::new());
+        }
+        minutes(&mut simulation).await;
+
+        assert_eq!(
+            details(&status(&simulation), Topic::Partitions),
+            "shop.single may be unavailable while a broker restarts: give it a KafkaTopic with more replicas"
+        );
     });
 }
 

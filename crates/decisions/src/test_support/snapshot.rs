@@ -61,7 +61,7 @@ pub fn empty_snapshot() -> Snapshot {
         users: None,
         writing_connectors: None,
         not_ready: None,
-        unready_team_topics: BTreeMap::new(),
+        team_topics_without_spare: BTreeMap::new(),
         consumer_lag: None,
         losses: None,
         probe: None,

@@ -9,7 +9,7 @@ use crate::planner::teams::TopicOwners;
 /// What a restart may do to partitions that have no more replicas than must be in sync.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum UnavailabilityPolicy {
-    /// Nothing: they block the restart.
+    /// Nothing: they block the restart, unless a team has made them without the operator.
     Block,
     /// They may be unavailable during the restart, because the policy allows it.
     Allow,
@@ -87,17 +87,20 @@ impl Losses {
             // several replicas must still keep a running one that has all its records.
             let is_fully_in_sync = partition.lagging().next().is_none();
             let stops_at_most_one = partition.isr.len() - left <= 1;
-            let may_be_unavailable = matches!(
-                policy,
-                UnavailabilityPolicy::Allow | UnavailabilityPolicy::AllowForCertificate
-            );
+            let may_be_unavailable = match policy {
+                UnavailabilityPolicy::Allow | UnavailabilityPolicy::AllowForCertificate => true,
+                UnavailabilityPolicy::Block => !owners.holds_up_restarts(&partition.topic),
+                UnavailabilityPolicy::BlockDataLoss => false,
+            };
+
+            let name_with_owner = || {
+                let owner = owners.of(&partition.topic);
+                partition.name() + &owner.map_or_default(|owner| format!(" ({owner})"))
+            };
             if may_be_unavailable && is_fully_in_sync && stops_at_most_one {
-                self.allowed.push(|| partition.name());
+                self.allowed.push(name_with_owner);
             } else {
-                self.no_spare_replica.push(|| {
-                    let owner = owners.of(&partition.topic);
-                    partition.name() + &owner.map_or_default(|owner| format!(" ({owner})"))
-                });
+                self.no_spare_replica.push(name_with_owner);
             }
         } else if left + count_outside_batch(&partition.elr) == 0 {
             self.last_replica.push(|| partition.name());

@@ -9,9 +9,10 @@ pub mod usage;
 
 use super::ready_state::ReadyState;
 use super::reasons::CommonReason;
+use super::topics::{spare_replica, was_applied};
 use super::users::acl::bindings;
-use crate::model::Finding;
 use crate::model::names::ClusterKey;
+use crate::model::{Cluster, Finding};
 use kube::ResourceExt;
 use productionkafka_api::{
     KafkaResource, KafkaTopic, KafkaUser, Pattern, Quotas, SERVICE_ACCOUNT_PREFIX, Team, TeamResource,
@@ -74,31 +75,40 @@ pub fn in_turns<K: KafkaResource + TeamResource>(resources: Vec<Arc<K>>) -> Vec<
     with_turns.into_iter().map(|(_, resource)| resource).collect()
 }
 
-/// Whom the cluster's owner has to ask about a topic.
+/// Tells the topics of teams from those of the cluster's owner, when a restart would make one unavailable.
 #[derive(Clone, Debug, Default)]
 pub struct TopicOwners {
     pub teams: Vec<Team>,
-    /// See [`unready_topics`].
-    pub resources: BTreeMap<String, String>,
+    /// See [`accepted_without_spare`].
+    pub accepted_without_spare: BTreeMap<String, String>,
 }
 
 impl TopicOwners {
     /// Such as `team shop, KafkaTopic carts`. `None` for a topic of no team.
     pub fn of(&self, topic: &str) -> Option<String> {
         let team = owner_of_topic(topic, &self.teams)?;
-        let resource = self.resources.get(topic);
+        let resource = self.accepted_without_spare.get(topic);
         let resource = resource.map_or_default(|name| format!(", KafkaTopic {name}"));
         Some(format!("team {}{resource}", team.namespace))
     }
+
+    /// Whether a restart waits for this topic if it has no spare replica. The operator rejects such topics of teams, but an
+    /// application can make one through Kafka's API. That must not hold up the upgrades of all teams.
+    pub fn holds_up_restarts(&self, topic: &str) -> bool {
+        owner_of_topic(topic, &self.teams).is_none() || self.accepted_without_spare.contains_key(topic)
+    }
 }
 
-/// The names of the teams' resources that aren't ready, by those of their topics. A topic without a spare replica is among
-/// them.
-pub fn unready_topics(topics: &[Arc<KafkaTopic>], teams: &[Team]) -> BTreeMap<String, String> {
-    let is_allowed = |topic: &KafkaTopic| topic.team().is_some() && topic_rejection(topic, teams).is_none();
+/// The teams' resources that the operator has applied although they leave no spare replica, because an earlier version or
+/// other defaults of the cluster allowed that. Returns their names by those of their topics.
+pub fn accepted_without_spare(topics: &[Arc<KafkaTopic>], cluster: &Cluster) -> BTreeMap<String, String> {
+    let has_no_spare = |topic: &KafkaTopic| {
+        let replicas = topic.status.as_ref().and_then(|status| status.replication_factor);
+        spare_replica::team_rejection(topic, cluster, replicas).is_some()
+    };
     topics
         .iter()
-        .filter(|topic| !topic.is_ready() && is_allowed(topic))
+        .filter(|topic| was_applied(topic) && has_no_spare(topic) && topic_rejection(topic, &cluster.teams).is_none())
         .map(|topic| (super::topics::name_of(topic), topic.name_any()))
         .collect()
 }

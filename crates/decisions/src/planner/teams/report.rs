@@ -120,6 +120,9 @@ pub struct Details {
     /// The one that is furthest behind first. `None` if they can't be read.
     pub groups: Option<Vec<GroupUsage>>,
     pub denials: Vec<Denial>,
+    /// Topics with no more replicas than the cluster's default for `min.insync.replicas`, and without a `KafkaTopic`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub without_spare_replica: Vec<String>,
     /// Of pods that have the Secrets of several users, or of none. The others are in the status of their user.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub failed_logins: Vec<FailedLogin>,

@@ -16,7 +16,7 @@ use productionkafka_api::{KafkaUser, Team, TeamResource};
 use productionkafka_kafka_client::PartitionState;
 use productionkafka_kafka_client::groups::lag::GroupLag;
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
 /// Entries of each list. With the longest names, a report then takes a quarter of what a ConfigMap may have.
@@ -30,6 +30,10 @@ pub struct UsageInput<'a> {
     /// `None` while Kafka can't be observed.
     pub partitions: Option<&'a [PartitionState]>,
     pub rates: &'a PartitionRates,
+    /// The cluster's default.
+    pub min_in_sync_replicas: usize,
+    /// The names of the topics that have a `KafkaTopic`, whose status says what they are missing.
+    pub managed_topics: &'a HashSet<String>,
     pub lags: Option<&'a BTreeMap<String, GroupLag>>,
     /// Those that the cluster allows.
     pub users: &'a [Arc<KafkaUser>],
@@ -41,6 +45,7 @@ pub struct UsageInput<'a> {
 /// In the order of `input.teams`.
 pub fn of_teams(input: &UsageInput<'_>) -> Vec<(TeamUsage, Details)> {
     let mut topics: HashMap<&str, Vec<TopicUsage>> = HashMap::new();
+    let mut without_spare: HashMap<&str, Vec<String>> = HashMap::new();
     for partitions in PartitionState::by_topic(input.partitions.unwrap_or_default()) {
         if let Some(first) = partitions.first()
             && let Some(team) = owner_of_topic(&first.topic, input.teams)
@@ -49,6 +54,14 @@ pub fn of_teams(input: &UsageInput<'_>) -> Vec<(TeamUsage, Details)> {
                 name: first.topic.clone(),
                 figures: total(partitions.iter().map(|partition| of_partition(partition, input.rates))),
             });
+
+            let has_no_spare = |partition: &PartitionState| partition.replicas.len() <= input.min_in_sync_replicas;
+            if partitions.iter().any(has_no_spare) && !input.managed_topics.contains(&first.topic) {
+                without_spare
+                    .entry(&team.namespace)
+                    .or_default()
+                    .push(first.topic.clone());
+            }
         }
     }
 
@@ -62,7 +75,11 @@ pub fn of_teams(input: &UsageInput<'_>) -> Vec<(TeamUsage, Details)> {
     let of_team = |team: &Team| {
         let topics = topics.remove(team.namespace.as_str()).unwrap_or_default();
         let users = users.remove(team.namespace.as_str()).unwrap_or_default();
-        (sums(input, team, &topics, &users), details(input, team, topics, users))
+        let without_spare = without_spare.remove(team.namespace.as_str()).unwrap_or_default();
+        (
+            sums(input, team, &topics, &users),
+            details(input, team, topics, users, without_spare),
+        )
     };
     input.teams.iter().map(of_team).collect()
 }
@@ -127,7 +144,13 @@ fn sums(input: &UsageInput<'_>, team: &Team, topics: &[TopicUsage], users: &[Use
     }
 }
 
-fn details(input: &UsageInput<'_>, team: &Team, mut topics: Vec<TopicUsage>, mut users: Vec<UserUsage>) -> Details {
+fn details(
+    input: &UsageInput<'_>,
+    team: &Team,
+    mut topics: Vec<TopicUsage>,
+    mut users: Vec<UserUsage>,
+    mut without_spare_replica: Vec<String>,
+) -> Details {
     for topic in &mut topics {
         topic.figures = with_rounded_bytes(topic.figures);
     }
@@ -135,6 +158,9 @@ fn details(input: &UsageInput<'_>, team: &Team, mut topics: Vec<TopicUsage>, mut
 
     let traffic = |user: &UserUsage| user.written_bytes_per_second.max(user.read_bytes_per_second);
     users.sort_by_cached_key(|user| (Reverse(traffic(user)), user.name.clone()));
+
+    without_spare_replica.sort_unstable();
+    without_spare_replica.truncate(MAX_LISTED);
 
     let mut groups = input.lags.map(|lags| groups_of(team, lags));
     let unlisted = shorten(&mut topics) + shorten(&mut users) + groups.as_mut().map_or(0, shorten);
@@ -147,6 +173,7 @@ fn details(input: &UsageInput<'_>, team: &Team, mut topics: Vec<TopicUsage>, mut
         users,
         groups,
         denials: denials.map(denial).collect(),
+        without_spare_replica,
         unlisted,
     }
 }

@@ -50,9 +50,14 @@ fn missing_spare(topic: &KafkaTopic, cluster: &Cluster, replicas: i32) -> Option
         None if replicas < cluster.replication_factor => "spec.replicationFactor",
         None => return None,
     };
+    let harm = if topic.team().is_some() {
+        "the topic needs to stay available while a broker restarts"
+    } else {
+        "blocks every restart and upgrade of the topic's brokers"
+    };
     let message = format!(
-        "a replication factor of {replicas} and a minimum of {minimum} in sync leave no spare replica, which \
-         blocks every restart and upgrade of the topic's brokers: raise the factor, or lower the minimum"
+        "a replication factor of {replicas} and a minimum of {minimum} in sync leave no spare replica, which {harm}: \
+         raise the factor, or lower the minimum"
     );
     Some(Finding::warning("BlocksRestarts", field, message))
 }

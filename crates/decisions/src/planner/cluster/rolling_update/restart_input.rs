@@ -214,7 +214,7 @@ pub fn policy(input: &ClusterInput) -> Policy {
         },
         topic_owners: TopicOwners {
             teams: input.cluster.teams.clone(),
-            resources: input.snapshot.unready_team_topics.clone(),
+            accepted_without_spare: input.snapshot.team_topics_without_spare.clone(),
         },
         canary_soak: maintenance.canary_soak.try_into().unwrap_or(SignedDuration::MAX),
     }

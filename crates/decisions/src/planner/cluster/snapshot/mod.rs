@@ -60,7 +60,7 @@ pub struct Snapshot {
     pub writing_connectors: Option<WritingConnectors>,
     pub not_ready: Option<productionkafka_api::NotReadyStatus>,
     /// The names of the resources, by those of their topics.
-    pub unready_team_topics: BTreeMap<String, String>,
+    pub team_topics_without_spare: BTreeMap<String, String>,
     pub consumer_lag: Option<GroupLags>,
     pub losses: Option<LossCheck>,
     /// `None` while the probe is off, and in a dry run.
