@@ -29,13 +29,11 @@ pub fn events(decision: &Decision, state: &State, known: &mut Vec<&'static str>,
         Decision::Restart(restart) if restart.repair => return vec![event(false, "ReplacingPods", note)],
         Decision::Restart(restart) => {
             let mut events = vec![event(false, "RestartingPods", note)];
-            for one in &restart.warnings {
-                if matches!(one, BlockedReason::CertificateFirst { .. }) {
-                    events.push(event(
-                        true,
-                        one.name(),
-                        format!("partitions on node {}: {one}", restart.nodes()),
-                    ));
+            for cost in &restart.warnings {
+                let is_unexpected = matches!(cost, BlockedReason::CertificateFirst { .. });
+                if is_unexpected || matches!(cost, BlockedReason::Unavailable { .. }) {
+                    let note = format!("partitions on node {}: {cost}", restart.nodes());
+                    events.push(event(is_unexpected, cost.name(), note));
                 }
             }
             return events;

@@ -25,7 +25,7 @@ pub fn pass_a_topic_without_a_spare_replica(context: &Context) -> Result<()> {
         "{pod} hasn't restarted"
     );
 
-    let events = cluster.kubectl(&["get", "events", "--field-selector=reason=RestartingPods"])?;
+    let events = cluster.kubectl(&["get", "events", "--field-selector=reason=PartitionsUnavailable"])?;
     ensure!(events.contains("shop.single-0 (team shop)"), "{events}");
     let offsets = admin.tool("kafka-get-offsets.sh", "--topic shop.single")?;
     ensure!(offsets.contains("shop.single:0:100"), "{offsets}");
