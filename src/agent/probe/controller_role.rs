@@ -8,7 +8,8 @@
 //! (`controller.quorum.fetch.timeout.ms`). If they can't, each controller keeps reporting the last leader (KIP-996) and
 //! counts as ready. The disruption budget still protects these controllers, because the failed ones already use it up.
 
-use super::node::{Args, Node, ProbeError, Verdict, client};
+use super::connections::Connections;
+use super::node::{Args, Node, ProbeError, Verdict};
 use productionkafka_kafka_client::{ClusterView, Endpoint, ErrorCode, KafkaAdmin, QuorumView, Target};
 use tokio::time::{Instant, timeout_at};
 
@@ -31,7 +32,13 @@ pub(crate) enum Role {
 }
 
 /// Asks the controller for its leader, and the leader for its followers.
-pub(crate) async fn role(args: &Args, node: Node, own: &dyn KafkaAdmin, until: Instant) -> Result<Role, ProbeError> {
+pub(super) async fn role(
+    args: &Args,
+    node: Node,
+    own: &dyn KafkaAdmin,
+    connections: &mut Connections,
+    until: Instant,
+) -> Result<Role, ProbeError> {
     let controllers = match timeout_at(until, own.describe_controllers(Target::Controllers)).await {
         Ok(Ok(controllers)) => controllers,
         Ok(Err(error)) if error.code() == Some(ErrorCode::UNSUPPORTED_VERSION) => return Ok(Role::Mute),
@@ -45,7 +52,7 @@ pub(crate) async fn role(args: &Args, node: Node, own: &dyn KafkaAdmin, until: I
         Leader::Other(endpoint) => endpoint,
     };
 
-    let leader = client(args, leader).await?;
+    let leader = connections.to(args, leader).await?;
     match timeout_at(until, leader.describe_quorum(Target::Controllers)).await {
         Ok(Ok(quorum)) => Ok(Role::Follows(quorum)),
         Ok(Err(_)) | Err(_) => Ok(Role::Untold),

@@ -1,4 +1,4 @@
-//! The kubelet's probes. They run inside the Kafka container and check its own node.
+//! The kubelet's probes. A process inside the Kafka container answers them, and checks its own node.
 //!
 //! Startup succeeds when the node answers `ApiVersions`.
 //!
@@ -8,13 +8,16 @@
 //!
 //! Liveness fails only if the node refuses the connection. The state of the cluster doesn't matter.
 
+mod connections;
 mod controller_role;
 pub(crate) mod node;
+pub(crate) mod server;
 
-use node::{Args, CONTROLLER_PORT, Kind, Node, ProbeError, Verdict, client, own, read};
+use connections::Connections;
+use controller_role::Role;
+use node::{Args, CONTROLLER_PORT, Kind, Node, ProbeError, Verdict, own, read};
 use productionkafka_kafka_client::{ClusterView, KafkaAdmin, Target};
 use std::io;
-use std::process::ExitCode;
 use std::time::Duration;
 use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout, timeout_at};
@@ -22,47 +25,46 @@ use tokio::time::{Instant, timeout, timeout_at};
 /// Time limit of a whole probe. The kubelet's own limit is a little longer.
 const LIMIT: Duration = Duration::from_secs(4);
 
-/// Runs the probe, prints one line if it fails, and returns exit code 0 or 1.
-pub async fn run(args: Args) -> ExitCode {
-    match probe_node(&args).await {
-        Ok(Verdict::Yes) => ExitCode::SUCCESS,
-        Ok(Verdict::No(why)) => {
-            println!("{why}");
-            ExitCode::FAILURE
-        }
-        Err(error) => {
-            println!("{error}");
-            // If the probe can't send its request, it must not cause a restart of the node.
-            if args.kind == Kind::Live {
-                ExitCode::SUCCESS
-            } else {
-                ExitCode::FAILURE
-            }
-        }
+async fn verdict(args: &Args, kind: Kind, connections: &mut Connections) -> Verdict {
+    match probe_node(args, kind, connections).await {
+        Ok(verdict) => verdict,
+        // If the probe can't send its request, it must not cause a restart of the node.
+        Err(_) if kind == Kind::Live => Verdict::Yes,
+        Err(error) => Verdict::No(error.to_string()),
     }
 }
 
-async fn probe_node(args: &Args) -> Result<Verdict, ProbeError> {
+async fn probe_node(args: &Args, kind: Kind, connections: &mut Connections) -> Result<Verdict, ProbeError> {
     let node = Node::parse(&args.config, &read(&args.config).await?)?;
     let address = format!("127.0.0.1:{}", node.port());
     let deadline = Instant::now() + LIMIT;
 
-    let result = match args.kind {
+    let result = match kind {
         Kind::Live => connect(&address).await,
         Kind::Startup | Kind::Ready => {
-            let client = client(args, own(args, address)).await?;
-            ask(&client, args.kind == Kind::Ready && node.broker).await
+            let client = connections.to(args, own(args, address)).await?;
+            ask(client.as_ref(), kind == Kind::Ready && node.broker).await
         }
     };
 
-    let verdict = judge(args.kind, node, &result);
-    let needs_quorum_check = args.kind == Kind::Ready && node.controller && verdict == Verdict::Yes;
+    let verdict = judge(kind, node, &result);
+    let is_unanswered = verdict != Verdict::Yes || (node.broker && result == ProbeResult::Speaks);
+    if kind != Kind::Ready || is_unanswered {
+        connections.close();
+    }
+
+    let needs_quorum_check = kind == Kind::Ready && node.controller && verdict == Verdict::Yes;
     if !needs_quorum_check {
         return Ok(verdict);
     }
 
-    let own = client(args, own(args, format!("127.0.0.1:{CONTROLLER_PORT}"))).await?;
-    let role = controller_role::role(args, node, &own, deadline).await?;
+    let own = connections
+        .to(args, own(args, format!("127.0.0.1:{CONTROLLER_PORT}")))
+        .await?;
+    let role = controller_role::role(args, node, own.as_ref(), connections, deadline).await?;
+    if role == Role::Untold {
+        connections.close();
+    }
     Ok(controller_role::judge(node.id, &role))
 }
 
@@ -105,6 +107,7 @@ async fn ask(client: &dyn KafkaAdmin, about_the_cluster: bool) -> ProbeResult {
 
 fn judge(kind: Kind, node: Node, result: &ProbeResult) -> Verdict {
     match (kind, result) {
+        (Kind::Startup, ProbeResult::Refused) => Verdict::NotYet,
         (_, ProbeResult::Refused) => Verdict::No(format!("port {} refuses connections", node.port())),
         (Kind::Startup | Kind::Ready, ProbeResult::Mute(why)) => Verdict::No(why.clone()),
         (Kind::Ready, ProbeResult::Cluster(cluster)) => membership(node.id, cluster),

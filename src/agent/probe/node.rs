@@ -14,12 +14,9 @@ pub(crate) const BROKER_PORT: u16 = 9091;
 /// Port of the listener CONTROLLER.
 pub(crate) const CONTROLLER_PORT: u16 = 9090;
 
-/// Tell whether this Kafka node is started, ready or alive.
+/// Tell the kubelet whether this Kafka node is started, ready or alive.
 #[derive(Debug, Clone, clap::Args)]
 pub struct Args {
-    /// What to find out.
-    #[arg(value_enum)]
-    pub kind: Kind,
     /// The node's server.properties, for `node.id` and `process.roles`.
     #[arg(long, value_name = "FILE", default_value = "/etc/kafka/operator/server.properties")]
     pub config: PathBuf,
@@ -31,7 +28,8 @@ pub struct Args {
     pub host: String,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, strum::Display)]
+#[strum(serialize_all = "lowercase")]
 pub enum Kind {
     Startup,
     Ready,
@@ -85,7 +83,7 @@ pub(crate) async fn transport(dir: &Path) -> Result<Transport, ProbeError> {
     Ok(Transport::Tls(config))
 }
 
-pub(crate) async fn client(args: &Args, endpoint: Endpoint) -> Result<KafkaClient, ProbeError> {
+pub(super) async fn client(args: &Args, endpoint: Endpoint) -> Result<KafkaClient, ProbeError> {
     let options = ClientOptions {
         silent_node_pause: Duration::ZERO,
         client_id: "productionkafka-probe".to_owned(),
@@ -148,6 +146,8 @@ impl Node {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Verdict {
     Yes,
+    /// Kafka hasn't opened its port yet, which is how every start begins.
+    NotYet,
     No(String),
 }
 

@@ -8,11 +8,13 @@ use kafka_protocol::messages::{
 use kafka_protocol::protocol::StrBytes;
 use std::path::Path;
 
-use super::controller_role::Role;
+use super::node::client;
 use super::*;
+use axum::http::{Request, StatusCode};
 use productionkafka_kafka_client::BrokerState;
 use productionkafka_kafka_client::test_support::scripted::pki::TestCa;
 use productionkafka_kafka_client::test_support::scripted::{Script, ScriptedBroker, Step};
+use tower::ServiceExt as _;
 
 const HOST: &str = "orders-brokers-100-0.orders-nodes.kafka.svc";
 const BROKER: Node = Node {
@@ -52,14 +54,10 @@ fn each_probe_has_the_expected_result() {
     use Verdict::Yes;
     let mute = || ProbeResult::Mute("handshake failed".to_owned());
     let cases = [
+        (Startup, BROKER, ProbeResult::Refused, Verdict::NotYet),
+        (Startup, CONTROLLER, ProbeResult::Refused, Verdict::NotYet),
         (
-            Startup,
-            BROKER,
-            ProbeResult::Refused,
-            no("port 9091 refuses connections"),
-        ),
-        (
-            Startup,
+            Ready,
             CONTROLLER,
             ProbeResult::Refused,
             no("port 9090 refuses connections"),
@@ -142,10 +140,9 @@ impl Files {
         Self { dir }
     }
 
-    fn args(&self, kind: Kind) -> Args {
+    fn args(&self) -> Args {
         let config = self.dir.path().join("server.properties");
         Args {
-            kind,
             config,
             tls: self.dir.path().to_owned(),
             host: HOST.to_owned(),
@@ -157,7 +154,7 @@ async fn seen(script: Script, about_the_cluster: bool) -> ProbeResult {
     let ca = TestCa::new();
     let files = Files::new(&ca);
     let broker = ScriptedBroker::tls(script, ca.server(&[HOST])).await;
-    let args = files.args(Kind::Ready);
+    let args = files.args();
     let client = client(&args, own(&args, format!("127.0.0.1:{}", broker.port())))
         .await
         .unwrap();
@@ -192,7 +189,7 @@ async fn a_node_with_a_certificate_for_another_name_fails_the_probe() {
     let ca = TestCa::new();
     let files = Files::new(&ca);
     let broker = ScriptedBroker::tls(Script::new(), ca.server(&["other.kafka.svc"])).await;
-    let args = files.args(Kind::Startup);
+    let args = files.args();
     let client = client(&args, own(&args, format!("127.0.0.1:{}", broker.port())))
         .await
         .unwrap();
@@ -215,16 +212,48 @@ async fn only_a_closed_port_counts_as_refused() {
 #[tokio::test]
 async fn missing_files_fail_readiness_but_not_liveness() {
     let dir = tempfile::tempdir().unwrap();
-    let args = |kind| Args {
-        kind,
+    let routes = server::routes(&Args {
         config: dir.path().join("none"),
         tls: dir.path().to_owned(),
         host: HOST.to_owned(),
-    };
-    let code = |code: ExitCode| format!("{code:?}");
+    });
 
-    assert_eq!(code(run(args(Kind::Live)).await), code(ExitCode::SUCCESS));
-    assert_eq!(code(run(args(Kind::Ready)).await), code(ExitCode::FAILURE));
+    assert_eq!(get(&routes, "/live").await, StatusCode::OK);
+    assert_eq!(get(&routes, "/ready").await, StatusCode::SERVICE_UNAVAILABLE);
+    assert_eq!(get(&routes, "/startup").await, StatusCode::SERVICE_UNAVAILABLE);
+}
+
+/// Also checks that the answer tells nothing else.
+async fn get(routes: &axum::Router, path: &str) -> StatusCode {
+    let request = Request::get(path).body(axum::body::Body::empty()).unwrap();
+    let response = routes.clone().oneshot(request).await.unwrap();
+    let status = response.status();
+    assert!(
+        axum::body::to_bytes(response.into_body(), 1024)
+            .await
+            .unwrap()
+            .is_empty()
+    );
+    status
+}
+
+#[tokio::test]
+async fn probes_share_a_connection_until_it_is_closed() {
+    let ca = TestCa::new();
+    let files = Files::new(&ca);
+    let args = files.args();
+    let broker = ScriptedBroker::tls(Script::new(), ca.server(&[HOST])).await;
+    let mut connections = Connections::default();
+
+    for (closes, expected) in [(false, 1), (true, 1), (false, 2)] {
+        let endpoint = own(&args, format!("127.0.0.1:{}", broker.port()));
+        let client = connections.to(&args, endpoint).await.unwrap();
+        assert_eq!(ask(client.as_ref(), false).await, ProbeResult::Speaks);
+        assert_eq!(broker.connections(), expected);
+        if closes {
+            connections.close();
+        }
+    }
 }
 
 /// A controller that reports `leader` as the active controller, with its endpoint at this port of localhost.
@@ -269,7 +298,7 @@ fn described() -> Script {
 async fn the_leader_is_asked_whether_the_controller_follows() {
     let ca = TestCa::new();
     let files = Files::new(&ca);
-    let args = files.args(Kind::Ready);
+    let args = files.args();
     let leader = ScriptedBroker::tls(described(), ca.server(&["localhost"])).await;
     let port = leader.port();
     let follower = ScriptedBroker::tls(controllers(1, port), ca.server(&[HOST])).await;
@@ -277,13 +306,17 @@ async fn the_leader_is_asked_whether_the_controller_follows() {
         .await
         .unwrap();
 
-    let told = controller_role::role(&args, CONTROLLER, &asked, soon()).await.unwrap();
+    let told = controller_role::role(&args, CONTROLLER, &asked, &mut Connections::default(), soon())
+        .await
+        .unwrap();
     let Role::Follows(view) = &told else { panic!("{told:?}") };
     assert_eq!(view.leader_id, Some(1));
     assert_eq!(controller_role::judge(CONTROLLER.id, &told), Verdict::Yes);
 
     drop(leader);
-    let told = controller_role::role(&args, CONTROLLER, &asked, soon()).await.unwrap();
+    let told = controller_role::role(&args, CONTROLLER, &asked, &mut Connections::default(), soon())
+        .await
+        .unwrap();
     assert_eq!(told, Role::Untold, "a leader that doesn't answer here may be well");
 }
 
@@ -291,14 +324,16 @@ async fn the_leader_is_asked_whether_the_controller_follows() {
 async fn a_controller_without_a_leader_is_detected() {
     let ca = TestCa::new();
     let files = Files::new(&ca);
-    let args = files.args(Kind::Ready);
+    let args = files.args();
     let alone = ScriptedBroker::tls(controllers(-1, 1), ca.server(&[HOST])).await;
     let asked = client(&args, own(&args, format!("127.0.0.1:{}", alone.port())))
         .await
         .unwrap();
 
     assert_eq!(
-        controller_role::role(&args, CONTROLLER, &asked, soon()).await.unwrap(),
+        controller_role::role(&args, CONTROLLER, &asked, &mut Connections::default(), soon())
+            .await
+            .unwrap(),
         Role::Leaderless
     );
 }
@@ -307,7 +342,7 @@ async fn a_controller_without_a_leader_is_detected() {
 async fn a_slow_controller_does_not_count_as_one_without_metadata() {
     let ca = TestCa::new();
     let files = Files::new(&ca);
-    let args = files.args(Kind::Ready);
+    let args = files.args();
     let without_metadata = || Step::Reply(DescribeClusterResponse::default().with_error_code(35));
 
     for (step, expected) in [
@@ -321,7 +356,9 @@ async fn a_slow_controller_does_not_count_as_one_without_metadata() {
             .unwrap();
 
         assert_eq!(
-            controller_role::role(&args, CONTROLLER, &asked, soon()).await.unwrap(),
+            controller_role::role(&args, CONTROLLER, &asked, &mut Connections::default(), soon())
+                .await
+                .unwrap(),
             expected
         );
     }

@@ -27,6 +27,11 @@ const HARMLESS: &[&str] = &[
     // A missing `uncleanLeaderElection` means false.
     r#""uncleanLeaderElection":false} and is {"maxUnavailable":1,"minInSyncReplicas":2,"replicationFactor":3}"#,
     "spec.highAvailability.uncleanLeaderElection: `default` was false and is null",
+    // A hidden command that only the kubelet ran. A pod template names the image that goes with its probes.
+    "flags: productionkafka probe <kind>",
+    "flags: productionkafka probe <kind>=live",
+    "flags: productionkafka probe <kind>=ready",
+    "flags: productionkafka probe <kind>=startup",
 ];
 
 fn read(path: &str) -> String {

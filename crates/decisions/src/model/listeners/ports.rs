@@ -1,5 +1,7 @@
 //! Ports of the operator's own listeners. Voter endpoints contain the controller port, so it must never change.
 
+/// Port at which a node answers the kubelet. No NetworkPolicy opens it, because a pod's own Kubernetes node is always allowed.
+pub const PROBES: u16 = 9089;
 /// Port of listener `CONTROLLER` on controllers.
 pub const CONTROLLER: i32 = 9090;
 /// Port of listener `REPLICATION` on brokers, for replication, the operator, probes and ACL Jobs.

@@ -91,9 +91,10 @@ pub fn kafka(input: &Input<'_>, node: &Node<'_>, files_hash: &str) -> Container 
     }
 }
 
-/// Checks the files, and starts Kafka. Some settings aren't part of the node's ConfigMap: those that a broker starts
-/// with, which may change without a restart, and the master key for delegation tokens, which must not be in a ConfigMap,
-/// an argument or the environment. They're added to a copy of the configuration in the pod's `emptyDir` volume.
+/// Starts the process that answers the kubelet, checks the files, and starts Kafka. Some settings aren't part of the
+/// node's ConfigMap: those that a broker starts with, which may change without a restart, and the master key for
+/// delegation tokens, which must not be in a ConfigMap, an argument or the environment. They're added to a copy of the
+/// configuration in the pod's `emptyDir` volume.
 fn start_script(input: &Input<'_>, node: &Node<'_>, export: &str) -> String {
     let mut configure = format!("{TOOL} node-init configure");
     if node.roles.broker {
@@ -121,7 +122,7 @@ fn start_script(input: &Input<'_>, node: &Node<'_>, export: &str) -> String {
 
     // `configure` waits for as long as the broker must not start. Meanwhile the shell is process 1, which ignores
     // SIGTERM without a trap, and a shell runs a trap only between commands or in `wait`.
-    format!("trap 'exit 143' TERM; {configure} & wait $! && {start}")
+    format!("trap 'exit 143' TERM; {TOOL} probe & {configure} & wait $! && {start}")
 }
 
 /// With node ports, a broker advertises the address of the Kubernetes node that its pod runs on. If only the operator

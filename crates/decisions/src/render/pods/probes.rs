@@ -1,7 +1,9 @@
-//! Probes run the static binary that the init container `prepare` has copied. They need no JVM, no shell and no port
-//! that is open to the kubelet.
+//! The kubelet asks a process that runs beside Kafka in its container. Starting one for each probe would take a sixth of
+//! an idle cluster's CPU time, and delay Kafka's requests.
 
-use k8s_openapi::api::core::v1::{ExecAction, Probe};
+use crate::model::listeners::ports;
+use k8s_openapi::api::core::v1::{HTTPGetAction, Probe};
+use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 
 /// Succeeds once Kafka serves requests. The period is short, because a rolling update waits for this probe. It may
 /// fail for up to a day, because log recovery starts from the beginning if the broker is killed.
@@ -15,8 +17,7 @@ pub fn startup() -> Probe {
     }
 }
 
-/// Whether clients should connect to the node. Each run starts a process and costs Kafka a TLS handshake, so a shorter
-/// period would raise the CPU time of an idle cluster. Connect workers have the same timing.
+/// Whether clients should connect to the node. Connect workers have the same timing.
 pub fn readiness() -> Probe {
     Probe {
         period_seconds: Some(10),
@@ -37,10 +38,11 @@ pub fn liveness() -> Probe {
 }
 
 fn probe(what: &str) -> Probe {
-    let command = ["/opt/productionkafka/productionkafka", "probe", what];
     Probe {
-        exec: Some(ExecAction {
-            command: Some(command.map(str::to_owned).to_vec()),
+        http_get: Some(HTTPGetAction {
+            path: Some(format!("/{what}")),
+            port: IntOrString::Int(ports::PROBES.into()),
+            ..HTTPGetAction::default()
         }),
         ..Probe::default()
     }

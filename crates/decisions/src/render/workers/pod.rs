@@ -236,6 +236,7 @@ fn worker_container(workers: &Workers<'_>, resources: &Resources) -> Container {
             exec: Some(ExecAction {
                 command: Some(containers::command(&probe)),
             }),
+            http_get: None,
             ..probes::readiness()
         }),
         ..containers::container("worker", &image, resources)
