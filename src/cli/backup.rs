@@ -89,7 +89,12 @@ pub async fn run(args: Args) -> Result<(), BackupError> {
     match args.command {
         Command::List(place) => list(place.output, &open_bucket(place)?).await.map(output::print),
         Command::Verify(place) => verify(place.output, &open_bucket(place)?).await,
-        Command::Dump { place, topic, until } => dump(&open_bucket(place)?, topic, until, &mut io::stdout()).await,
+        Command::Dump { place, topic, until } => {
+            if !output::activity::writes_to_a_file() {
+                output::activity::end();
+            }
+            dump(&open_bucket(place)?, topic, until, &mut io::stdout()).await
+        }
     }
 }
 

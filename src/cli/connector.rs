@@ -123,10 +123,10 @@ pub async fn run(args: Args) -> Result<(), ConnectorError> {
         }
     }
 
-    eprintln!(
+    output::note(format_args!(
         "changed the offsets of KafkaConnector {}; the former ones are printed above",
         place.name
-    );
+    ));
     Ok(())
 }
 
@@ -153,7 +153,7 @@ fn read(path: &Path) -> io::Result<Vec<Offset>> {
     }
 
     let file: Box<dyn Read> = if path == "-" {
-        Box::new(io::stdin())
+        Box::new(output::activity::stdin())
     } else {
         Box::new(std::fs::File::open(path)?)
     };

@@ -243,6 +243,7 @@ async fn wait_for_promotion(
                 next: last_action,
             });
         }
+        output::activity::begin();
         tokio::time::sleep(Duration::from_secs(1)).await;
     }
 }

@@ -137,7 +137,7 @@ enum Command {
     /// Set kernel parameters of a Kubernetes node (run by the chart productionkafka-node-tuning).
     #[command(hide = true)]
     NodeTuning(node_tuning::Args),
-    /// Check the health of a Kafka node (run by the kubelet as probe of a Kafka pod).
+    /// Answer the kubelet's probes of a Kafka node (run beside Kafka, in its container).
     #[command(hide = true)]
     Probe(Args),
     /// Check the health of a Connect worker (run by the kubelet as probe of its pod).
@@ -149,6 +149,24 @@ enum Command {
     /// Save or restore records (run by the pods of a KafkaBackup or KafkaRestore).
     #[command(hide = true)]
     BackupPod(agent::backup::Args),
+}
+
+impl Command {
+    /// Such a command writes a log.
+    const fn is_for_a_pod(&self) -> bool {
+        matches!(
+            self,
+            Self::Run(_)
+                | Self::AclSync(_)
+                | Self::MirrorCopy(_)
+                | Self::NodeInit(_)
+                | Self::NodeTuning(_)
+                | Self::Probe(_)
+                | Self::WorkerProbe(_)
+                | Self::InstallPlugin(_)
+                | Self::BackupPod(_)
+        )
+    }
 }
 
 /// The definition of the command line.
@@ -175,7 +193,14 @@ pub fn main() -> ExitCode {
     let definition = help::added_to(definition);
     let matches = definition.try_get_matches_from(flags::after_subcommand(words));
     match matches.and_then(|matches| <Cli as clap::FromArgMatches>::from_arg_matches(&matches)) {
-        Ok(cli) => dispatch_command(cli.command),
+        Ok(cli) => {
+            if !cli.command.is_for_a_pod() {
+                output::activity::begin();
+            }
+            let code = dispatch_command(cli.command);
+            output::activity::end();
+            code
+        }
         Err(error) => unparsed(&error),
     }
 }
@@ -240,7 +265,7 @@ fn dispatch_command(chosen: Command) -> ExitCode {
         Command::MirrorCopy(args) => block_on(true, async { exit(Box::pin(mirror_copy::run(args)).await) }),
         Command::NodeInit(args) => block_on(false, init_node(args)),
         Command::NodeTuning(args) => block_on(false, node_tuning::run(args)),
-        Command::Probe(args) => block_on(false, probe::run(args)),
+        Command::Probe(args) => block_on(false, async { exit(probe::server::run(args).await) }),
         Command::WorkerProbe(args) => block_on(false, worker_probe::run(args)),
     }
 }
@@ -267,8 +292,7 @@ fn unparsed(error: &clap::Error) -> ExitCode {
     }
 }
 
-/// Runs on two worker threads, or only on this thread: health checks start every few seconds and must use few
-/// resources.
+/// Runs on two worker threads, or only on this thread: health checks must use few resources.
 fn block_on(multi_threaded: bool, future: impl Future<Output = ExitCode>) -> ExitCode {
     let mut builder = if multi_threaded {
         let mut builder = tokio::runtime::Builder::new_multi_thread();

@@ -46,7 +46,7 @@ pub enum FileError {
 /// Reads a file, or standard input for `-`.
 pub fn read(path: &Path) -> Result<String, FileError> {
     let bytes = if path == Path::new("-") {
-        read_limited(std::io::stdin())
+        read_limited(crate::cli::output::activity::stdin())
     } else {
         std::fs::File::open(path).and_then(read_limited)
     };

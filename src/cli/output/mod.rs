@@ -1,6 +1,7 @@
 //! Writes to standard output. If the reader stops early, as `head` does, the command continues and keeps its own exit
 //! code.
 
+pub(super) mod activity;
 pub(super) mod terminal;
 
 use productionkafka_runtime::printable;
@@ -29,16 +30,19 @@ pub fn file(content: &str) {
 
 /// Prints a line to standard error.
 pub fn note(text: impl Display) {
+    activity::end();
     eprintln!("{}", printable::text(&text.to_string()));
 }
 
 /// Prints lines of an endless stream. Returns false once nobody reads it.
 pub fn stream(line: &str) -> bool {
+    activity::note_output(line);
     io::Write::write_all(&mut io::stdout(), format!("{}\n", printable::text(line)).as_bytes()).is_ok()
 }
 
 /// Prints text with colours. The caller has escaped its parts.
 pub fn styled(text: impl Display) {
+    activity::end();
     if let Err(error) = write(&mut io::stdout().lock(), &text) {
         eprintln!("productionkafka: write to standard output: {error}");
         std::process::exit(1);
@@ -54,6 +58,7 @@ fn write(output: &mut impl io::Write, text: &impl Display) -> io::Result<()> {
 }
 
 pub(crate) fn exit<E: std::error::Error>(result: Result<(), E>) -> ExitCode {
+    activity::end();
     match result {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {

@@ -75,14 +75,8 @@ pub struct Progress(ProgressBar);
 
 impl Progress {
     pub fn start(message: &str) -> Self {
-        let bar = ProgressBar::new_spinner()
-            .with_message(printable::line(message))
-            .with_finish(ProgressFinish::AndClear);
-        if let Ok(style) = ProgressStyle::with_template("{spinner} {elapsed:>3} {msg}") {
-            bar.set_style(style);
-        }
-        bar.enable_steady_tick(Duration::from_millis(120));
-        Self(bar)
+        output::activity::end();
+        Self(spinner(message))
     }
 
     pub fn show(&self, message: &str) {
@@ -92,4 +86,16 @@ impl Progress {
         }
         self.0.set_message(message);
     }
+}
+
+/// It's cleared when it is dropped.
+pub(super) fn spinner(message: &str) -> ProgressBar {
+    let bar = ProgressBar::new_spinner()
+        .with_message(printable::line(message))
+        .with_finish(ProgressFinish::AndClear);
+    if let Ok(style) = ProgressStyle::with_template("{spinner} {elapsed:>3} {msg}") {
+        bar.set_style(style);
+    }
+    bar.enable_steady_tick(Duration::from_millis(120));
+    bar
 }

@@ -36,7 +36,6 @@ use productionkafka_decisions::render::DEFAULT_OPERATOR_IMAGE;
 use productionkafka_decisions::render::labels::MANAGER;
 use productionkafka_runtime::lease::Fence;
 use productionkafka_runtime::metrics::Metrics;
-use productionkafka_runtime::telemetry;
 use report::Detail;
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -112,10 +111,7 @@ pub async fn run(args: Args) -> ExitCode {
             }
             ExitCode::from(report::code(summary.verdict()))
         }
-        Err(error) => {
-            telemetry::print_error(&error);
-            ExitCode::FAILURE
-        }
+        Err(error) => output::exit(Err(error)),
     }
 }
 

@@ -84,6 +84,7 @@ pub async fn run(args: Args) -> CommandResult {
 
 /// Returns once nobody reads the output.
 async fn print_on_change(args: &Args, current: impl Fn() -> Overview) {
+    output::activity::end();
     let terminal = console::Term::stdout();
     let mut shown = None;
 

@@ -25,6 +25,7 @@ pub async fn wait(mut obstacle: impl AsyncFnMut() -> Result<Option<String>, Comm
             crate::cli::output::note(format_args!("waiting: {why}"));
             reported = Some(why);
         }
+        crate::cli::output::activity::begin();
         tokio::time::sleep(POLL_INTERVAL * if reported.is_some() { 10 } else { 1 }).await;
     }
     Ok(())

@@ -71,7 +71,7 @@ pub async fn run(mut args: Args) -> CommandResult {
     }
 
     let mut writer = Writer::new(leaders, logs.into_iter().map(|log| log.partition).collect()).await?;
-    let mut input = Input::start(std::io::stdin());
+    let mut input = Input::start(output::activity::stdin());
     let unreadable = |error| CommandError::Io("read standard input".into(), error);
     let mut lines_written = 0;
 
