@@ -78,6 +78,11 @@ impl Context {
         })
     }
 
+    /// Whether `--only` selects this part of a benchmark.
+    pub fn measures(&self, part: &str) -> bool {
+        self.only.is_empty() || self.only.iter().any(|only| only == part)
+    }
+
     /// Whether this is a local cluster, whose processes, logs and images are accessible. Otherwise it is the caller's
     /// own.
     pub fn is_local(&self) -> bool {

@@ -91,7 +91,7 @@ fn bench(context: &Context) -> Result<Vec<Measurement>> {
     };
     let programs = Programs::with(operator)?;
     for (name, arguments) in TENTH.iter().chain(LARGE.iter().filter(|_| context.full)) {
-        if context.only.is_empty() || context.only.iter().any(|only| only == name) {
+        if context.measures(name) {
             measure(context, &programs, name, arguments)?;
         }
     }

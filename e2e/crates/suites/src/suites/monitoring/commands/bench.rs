@@ -1,5 +1,6 @@
-//! Times the commands that only read on a small and on a large cluster, and records beside kcat.
+//! Times the commands that only read on a small and on a large cluster, nearby and from afar, and records beside kcat.
 
+use super::distance::{self, FROM_AFAR};
 use super::fixture::{self, AS_IN_A_POD, command, create_topic_and_user, delete_topic_and_user};
 use anyhow::{Result, ensure};
 use e2e_harness::kafka_tools::Admin;
@@ -15,7 +16,7 @@ const ROUNDS: usize = 5;
 const RECORDS: usize = 200_000;
 
 /// The name of the figure, the words of the command, and Kafka's own tool with its arguments if there is one.
-const READING: [(&str, &str, Option<[&str; 2]>); 15] = [
+const READING: [(&str, &str, Option<[&str; 2]>); 22] = [
     ("status", "status orders", None),
     ("topics", "topics orders", Some(["kafka-topics.sh", "--describe"])),
     (
@@ -47,25 +48,39 @@ const READING: [(&str, &str, Option<[&str; 2]>); 15] = [
     ("demote", "demote orders --node 102 --dry-run", None),
     ("replace", "replace orders --node 102", None),
     ("rebalance", "rebalance orders --dry-run", None),
+    ("stop", "stop orders --node 102 --dry-run", None),
+    ("hibernate", "hibernate orders --dry-run", None),
+    ("elect", "elect orders", None),
+    (
+        "group_seek",
+        "group seek orders app-0 --to start",
+        Some([
+            "kafka-consumer-groups.sh",
+            "--reset-offsets --group app-0 --all-topics --to-earliest --dry-run",
+        ]),
+    ),
+    ("client_config", "client-config app-0", None),
+    ("export_secrets", "export-secrets orders --file $(mktemp -u -p .)", None),
+    ("report", "report orders --file $(mktemp -u -p .)", None),
 ];
 
 pub fn run(context: &Context) -> Result<Vec<Measurement>> {
-    let is_selected = |name: &str| context.only.is_empty() || context.only.iter().any(|only| only == name);
     let plugin = &Plugin::install(context, NAMESPACE)?;
     let mut cluster = fixture::cluster("3Gi");
     resources::merge(&mut cluster, &json!({"spec": {"tuning": null}}));
     six_nodes::start_as(context, &cluster)?;
     std::fs::write(plugin.folder().join("cluster.json"), cluster.to_string())?;
 
+    let _link = distance::add(plugin)?;
     let mut figures = Figures::default();
-    if is_selected("records") {
+    if context.measures("records") {
         packages::for_kcat()?;
         plugin.sh(&format!("seq -f %01000g {RECORDS} > lines"))?;
         for partitions in [12, 300] {
             time_records(plugin, partitions, &mut figures)?;
         }
     }
-    if is_selected("reading") {
+    if context.measures("reading") {
         add_applications(plugin, 0..2)?;
         plugin.sh(&format!("seq 1000 | {}", command("produce", "app-0")))?;
         time_reading(plugin, "small", &mut figures)?;
@@ -112,6 +127,8 @@ fn time_records(plugin: &Plugin<'_>, partitions: u32, figures: &mut Figures) -> 
     })?;
     let forwarded = write(&command("produce", &name))?;
     figures.add(&format!("produce_{partitions}_partitions_forwarded"), forwarded, "s");
+    let distant = write(&format!("{FROM_AFAR} {}", command("produce", &name)))?;
+    figures.add(&format!("produce_{partitions}_partitions_distant"), distant, "s");
 
     let read = |program: &str| seconds_of(|| plugin.sh(&format!("test $({program} | wc -l) = {RECORDS}")));
     for (format, ours, theirs) in [("text", "", ""), ("json", "-o json", "-J")] {
@@ -126,6 +143,8 @@ fn time_records(plugin: &Plugin<'_>, partitions: u32, figures: &mut Figures) -> 
         forwarded,
         "s",
     );
+    let distant = read(&format!("{FROM_AFAR} {}", command("consume", &name)))?;
+    figures.add(&format!("consume_text_{partitions}_partitions_distant"), distant, "s");
     delete_topic_and_user(plugin.context, &name)
 }
 
@@ -163,9 +182,11 @@ fn time_reading(plugin: &Plugin<'_>, size: &str, figures: &mut Figures) -> Resul
     let admin = Admin::start(plugin.context, NAMESPACE, CLUSTER, "orders-brokers-100-0")?;
     for (name, words, tool) in READING {
         // With 3, a command has its result, and finds it worth a look.
-        let line = format!("productionkafka {words} -n {NAMESPACE} > /dev/null || test $? = 3");
-        let times = (0..ROUNDS).map(|_| seconds_of(|| plugin.sh(&line)));
-        figures.add_spread(&format!("{size}_{name}"), times.collect::<Result<_>>()?, "s");
+        for (place, variables) in [("", ""), ("_distant", FROM_AFAR)] {
+            let line = format!("{variables} productionkafka {words} -n {NAMESPACE} > /dev/null || test $? = 3");
+            let times = (0..ROUNDS).map(|_| seconds_of(|| plugin.sh(&line)));
+            figures.add_spread(&format!("{size}_{name}{place}"), times.collect::<Result<_>>()?, "s");
+        }
 
         if let Some([tool, arguments]) = tool {
             let seconds = seconds_of(|| admin.tool_within(300, tool, arguments))?;

@@ -1,6 +1,7 @@
 //! `topic produce` and `topic consume` with many records, the preview of a rebalance, and the time that each command takes.
 
 mod bench;
+mod distance;
 mod fixture;
 mod preview;
 mod records;
@@ -40,6 +41,10 @@ fn run(context: &Context) -> Result<Report> {
         report.test(
             "no record is lost, repeated or reordered while a leader crashes",
             || records::outlive_a_leader(plugin),
+        );
+        report.test(
+            "a slow command shows its progress on a terminal, and only there",
+            || records::show_progress(plugin),
         );
         report.test("both commands keep to quotas and to the topic's largest batch", || {
             records::keep_to_limits(plugin)

@@ -61,3 +61,18 @@ pub fn keep_to_limits(plugin: &Plugin<'_>) -> Result<()> {
     plugin.sh(&format!("{} | cut -f5 | cmp - fitting", command("consume", "limited")))?;
     delete_topic_and_user(plugin.context, "limited")
 }
+
+/// `script` gives the command a terminal.
+pub fn show_progress(plugin: &Plugin<'_>) -> Result<()> {
+    create_topic_and_user(plugin.context, "slow", &json!({}), &Value::Null)?;
+    let produce = format!("(sleep 3; seq 5; sleep 3) | {} > places", command("produce", "slow"));
+
+    let shown = plugin.sh(&format!("TERM=xterm script -qec 'stty cols 80; {produce}' /dev/null"))?;
+    ensure!(
+        shown.contains("working") && shown.contains("5 lines so far"),
+        "{shown:?}"
+    );
+    let logged = plugin.sh(&format!("({produce}) 2>&1"))?;
+    ensure!(logged.is_empty(), "{logged:?}");
+    delete_topic_and_user(plugin.context, "slow")
+}

@@ -17,6 +17,7 @@ const NODES: &str = "productionkafka.dev/component=node";
 
 pub struct Cluster<'a> {
     pub context: &'a Context,
+    pub namespace: &'static str,
     pub nodes: Vec<Node>,
 }
 
@@ -29,18 +30,25 @@ pub struct Node {
 impl<'a> Cluster<'a> {
     /// Replaces the previous cluster.
     pub fn start(context: &'a Context, controllers: i32, tuning: &Value) -> Result<Self> {
-        resources::clean(context, NAMESPACE)?;
-        context.restricted_namespace(NAMESPACE)?;
+        Self::start_in(context, NAMESPACE, controllers, &json!({"tuning": tuning}))
+    }
+
+    /// `fields` are merged into the cluster's spec.
+    pub fn start_in(context: &'a Context, namespace: &'static str, controllers: i32, fields: &Value) -> Result<Self> {
+        resources::clean(context, namespace)?;
+        context.restricted_namespace(namespace)?;
 
         let pools = [
             pool("controllers", "Controller", controllers),
             pool("brokers", "Broker", 3),
         ];
         let listener = json!({"name": "scram", "port": 9094, "authentication": {"type": "ScramSha512"}});
-        let cluster = json!({"nodePools": pools, "listeners": [listener], "tuning": tuning});
-        create(context, "ProductionKafka", NAME, &cluster)?;
+        let mut cluster = json!({"nodePools": pools, "listeners": [listener]});
+        resources::merge(&mut cluster, fields);
+        create(context, namespace, "ProductionKafka", NAME, &cluster)?;
         create(
             context,
+            namespace,
             "KafkaTopic",
             TOPIC,
             &json!({"cluster": NAME, "partitions": 12}),
@@ -51,11 +59,12 @@ impl<'a> Cluster<'a> {
             {"type": "Consumer", "topic": {"name": TOPIC}, "group": {"name": "perf-", "patternType": "Prefixed"}},
         ]);
         let user = json!({"cluster": NAME, "authentication": {"type": "ScramSha512"}, "roles": roles});
-        create(context, "KafkaUser", "app", &user)?;
+        create(context, namespace, "KafkaUser", "app", &user)?;
 
         Ok(Self {
             context,
-            nodes: nodes(context)?,
+            namespace,
+            nodes: nodes(context, namespace)?,
         })
     }
 
@@ -63,12 +72,14 @@ impl<'a> Cluster<'a> {
     /// Kafka's start script and the file `/tmp/server.properties`.
     pub fn restart_without_operator(&mut self, prepare: &str) -> Result<()> {
         let context = self.context;
+        let namespace = self.namespace;
         install::scale(context, 0)?;
 
         let script = format!(
             r#"cat /etc/kafka/operator/server.properties > /tmp/server.properties
             export KAFKA_LOG4J_OPTS="$PK_KAFKA_LOG4J_OPTS"
             {prepare}
+            /opt/productionkafka/productionkafka probe &
             exec /opt/kafka/bin/kafka-server-start.sh /tmp/server.properties"#
         );
         // The startup probe ends before anything is measured.
@@ -76,16 +87,30 @@ impl<'a> Cluster<'a> {
             json!({"name": "kafka", "command": ["sh", "-c", script], "readinessProbe": null, "livenessProbe": null});
         let patch = json!({"spec": {"template": {"spec": {"containers": [container]}}}}).to_string();
         for set in context
-            .kubectl(&["-n", NAMESPACE, "get", "statefulsets", "-o", "name"])?
+            .kubectl(&["-n", namespace, "get", "statefulsets", "-o", "name"])?
             .lines()
         {
-            context.kubectl(&["-n", NAMESPACE, "patch", set, "-p", &patch])?;
+            context.kubectl(&["-n", namespace, "patch", set, "-p", &patch])?;
         }
 
-        context.kubectl(&["-n", NAMESPACE, "delete", "pods", "-l", NODES, "--grace-period=15"])?;
-        context.wait_ready_pods(NAMESPACE, NODES, self.nodes.len(), TIMEOUT)?;
-        self.nodes = nodes(context)?;
+        context.kubectl(&["-n", namespace, "delete", "pods", "-l", NODES, "--grace-period=15"])?;
+        context.wait_ready_pods(namespace, NODES, self.nodes.len(), TIMEOUT)?;
+        self.nodes = nodes(context, namespace)?;
         Ok(())
+    }
+
+    /// Deletes the resource but not its objects, and starts the operator again, which then leaves this cluster alone.
+    pub fn abandon(&self) -> Result<()> {
+        self.context.kubectl(&[
+            "-n",
+            self.namespace,
+            "delete",
+            "pk",
+            NAME,
+            "--cascade=orphan",
+            "--wait=false",
+        ])?;
+        install::scale(self.context, 1)
     }
 
     pub fn brokers(&self) -> impl Iterator<Item = &Node> {
@@ -94,7 +119,7 @@ impl<'a> Cluster<'a> {
 
     pub fn admin(&self) -> Result<Admin<'a>> {
         let broker = self.brokers().next().context("the cluster has no broker")?;
-        Admin::start(self.context, NAMESPACE, NAME, &broker.pod)
+        Admin::start(self.context, self.namespace, NAME, &broker.pod)
     }
 
     /// Requests metrics in the format and with the compression that Prometheus asks for.
@@ -123,25 +148,25 @@ fn pool(name: &str, role: &str, replicas: i32) -> Value {
     pool
 }
 
-fn create(context: &Context, kind: &str, name: &str, spec: &Value) -> Result<()> {
-    context.apply(&resources::resource(kind, NAMESPACE, name, spec).to_string())?;
+fn create(context: &Context, namespace: &str, kind: &str, name: &str, spec: &Value) -> Result<()> {
+    context.apply(&resources::resource(kind, namespace, name, spec).to_string())?;
     resources::wait_ready(
         context,
-        NAMESPACE,
+        namespace,
         &format!("{kind}.productionkafka.dev/{name}"),
         TIMEOUT,
     )
     .map(drop)
 }
 
-fn nodes(context: &Context) -> Result<Vec<Node>> {
-    let names = context.kubectl(&["-n", NAMESPACE, "get", "pods", "-l", NODES, "-o", "name"])?;
+fn nodes(context: &Context, namespace: &str) -> Result<Vec<Node>> {
+    let names = context.kubectl(&["-n", namespace, "get", "pods", "-l", NODES, "-o", "name"])?;
 
     let mut nodes = Vec::new();
     for pod in names.lines().filter_map(|line| line.strip_prefix("pod/")) {
         nodes.push(Node {
             pod: pod.to_owned(),
-            process_id: Processes::of(context, NAMESPACE, &[pod])?.ids().to_owned(),
+            process_id: Processes::of(context, namespace, &[pod])?.ids().to_owned(),
         });
     }
     Ok(nodes)

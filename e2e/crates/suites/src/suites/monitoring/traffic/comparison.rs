@@ -1,19 +1,24 @@
-//! The operator's defaults against a baseline: the same image, TLS, login and replication, but Kafka's defaults, and no
-//! exporter, probes or operator. They take turns, each time with a new cluster.
+//! The operator's defaults against a bare Kafka: the same image, TLS, login and replication, but Kafka's defaults, and no
+//! exporter, probes or operator.
+//!
+//! On two cores, the compilers of the JVMs compete with the traffic for minutes, and the computer's speed drifts. So both
+//! clusters run at the same time, get the same warm-up, and take turns.
 
 use super::cluster::{Cluster, METRICS_PORT, TIMEOUT, TOPIC};
 use super::cpu;
 use super::samples::Samples;
 use super::tools::{RECORDS, Tools};
 use anyhow::{Result, bail, ensure};
-use e2e_harness::Context;
+use e2e_harness::{Context, resources};
 use serde_json::json;
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::time::{Duration, Instant};
 
-const TURNS: usize = 3;
-/// The operator reads each broker every two minutes.
-const LATENCY_SECONDS: u32 = 260;
+pub const BARE_NAMESPACE: &str = "traffic-bare";
+
+const TURNS: usize = 5;
+/// Two periods of the kubelet's readiness probe.
+const LATENCY_SECONDS: u32 = 20;
 const SCRAPE_INTERVAL: Duration = Duration::from_secs(30);
 
 /// Removes the operator's tuning and limits. Without the variable, Kafka's script takes a heap of 1 GiB. The short DNS
@@ -24,26 +29,45 @@ unset KAFKA_HEAP_OPTS
 export KAFKA_OPTS=-Djava.security.properties=/etc/kafka/operator/java.security";
 
 pub fn run(context: &Context, samples: &mut Samples) -> Result<()> {
-    for _ in 0..TURNS {
-        measure_baseline(context, samples)?;
-
-        let cluster = Cluster::start(context, 3, &json!({}))?;
-        while_scraping(&cluster, || measure_ours(&cluster, samples))?;
-    }
-    Ok(())
+    let bare = start_bare(context)?;
+    let ours = Cluster::start(context, 3, &json!({}))?;
+    while_scraping(&ours, || compare(&bare, &ours, samples))?;
+    resources::clean(context, BARE_NAMESPACE)
 }
 
-fn measure_baseline(context: &Context, samples: &mut Samples) -> Result<()> {
-    let cluster = start_baseline(context)?;
-    let tools = Tools::start(&cluster, "")?;
-    measure_default_client(&cluster, &tools, "baseline", samples)
-}
-
-pub fn start_baseline(context: &Context) -> Result<Cluster<'_>> {
-    let mut cluster = Cluster::start(context, 3, &json!({}))?;
+fn start_bare(context: &Context) -> Result<Cluster<'_>> {
+    let mut cluster = Cluster::start_in(context, BARE_NAMESPACE, 3, &json!({"monitoring": {"probe": false}}))?;
     cluster.restart_without_operator(KAFKA_DEFAULTS)?;
+    cluster.abandon()?;
     elect_preferred_leaders(&cluster)?;
     Ok(cluster)
+}
+
+fn compare(bare: &Cluster<'_>, ours: &Cluster<'_>, samples: &mut Samples) -> Result<()> {
+    let mut sides = [("bare", Tools::start(bare, "")?), ("ours", Tools::start(ours, "")?)];
+    for (_, tools) in &sides {
+        tools.warm_up(2 * RECORDS)?;
+    }
+
+    for _ in 0..TURNS {
+        sides.reverse();
+        for (subject, tools) in &sides {
+            tools.measure_producer(RECORDS / 2, subject, samples)?;
+            tools.measure_consumer(RECORDS, subject, samples)?;
+            tools.measure_latency(LATENCY_SECONDS, subject, samples)?;
+        }
+        for figure in ["produced", "cpu_per_produced", "consumed", "p99"] {
+            samples.add_ratio("ours", "bare", figure)?;
+        }
+    }
+
+    for _ in 0..TURNS {
+        cpu::measure_idle(&[("bare", bare), ("ours", ours)], SCRAPE_INTERVAL, samples)?;
+        samples.add_ratio("ours", "bare", "idle_cpu")?;
+    }
+
+    let mut of_ours = sides.iter().filter(|(subject, _)| *subject == "ours");
+    of_ours.try_for_each(|(_, tools)| measure_profiles(tools, samples))
 }
 
 /// After the restart, one broker would lead all partitions for five minutes.
@@ -64,37 +88,19 @@ fn elect_preferred_leaders(cluster: &Cluster<'_>) -> Result<()> {
         })
 }
 
-fn measure_ours(cluster: &Cluster<'_>, samples: &mut Samples) -> Result<()> {
-    let tools = Tools::start(cluster, "")?;
-    measure_default_client(cluster, &tools, "ours", samples)?;
-    for figure in ["produced", "consumed", "p99", "idle_cpu"] {
-        samples.add_ratio("ours", "baseline", figure)?;
-    }
-
+fn measure_profiles(tools: &Tools<'_>, samples: &mut Samples) -> Result<()> {
     for profile in ["Balanced", "Throughput"] {
         tools.use_profile(profile)?;
         tools.measure_producer(2 * RECORDS, profile, samples)?;
-        samples.add_ratio(profile, "baseline", "produced")?;
+        samples.add_ratio(profile, "bare", "produced")?;
     }
 
     tools.use_profile("Latency")?;
-    tools.measure_latency(20, "Latency", samples)?;
-    samples.add_ratio("Latency", "baseline", "p50")
+    tools.measure_latency(LATENCY_SECONDS, "Latency", samples)?;
+    samples.add_ratio("Latency", "bare", "p50")
 }
 
-fn measure_default_client(
-    cluster: &Cluster<'_>,
-    tools: &Tools<'_>,
-    subject: &str,
-    samples: &mut Samples,
-) -> Result<()> {
-    tools.measure_producer(RECORDS, subject, samples)?;
-    tools.measure_consumer(2 * RECORDS, subject, samples)?;
-    tools.measure_latency(LATENCY_SECONDS, subject, samples)?;
-    cpu::measure_idle(cluster, SCRAPE_INTERVAL, subject, samples)
-}
-
-pub fn while_scraping(cluster: &Cluster<'_>, measure: impl FnOnce() -> Result<()>) -> Result<()> {
+fn while_scraping(cluster: &Cluster<'_>, measure: impl FnOnce() -> Result<()>) -> Result<()> {
     let (running, ended) = mpsc::channel();
     std::thread::scope(|scope| {
         let scraper = scope.spawn(move || scrape_until(cluster, &ended));

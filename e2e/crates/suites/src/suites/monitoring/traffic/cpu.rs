@@ -1,6 +1,6 @@
 //! CPU time of the local cluster's processes.
 
-use super::cluster::{Cluster, Node};
+use super::cluster::{Cluster, NAMESPACE, Node};
 use super::samples::Samples;
 use anyhow::{Context as _, Result};
 use e2e_harness::Context;
@@ -15,7 +15,6 @@ const MILLISECONDS_PER_TICK: f64 = 10.0;
 struct Task {
     name: String,
     own: f64,
-    ended_children: f64,
 }
 
 /// Milliseconds that the JVMs of these nodes have used.
@@ -23,45 +22,51 @@ pub fn of_nodes<'a>(context: &Context, nodes: impl IntoIterator<Item = &'a Node>
     Ok(read(context, &files(nodes, "stat"))?.iter().map(|task| task.own).sum())
 }
 
-/// Measures all processes, including Kubernetes, and then the parts that depend on the operator.
-pub fn measure_idle(cluster: &Cluster<'_>, time: Duration, subject: &str, samples: &mut Samples) -> Result<()> {
-    let before = by_figure(cluster)?;
+/// Measures these clusters during the same time: all that runs for each, and its parts.
+pub fn measure_idle(clusters: &[(&str, &Cluster<'_>)], time: Duration, samples: &mut Samples) -> Result<()> {
+    let read_all = || {
+        clusters
+            .iter()
+            .map(|(_, cluster)| by_job(cluster))
+            .collect::<Result<Vec<_>>>()
+    };
+    let before = read_all()?;
     let start = Instant::now();
     std::thread::sleep(time);
-    let after = by_figure(cluster)?;
-
     let seconds = start.elapsed().as_secs_f64();
-    for ((figure, first), (_, last)) in before.into_iter().zip(after) {
-        samples.add(subject, figure, (last - first) / seconds, "ms/s");
+    let after = read_all()?;
+
+    for (((subject, _), before), after) in clusters.iter().zip(before).zip(after) {
+        for (job, last) in after {
+            let first = before.get(job).copied().unwrap_or_default();
+            let figure = if job == ALL {
+                "idle_cpu".to_owned()
+            } else {
+                format!("idle_cpu_of_{job}")
+            };
+            samples.add(subject, &figure, (last - first) / seconds, "ms/s");
+        }
     }
     Ok(())
 }
 
-/// Measures the CPU time during `work`: of Kafka's threads by their job, and of all processes.
-pub fn by_thread(
-    cluster: &Cluster<'_>,
-    subject: &str,
-    samples: &mut Samples,
-    work: impl FnOnce(&mut Samples) -> Result<()>,
-) -> Result<()> {
-    let before = by_job(cluster)?;
-    work(samples)?;
-
-    for (job, last) in by_job(cluster)? {
-        let first = before.get(job).copied().unwrap_or_default();
-        samples.add(subject, &format!("cpu_of_{job}"), (last - first) / 1000.0, "s");
-    }
-    Ok(())
-}
+/// The key of [`by_job`] for the sum. It also has the threads that have ended.
+const ALL: &str = "all";
 
 fn by_job(cluster: &Cluster<'_>) -> Result<BTreeMap<&'static str, f64>> {
-    let mut times = BTreeMap::new();
-    for thread in read(cluster.context, &files(&cluster.nodes, "task/*/stat"))? {
+    let context = cluster.context;
+    let mut times = BTreeMap::from([(ALL, of_nodes(context, &cluster.nodes)?)]);
+    for thread in read(context, &files(&cluster.nodes, "task/*/stat"))? {
         *times.entry(job_of(&thread.name)).or_default() += thread.own;
     }
 
-    for process in read(cluster.context, "/proc/[0-9]*/stat")? {
-        *times.entry("all_processes").or_default() += process.own + process.ended_children;
+    // The operator's program answers the kubelet, too. Nobody asks it in a bare cluster.
+    if cluster.namespace == NAMESPACE {
+        let processes = read(context, "/proc/[0-9]*/stat")?;
+        let ours = processes.iter().filter(|task| task.name == "productionkafka");
+        let time: f64 = ours.map(|task| task.own).sum();
+        times.insert("operator_and_probes", time);
+        *times.entry(ALL).or_default() += time;
     }
     Ok(times)
 }
@@ -80,30 +85,6 @@ fn job_of(thread: &str) -> &'static str {
 
     let known = JOBS.iter().find(|(prefix, _)| thread.starts_with(prefix));
     known.map_or("other_threads", |(_, job)| job)
-}
-
-fn by_figure(cluster: &Cluster<'_>) -> Result<[(&'static str, f64); 5]> {
-    let processes = read(cluster.context, "/proc/[0-9]*/stat")?;
-    let threads = read(cluster.context, &files(&cluster.nodes, "task/*/stat"))?;
-    let named = |name: &'static str| processes.iter().filter(move |task| task.name == name);
-    let compilers = threads.iter().filter(|task| task.name.contains("Compiler"));
-
-    Ok([
-        (
-            "idle_cpu",
-            processes.iter().map(|task| task.own + task.ended_children).sum(),
-        ),
-        ("idle_cpu_of_kafka", of_nodes(cluster.context, &cluster.nodes)?),
-        ("idle_cpu_of_kafkas_compilers", compilers.map(|task| task.own).sum()),
-        (
-            "idle_cpu_of_probes",
-            named("containerd-shim").map(|task| task.ended_children).sum(),
-        ),
-        (
-            "idle_cpu_of_operator",
-            named("productionkafka").map(|task| task.own).sum(),
-        ),
-    ])
 }
 
 fn files<'a>(nodes: impl IntoIterator<Item = &'a Node>, file: &str) -> String {
@@ -125,12 +106,11 @@ fn read(context: &Context, files: &str) -> Result<Vec<Task>> {
 fn parse(line: &str) -> Option<Task> {
     let (name, fields) = line.split_once(" (")?.1.rsplit_once(") ")?;
     let mut ticks = fields.split(' ').skip(11).map_while(|field| field.parse::<f64>().ok());
-    let mut user_and_system = || Some((ticks.next()? + ticks.next()?) * MILLISECONDS_PER_TICK);
+    let user_and_system = ticks.next()? + ticks.next()?;
 
     Some(Task {
         name: name.to_owned(),
-        own: user_and_system()?,
-        ended_children: user_and_system()?,
+        own: user_and_system * MILLISECONDS_PER_TICK,
     })
 }
 
@@ -145,7 +125,6 @@ mod tests {
         let expected = Task {
             name: "C2 CompilerThre".to_owned(),
             own: 3200.0,
-            ended_children: 50.0,
         };
         assert_eq!(task, Some(expected));
     }

@@ -1,6 +1,6 @@
 //! What applications get from a cluster, and what its monitoring costs.
 //!
-//! The benchmark has four parts, which `--only` selects: `comparison`, `warm`, `metrics` and `settings`. It also selects
+//! The benchmark has three parts, which `--only` selects: `comparison`, `metrics` and `settings`. It also selects
 //! single variants of `settings` by their names.
 
 mod cluster;
@@ -11,7 +11,6 @@ mod exporters;
 mod samples;
 mod settings;
 mod tools;
-mod warm;
 
 use anyhow::Result;
 use cluster::NAMESPACE;
@@ -26,7 +25,7 @@ pub const SUITE: Suite = Suite {
     nodes: 1,
     kafka: &[DEFAULT_KAFKA],
     operator: true,
-    namespaces: &[NAMESPACE],
+    namespaces: &[NAMESPACE, comparison::BARE_NAMESPACE],
     run,
     bench: Some(bench),
 };
@@ -47,21 +46,17 @@ fn run(context: &Context) -> Result<Report> {
 }
 
 fn bench(context: &Context) -> Result<Vec<Measurement>> {
-    let is_selected = |name: &str| context.only.is_empty() || context.only.iter().any(|only| only == name);
     let mut samples = Samples::default();
     install::operator(context, "")?;
 
-    if is_selected("comparison") {
+    if context.measures("comparison") {
         comparison::run(context, &mut samples)?;
     }
-    if is_selected("warm") {
-        warm::run(context, &mut samples)?;
-    }
-    if is_selected("metrics") {
+    if context.measures("metrics") {
         exporters::bench(context, &mut samples)?;
     }
     for variant in settings::variants() {
-        if is_selected("settings") || is_selected(variant.name) {
+        if context.measures("settings") || context.measures(variant.name) {
             settings::run(context, &variant, &mut samples)?;
         }
     }

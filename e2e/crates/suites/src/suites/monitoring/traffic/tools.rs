@@ -1,6 +1,6 @@
 //! Kafka's own performance tools, with the files of the user's Secret.
 
-use super::cluster::{Cluster, NAME, NAMESPACE, SECRET, TIMEOUT, TOPIC};
+use super::cluster::{Cluster, NAME, SECRET, TIMEOUT, TOPIC};
 use super::cpu;
 use super::samples::Samples;
 use anyhow::{Context as _, Result, ensure};
@@ -32,7 +32,7 @@ struct Summary {
 impl<'a> Tools<'a> {
     /// Starts the pod with the defaults of Kafka's client and these properties, and warms up the brokers.
     pub fn start(cluster: &'a Cluster<'a>, properties: &str) -> Result<Self> {
-        let pod = Client::start(cluster.context, NAMESPACE, "tools", &[])?;
+        let pod = Client::start(cluster.context, cluster.namespace, "tools", &[])?;
         let tools = Self { cluster, pod };
 
         let connection = tools.secret("connection.properties")?;
@@ -47,19 +47,22 @@ impl<'a> Tools<'a> {
         self.produce(records, records / 3, None).map(drop)
     }
 
-    /// Continues with these properties in addition.
-    pub fn add_settings(&self, properties: &str) -> Result<()> {
-        let previous = self.pod.run(10, "cat /tmp/client.properties")?;
-        self.write("client.properties", &format!("{previous}\n{properties}\n"))
-    }
-
     /// Continues with the client settings of this profile. The brokers aren't restarted for it.
     pub fn use_profile(&self, profile: &str) -> Result<()> {
         let context = self.cluster.context;
         let previous = self.pod.run(10, "cat /tmp/client.properties")?;
 
         let patch = json!({"spec": {"tuning": {"profile": profile}, "maintenance": {"paused": true}}}).to_string();
-        context.kubectl(&["-n", NAMESPACE, "patch", "pk", NAME, "--type=merge", "-p", &patch])?;
+        context.kubectl(&[
+            "-n",
+            self.cluster.namespace,
+            "patch",
+            "pk",
+            NAME,
+            "--type=merge",
+            "-p",
+            &patch,
+        ])?;
 
         let settings = context.wait_until("the Secret has the profile's settings", TIMEOUT, || {
             let settings = self.secret("client.properties")?;
@@ -124,10 +127,11 @@ impl<'a> Tools<'a> {
         // Otherwise the kernel would write the records of the previous run during this one.
         self.cluster.context.sh("sync")?;
 
+        let namespace = self.cluster.namespace;
         // The pod's own JVM options are for a quick start, not for speed.
         let line = format!(
             "KAFKA_JVM_PERFORMANCE_OPTS= KAFKA_HEAP_OPTS=-Xmx384m {BIN}/kafka-{role}-perf-test.sh \
-             --bootstrap-server {NAME}-scram-bootstrap.{NAMESPACE}.svc:9094 --command-config /tmp/client.properties \
+             --bootstrap-server {NAME}-scram-bootstrap.{namespace}.svc:9094 --command-config /tmp/client.properties \
              --topic {TOPIC} {arguments}"
         );
         self.pod.run(600, &line)
@@ -138,7 +142,7 @@ impl<'a> Tools<'a> {
     }
 
     fn secret(&self, key: &str) -> Result<String> {
-        resources::secret_text(self.cluster.context, NAMESPACE, SECRET, key)
+        resources::secret_text(self.cluster.context, self.cluster.namespace, SECRET, key)
     }
 
     fn write(&self, name: &str, text: &str) -> Result<()> {

@@ -27,13 +27,12 @@ const MANY_PARTITIONS: u32 = 10_000;
 const PARTITIONS_OF_A_TOPIC: u32 = 1000;
 
 pub fn run(context: &Context) -> Result<Vec<Measurement>> {
-    let is_selected = |name: &str| context.only.is_empty() || context.only.iter().any(|only| only == name);
     let witness = Witness::observing_every(context, Duration::from_secs(2));
     let fixture = Fixture::start(context, NAMESPACE, &witness)?;
     fill_topic(&fixture, TOPIC)?;
 
     let mut figures = Figures::default();
-    for (name, cause) in FAULTS.into_iter().filter(|(name, _)| is_selected(name)) {
+    for (name, cause) in FAULTS.into_iter().filter(|(name, _)| context.measures(name)) {
         if name == SLOW_BROKER {
             figures.add("p99_healthy", p99(&fixture)?, "ms");
         }
@@ -44,7 +43,7 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
             }
         }
     }
-    if is_selected("many_partitions") {
+    if context.measures("many_partitions") {
         many_partitions(&fixture, &mut figures)?;
     }
 

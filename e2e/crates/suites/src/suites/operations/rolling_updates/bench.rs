@@ -1,5 +1,6 @@
 //! Measures a rolling restart of three controllers and three brokers under load: the total time, each restart, the
 //! time between two restarts, and the producers' latency in each phase. The times of restarts come from the API server.
+//! `--only restarts` selects that, and `--only static_setting` the comparison with the last release.
 
 use anyhow::{Context as _, Result, ensure};
 use e2e_harness::audit::Entry;
@@ -35,6 +36,17 @@ impl Samples {
 }
 
 pub fn run(context: &Context) -> Result<Vec<Measurement>> {
+    let mut figures = Figures::default();
+    if context.measures("restarts") {
+        restarts(context, &mut figures)?;
+    }
+    if context.measures("static_setting") {
+        super::static_setting::compare_with_release(context, &mut figures)?;
+    }
+    Ok(figures.0)
+}
+
+fn restarts(context: &Context, figures: &mut Figures) -> Result<()> {
     resources::clean(context, NAMESPACE)?;
     start(context)?;
     let mut samples = Samples::default();
@@ -43,13 +55,11 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
     for number in 0..ROLLS {
         pauses.extend(roll(context, number, &mut samples)?.iter().filter_map(Step::pause));
     }
-    let mut figures = Figures::default();
     for ((name, unit), values) in samples.0 {
         figures.add_spread(&name, values, unit);
     }
     figures.add("restart_from_ready_to_next_eviction_p95", percentile_95(pauses)?, "s");
-    resources::clean(context, NAMESPACE)?;
-    Ok(figures.0)
+    resources::clean(context, NAMESPACE)
 }
 
 /// Restarts all nodes once.
@@ -119,7 +129,7 @@ fn add_step(step: &Step, report: &Report, samples: &mut Samples) {
 
 /// The load is small, because six JVMs share the cores with it. With 2,000 records per second on two cores, half of all
 /// records wait 250 ms for a core, which hides what a restart adds.
-fn warm_load<'a>(context: &'a Context, name: &str) -> Result<Ledger<'a>> {
+pub fn warm_load<'a>(context: &'a Context, name: &str) -> Result<Ledger<'a>> {
     let warm_up_ms = 10_000;
     let ledger = Ledger::start(
         context,

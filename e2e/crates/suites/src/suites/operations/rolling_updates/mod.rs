@@ -10,6 +10,7 @@ mod operator_faults;
 mod released_operator;
 mod restarts;
 mod scaling;
+mod static_setting;
 mod volumes;
 mod zones;
 

@@ -70,7 +70,7 @@ fn measure(context: &Context, size: &Size, figures: &mut Figures) -> Result<()> 
     let users = Told::of(("users", "users/s"), ("kafkausers/status", "pku"), size.users);
     let mut peak: f64 = 0.0;
     for (kind, one) in [(topics, topic_of as fn(usize) -> String), (users, user_of)] {
-        if context.only.is_empty() || context.only.iter().any(|only| only == kind.name) {
+        if context.measures(kind.name) {
             peak = phase(context, kind, one, figures)?.max(peak);
         }
     }

@@ -17,7 +17,6 @@ const WRITERS: usize = 4;
 const ROUNDS: usize = 5;
 
 pub fn run(context: &Context) -> Result<Vec<Measurement>> {
-    let is_selected = |name: &str| context.only.is_empty() || context.only.iter().any(|only| only == name);
     let mut names = vec!["shop".to_owned(), "bank".to_owned()];
     names.extend((names.len()..TEAMS).map(|index| format!("team{index}")));
     let team = |name: &String| json!({"namespace": name, "topicPrefixes": [format!("{name}.")], "userPrefixes": [format!("{name}-")]});
@@ -26,7 +25,7 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
         start(own, &names.iter().map(team).collect())?;
 
         let mut figures = Figures::default();
-        if is_selected("flood") {
+        if context.measures("flood") {
             figures.add("user_ready_alone", seconds_until_ready(own, "shop-first")?, "s");
             flood(own)?;
             figures.add(
@@ -35,7 +34,7 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
                 "s",
             );
         }
-        if is_selected("usage") {
+        if context.measures("usage") {
             figures.add_spread("usage_of_all_teams", seconds_of_usage(own, &names)?, "s");
         }
         Ok(figures.0)

@@ -86,6 +86,10 @@ fn tests(context: &Context, report: &mut Report) -> Result<()> {
         },
     );
 
+    report.test("only the kubelet reaches the port of its probes", || {
+        closed_probes(context)
+    });
+
     self_service::tests(context, &plugin, &shop, report);
 
     report.test("a lowered ceiling caps a user, and the cluster stays healthy", || {
@@ -142,6 +146,22 @@ fn tests(context: &Context, report: &mut Report) -> Result<()> {
     report.test("a topic that is made through Kafka's API holds up no restart", || {
         restarts::pass_a_topic_without_a_spare_replica(context)
     });
+    Ok(())
+}
+
+/// The pod is ready, so the kubelet reaches that port. A pod of the cluster's own namespace reaches the one for metrics.
+fn closed_probes(context: &Context) -> Result<()> {
+    let nodes = ["-n", "kafka", "get", "pods", "-l", "productionkafka.dev/node-id"];
+    let address = context.kubectl(&[&nodes[..], &["-o", "jsonpath={.items[0].status.podIP}"]].concat())?;
+    let neighbour = Client::start(context, "kafka", "neighbour", &[])?;
+    let get = |path: &str| neighbour.attempt(20, &format!("wget -q -T 10 -O /dev/null http://{address}:{path}"));
+
+    let metrics = get("9404/metrics")?;
+    ensure!(metrics.succeeded, "{}", metrics.tail());
+    ensure!(
+        !get("9089/ready")?.succeeded,
+        "another pod can ask whether the node is ready"
+    );
     Ok(())
 }
 
