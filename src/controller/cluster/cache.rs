@@ -48,6 +48,8 @@ pub struct ClusterCache {
 #[derive(Clone, Default)]
 pub struct StatusCache {
     pub written: Option<ProductionKafkaStatus>,
+    /// When this process last changed the status.
+    pub written_at: Timestamp,
     /// The last status that was computed, also if it couldn't be written. The gauges show it.
     pub computed: Option<ProductionKafkaStatus>,
     /// Since when reconciliations have ended without a new status of Kafka.

@@ -28,6 +28,11 @@ pub async fn write(
     wanted: ProductionKafkaStatus,
 ) -> Result<(), ReconcileError> {
     cache.status.computed = Some(wanted.clone());
+
+    let can_wait = |old| first_start::can_wait(&wanted, old, cache.status.written_at, context.now());
+    if cache.status.written.as_ref().is_some_and(can_wait) {
+        return Ok(());
+    }
     write_at(context, resource, cache, wanted, None).await
 }
 
@@ -44,6 +49,7 @@ async fn write_at(
     let Finished { status, is_written } = finish_status_after(context, resource, old, resource_version, wanted).await?;
     if is_written {
         publish_events(context, resource, old, &status).await;
+        cache.status.written_at = context.now();
     }
     cache.status.written = Some(status);
     Ok(())

@@ -2,6 +2,8 @@
 
 use crate::tests::simulation::{CLUSTER, Simulation, clock, on_one_thread};
 use jiff::SignedDuration;
+use productionkafka_api::{NodePhase, ProductionKafkaStatus};
+use productionkafka_decisions::planner::cluster::status::first_start::can_wait;
 use productionkafka_kafka_client::groups::lag::GroupLag;
 use serde_json::{Value, json};
 
@@ -91,5 +93,40 @@ fn a_rejected_status_stops_no_restart_and_ends_with_its_cause() {
         assert!(simulation.until(is_settled).await, "{}", status(&simulation));
         assert!(simulation.disruptions().values().all(|times| *times == 1));
         simulation.assert_no_violations();
+    });
+}
+
+#[test]
+fn only_the_progress_of_a_first_start_waits_for_a_later_write() {
+    type Change = fn(&mut ProductionKafkaStatus);
+
+    on_one_thread(async {
+        let mut simulation = Simulation::new(None);
+        simulation.create();
+        assert!(
+            simulation
+                .until(|simulation| status(simulation)["nodes"].is_array())
+                .await
+        );
+        let old: ProductionKafkaStatus = serde_json::from_value(status(&simulation)).unwrap();
+
+        let cases: [(Change, i64, bool); 6] = [
+            (|new| new.nodes[0].message = Some("starting".into()), 1, true),
+            (|new| new.nodes[0].message = Some("starting".into()), 5, false),
+            (|new| new.nodes[0].phase = NodePhase::Failing, 1, false),
+            (|new| new.conditions[0].reason = "Other".into(), 1, false),
+            (|new| new.observed_generation = Some(9), 1, false),
+            (|new| new.cause = Some("Other".into()), 1, false),
+        ];
+        for (number, (change, age, expected)) in cases.into_iter().enumerate() {
+            let mut new = old.clone();
+            change(&mut new);
+            let written_at = clock::now() - SignedDuration::from_secs(age);
+            assert_eq!(
+                can_wait(&new, &old, written_at, clock::now()),
+                expected,
+                "case {number}"
+            );
+        }
     });
 }

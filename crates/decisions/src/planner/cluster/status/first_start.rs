@@ -1,8 +1,44 @@
 //! Tells the first start of a cluster, and its start after hibernation, from an outage, by the times of its conditions.
 
+use crate::model::time::age::is_recent;
 use crate::planner::rolling_update::POD_START_TIMEOUT;
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use productionkafka_api::{Condition, ConditionStatus, ConditionType, NodePhase, ProductionKafkaStatus};
+
+/// Least time between two statuses of a first start that differ only in its progress.
+const PROGRESS_INTERVAL: SignedDuration = SignedDuration::from_secs(5);
+
+/// Whether a later status can take the place of this one. During the first start, each step of each pod changes it, which
+/// would cause several writes a second.
+pub fn can_wait(
+    new: &ProductionKafkaStatus,
+    old: &ProductionKafkaStatus,
+    written_at: Timestamp,
+    now: Timestamp,
+) -> bool {
+    let with_new_progress = ProductionKafkaStatus {
+        brokers: new.brokers,
+        nodes: new.nodes.clone(),
+        quorum: new.quorum.clone(),
+        next_action: new.next_action.clone(),
+        conditions: new.conditions.clone(),
+        ..old.clone()
+    };
+    let verdicts = |status: &ProductionKafkaStatus| -> Vec<_> {
+        let conditions = status.conditions.iter().cloned();
+        conditions
+            .map(|condition| Condition {
+                message: String::new(),
+                ..condition
+            })
+            .collect()
+    };
+
+    is_recent(written_at, PROGRESS_INTERVAL, now)
+        && is_first_start(new, now)
+        && with_new_progress == *new
+        && verdicts(old) == verdicts(new)
+}
 
 fn time_of(condition: &Condition) -> Option<Timestamp> {
     condition.last_transition_time.parse().ok()
