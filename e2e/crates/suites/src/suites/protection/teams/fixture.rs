@@ -68,3 +68,20 @@ pub fn start(context: &Context, teams: &Value) -> Result<()> {
     }
     Ok(())
 }
+
+/// Lets everybody connect to the pods of these namespaces during `work`, as the tools of a test have to.
+pub fn with_open_namespaces(context: &Context, namespaces: &[&str], work: impl FnOnce() -> Result<()>) -> Result<()> {
+    for namespace in namespaces {
+        let metadata = json!({"name": "open", "namespace": namespace});
+        let spec = json!({"podSelector": {}, "ingress": [{}]});
+        let policy =
+            json!({"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": metadata, "spec": spec});
+        context.apply(&policy.to_string())?;
+    }
+
+    let result = work();
+    for namespace in namespaces {
+        context.kubectl(&["-n", namespace, "delete", "networkpolicy", "open"])?;
+    }
+    result
+}

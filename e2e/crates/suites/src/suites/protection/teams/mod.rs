@@ -154,7 +154,7 @@ fn closed_probes(context: &Context) -> Result<()> {
     let nodes = ["-n", "kafka", "get", "pods", "-l", "productionkafka.dev/node-id"];
     let address = context.kubectl(&[&nodes[..], &["-o", "jsonpath={.items[0].status.podIP}"]].concat())?;
     let neighbour = Client::start(context, "kafka", "neighbour", &[])?;
-    let get = |path: &str| neighbour.attempt(20, &format!("wget -q -T 10 -O /dev/null http://{address}:{path}"));
+    let get = |path: &str| neighbour.attempt(20, &format!("timeout 10 wget -q -O /dev/null http://{address}:{path}"));
 
     let metrics = get("9404/metrics")?;
     ensure!(metrics.succeeded, "{}", metrics.tail());

@@ -1,12 +1,12 @@
 //! Budgets, and what a team finds out with the permissions of its own namespace alone.
 
-use super::fixture::{LOGIN, READY, apply};
+use super::fixture::{LOGIN, READY, apply, with_open_namespaces};
 use anyhow::{Context as _, Result, ensure};
 use e2e_harness::client_pod::{BIN, Client};
 use e2e_harness::plugin::Plugin;
 use e2e_harness::tools::dashboard_queries;
 use e2e_harness::tools::prometheus::Prometheus;
-use e2e_harness::{Context, Report, resources, say};
+use e2e_harness::{Context, Report, install, resources, say};
 use serde_json::{Value, json};
 
 const AS_SHOP: &str = "kubectl productionkafka --as shop -n shop";
@@ -152,8 +152,9 @@ fn dashboard(context: &Context) -> Result<()> {
         &json!({"partitions": 4, "retainedBytes": "1Ti", "producerByteRate": "1Mi", "consumerByteRate": "1Mi"}),
     )?;
 
-    let prometheus = Prometheus::start_packaged(context, "kafka")?;
-    let checked = dashboard_queries::check_with(context, &prometheus, "Kafka: teams");
+    let checked = with_open_namespaces(context, &["kafka", install::NAMESPACE], || {
+        dashboard_queries::check_with(context, &Prometheus::start_packaged(context, "kafka")?, "Kafka: teams")
+    });
     set_budget(&serde_json::from_str(&former)?)?;
     checked
 }
