@@ -10,17 +10,25 @@ set -eu
 target=$1
 with_root="sudo --preserve-env env \"PATH=\$PATH\" \"HOME=\$HOME\" make $target"
 oldest_go=$(sed -n 's/^go //p' "$(dirname "$0")/../programs/go/programs/go.mod")
+# An older kind creates a Kubernetes that the charts reject.
+oldest_kind=0.28.0
 
 has() {
     command -v "$1" >/dev/null 2>&1
 }
 
-has_recent_go() {
-    has go || return 1
+# Usage: is_at_least VERSION OLDEST
+is_at_least() {
+    [ "$(printf '%s\n' "$2" "$1" | sort -t . -k 1,1n -k 2,2n -k 3,3n | head -n 1)" = "$2" ]
+}
 
-    installed=$(GOTOOLCHAIN=local go env GOVERSION | sed 's/^go//')
-    oldest=$(printf '%s\n' "$oldest_go" "$installed" | sort -t . -k 1,1n -k 2,2n -k 3,3n | head -n 1)
-    [ "$oldest" = "$oldest_go" ]
+has_recent_go() {
+    has go && is_at_least "$(GOTOOLCHAIN=local go env GOVERSION | sed 's/^go//')" "$oldest_go"
+}
+
+# kind prints a line such as "kind v0.28.0 go1.24.2 linux/amd64".
+has_recent_kind() {
+    is_at_least "$(kind version | sed -n 's/^kind v\([0-9.]*\).*/\1/p')" "$oldest_kind"
 }
 
 # Prints what keeps the local cluster from running, or nothing.
@@ -63,6 +71,14 @@ kind_obstacle() {
     done
     if [ -n "$missing" ]; then
         echo "Docker answers. To run make $target on kind, install:$missing"
+    fi
+
+    # Without the plugin, Docker uses its old builder, which can't read the Dockerfile.
+    if ! docker buildx version >/dev/null 2>&1; then
+        echo "On kind, make $target needs Docker's plugin buildx. On Ubuntu, install the package docker-buildx."
+    fi
+    if has kind && ! has_recent_kind; then
+        echo "On kind, make $target needs kind $oldest_kind or newer. Install it from https://kind.sigs.k8s.io."
     fi
 }
 

@@ -9,6 +9,7 @@ cd "$(dirname "$0")/../.."
 
 cluster=productionkafka-demo
 image=localhost/productionkafka/operator:$(sed -n 's/^appVersion: //p' charts/productionkafka/Chart.yaml)
+oldest_minor=$(sed -n 's/^kubeVersion: [^0-9]*1\.\([0-9]*\).*/\1/p' charts/productionkafka/Chart.yaml)
 
 # Each command names the context, so the demo never changes another cluster.
 demo_kubectl() {
@@ -28,20 +29,29 @@ explain_failure() {
     [ $? = 0 ] || printf '\n%s\n%s\n' "$advice" \
         "You can run the same command again, or delete what is left: kind delete cluster --name $cluster" >&2
 }
+
+is_repeated=false
+if kind get clusters 2>/dev/null | grep -qx "$cluster"; then
+    is_repeated=true
+
+    # A cluster keeps its version of Kubernetes when kind is upgraded.
+    minor=$(demo_kubectl get --raw /version | sed -n 's/.*"minor": *"\([0-9]*\).*/\1/p')
+    if [ -n "$minor" ] && [ "$minor" -lt "$oldest_minor" ]; then
+        echo "The kind cluster $cluster has Kubernetes 1.$minor, but the operator needs 1.$oldest_minor or newer." >&2
+        echo "Delete it, and run the same command again: kind delete cluster --name $cluster" >&2
+        exit 1
+    fi
+fi
+
 trap explain_failure EXIT
 
-advice="The image wasn't built. That needs Docker 23 or newer, with 4 GiB of free memory."
+advice="The image wasn't built. That needs Docker 23 or newer with the plugin buildx, and 4 GiB of free memory."
 # The compiler needs about 4 GiB of memory, so it runs before kind takes its share.
 echo "building the operator's image; the first time takes about a quarter of an hour on two cores"
 docker build -f images/operator/Dockerfile -t "$image" .
 
 advice="kind has failed to start its cluster, or to load the image."
-is_repeated=false
-if kind get clusters | grep -qx "$cluster"; then
-    is_repeated=true
-else
-    kind create cluster --name "$cluster"
-fi
+$is_repeated || kind create cluster --name "$cluster"
 kind load docker-image "$image" --name "$cluster"
 
 advice="The operator doesn't run. See why: kubectl --context kind-$cluster -n productionkafka-system describe pods"

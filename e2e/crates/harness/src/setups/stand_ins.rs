@@ -82,7 +82,7 @@ fn docker(image: Image<'_>) -> String {
 
     format!(
         r#"case "$*" in
-           version) ;;
+           version | 'buildx version') ;;
            'build -f images/operator/Dockerfile -t {name} .') {build};;
            {UNEXPECTED}
            esac"#
@@ -101,6 +101,7 @@ fn kind(image: Image<'_>, runner: &str) -> String {
 
     format!(
         r#"case "$*" in
+           version) echo 'kind v0.28.0 go1.24.2 linux/amd64';;
            'get clusters') cat "$0.clusters" 2>/dev/null;;
            'create cluster --name {CLUSTER}') set -C; echo "$4" > "$0.clusters";;
            'load docker-image {name} --name {CLUSTER}') {load};;

@@ -37,10 +37,21 @@ const CONTAINER: &[StandIn] = &[stand_in("unshare", "exit 1")];
 const MAC: &[StandIn] = &[stand_in("uname", "echo Darwin")];
 const DOCKER: &[StandIn] = &[stand_in(
     "docker",
-    "[ \"$1\" = version ] || { echo compiling: docker \"$@\"; exit 1; }",
+    "[ \"$1\" != build ] || { echo compiling: docker \"$@\"; exit 1; }",
 )];
+const NO_BUILDX: &[StandIn] = &[stand_in("docker", "[ \"$1\" = version ]")];
 const STOPPED_DOCKER: &[StandIn] = &[stand_in("docker", "echo permission denied >&2; exit 1")];
-const KIND: &[StandIn] = &[stand_in("kind", ""), stand_in("kubectl", ""), stand_in("helm", "")];
+const KIND: &[StandIn] = &[
+    stand_in("kind", "echo kind v0.28.0 go1.24.2 linux/amd64"),
+    stand_in("kubectl", ""),
+    stand_in("helm", ""),
+];
+const OLD_KIND: &[StandIn] = &[stand_in("kind", "echo kind v0.27.0 go1.23.6 linux/amd64")];
+/// A cluster that an older kind has created.
+const OLD_CLUSTER: &[StandIn] = &[
+    stand_in("kind", "echo kind v0.30.0; echo productionkafka-demo"),
+    stand_in("kubectl", r#"echo '{"major": "1", "minor": "32"}'"#),
+];
 
 struct Case {
     /// The words after `make`. Make passes a variable among them on to its commands.
@@ -84,6 +95,9 @@ const CASES: &[Case] = &[
     ),
     case("demo", &[MAC, DOCKER], "install: kind kubectl helm"),
     case("kind-install", &[DEBIAN, TOOLCHAINS], "install Docker"),
+    case("kind-install", &[DEBIAN, NO_BUILDX, KIND], "the package docker-buildx"),
+    case("kind-install", &[MAC, DOCKER, KIND, OLD_KIND], "needs kind 0.28.0"),
+    case("demo", &[MAC, DOCKER, KIND, OLD_CLUSTER], "has Kubernetes 1.32"),
     case("kind-install", &[MAC, DOCKER, KIND], "compiling: docker build"),
     case("demo", &[MAC, DOCKER, KIND], "compiling: docker build"),
     case(
