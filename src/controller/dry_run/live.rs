@@ -3,6 +3,7 @@
 use crate::controller::cluster::snapshot::objects::list_of;
 use crate::controller::context::Context;
 use crate::error::ReconcileError;
+use crate::k8s::bulk;
 use crate::k8s::guarded::Guarded;
 use crate::k8s::request::{allowed, bounded};
 use k8s_openapi::api::apps::v1::StatefulSet;
@@ -86,18 +87,22 @@ async fn topics_and_users(context: &Context, key: &ClusterKey, teams: &[Team]) -
         .map(|team| &team.namespace)
         .chain([&key.namespace])
         .collect();
-    let mut notes = Vec::new();
-    for namespace in namespaces {
+    let of_namespace = async |namespace: &String| {
         let stores = &context.stores;
         let scope = Some(namespace.clone());
-        feed(resources(context, namespace, &mut notes).await?, |event| {
-            _ = stores.users.event(&scope, event);
-        });
-        feed(resources(context, namespace, &mut notes).await?, |event| {
-            _ = stores.topics.event(&scope, event);
-        });
-    }
-    Ok(notes)
+        let [mut of_users, mut of_topics] = [Vec::new(), Vec::new()];
+        let (users, topics) = futures::try_join!(
+            resources(context, namespace, &mut of_users),
+            resources(context, namespace, &mut of_topics)
+        )?;
+
+        feed(users, |event| _ = stores.users.event(&scope, event));
+        feed(topics, |event| _ = stores.topics.event(&scope, event));
+        Ok([of_users, of_topics].concat())
+    };
+
+    let notes = bulk::send(namespaces.into_iter().map(of_namespace).collect()).await;
+    Ok(notes.into_iter().collect::<Result<Vec<_>, ReconcileError>>()?.concat())
 }
 
 /// Without permission to list them there are none, and `notes` says so.
