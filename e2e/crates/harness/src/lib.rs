@@ -27,7 +27,7 @@ pub mod tools;
 pub mod witness;
 
 pub use audit::Audit;
-pub use context::{Context, RELEASE, inside};
+pub use context::{Context, Extent, RELEASE, inside};
 pub use measurements::Figures;
 pub use processes::Processes;
 pub use report::{Measurement, Report, say};

@@ -105,7 +105,7 @@ mod tests {
             use_current_context: true,
             images: Images::default(),
         };
-        let mut context = Context::new(target, false, Vec::new()).unwrap();
+        let mut context = Context::new(target).unwrap();
         context.audit = Some(Audit::at(log.path()));
         context
     }

@@ -1,7 +1,10 @@
 //! Access to the cluster under test: kubectl and Helm, waiting for conditions, the audit log, and installing the
 //! operator. All functions work on a local cluster and on the caller's own, except where `audit` is needed.
 
+mod extent;
 mod pod_deletion;
+
+pub use extent::Extent;
 
 use super::Audit;
 use super::objects::{List, Pod};
@@ -44,6 +47,7 @@ pub struct Context {
     target: Target,
     /// Whether to run the tests that take too long for CI.
     pub full: bool,
+    pub(crate) extent: Extent,
     /// Whether to leave out the tests that don't fit into `make test`.
     pub quick: bool,
     /// Run only tests whose name contains one of these texts.
@@ -59,7 +63,7 @@ pub struct Context {
 }
 
 impl Context {
-    pub fn new(target: Target, full: bool, only: Vec<String>) -> Result<Self> {
+    pub fn new(target: Target) -> Result<Self> {
         let audit = if target.use_current_context {
             None
         } else {
@@ -68,9 +72,10 @@ impl Context {
 
         Ok(Self {
             target,
-            full,
+            full: false,
+            extent: Extent::Usual,
             quick: false,
-            only,
+            only: Vec::new(),
             audit,
             permissions_by_suite: BTreeMap::new(),
             expects_all_suites: false,

@@ -36,6 +36,7 @@ pub fn on_cluster_with<T>(context: &Context, flags: &str, tests: impl FnOnce(&Co
     };
     let tested = start(&target, flags).and_then(|mut own| {
         own.quick = context.quick;
+        own.extent = context.extent;
         let result = tests(&own)?;
         permissions::keep(context, &own)?;
         Ok(result)
@@ -50,5 +51,5 @@ fn start(target: &Target, flags: &str) -> Result<Context> {
         .arg(std::env::current_exe()?);
     exec::run(up.args(["--name", &target.name, "up"]).args(flags.split(' ')))?;
     containerd::load(&target.name, &operator::archive())?;
-    Context::new(target.clone(), false, Vec::new())
+    Context::new(target.clone())
 }

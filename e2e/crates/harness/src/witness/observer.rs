@@ -36,7 +36,7 @@ struct Sources {
 impl Observer {
     pub fn start(context: &Context, namespace: &str, cluster: &str, interval: Duration) -> Result<Self> {
         let mut sources = Sources {
-            context: Context::new(context.target().clone(), false, Vec::new())?,
+            context: Context::new(context.target().clone())?,
             namespace: namespace.to_owned(),
             cluster: cluster.to_owned(),
             status: Status::watch(context, namespace, cluster)?,

@@ -69,6 +69,13 @@ pub fn image_name() -> String {
     format!("{REPOSITORY}:{}", env!("CARGO_PKG_VERSION"))
 }
 
+/// Variables with which Cargo compiles the profile `image` in minutes.
+pub const UNOPTIMISED: [(&str, &str); 3] = [
+    ("CARGO_PROFILE_IMAGE_OPT_LEVEL", "0"),
+    ("CARGO_PROFILE_IMAGE_LTO", "off"),
+    ("CARGO_PROFILE_IMAGE_CODEGEN_UNITS", "16"),
+];
+
 /// Builds the operator image. The archive in the checkout's `target` folder is replaced each time.
 pub fn image_for(purpose: Purpose) -> Result<PathBuf> {
     let folder = paths::repository().join("target/e2e");

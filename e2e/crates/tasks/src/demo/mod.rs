@@ -25,7 +25,7 @@ pub fn demo(target: &Target) -> Result<()> {
     let target = chosen(target);
     cluster(&clock, &target)?;
 
-    let context = Context::new(target.clone(), false, Vec::new())?;
+    let context = Context::new(target.clone())?;
     if !context.is_local() {
         existing_cluster::arrive(&context, NAMESPACES)?;
         clock.say("this cluster must be able to pull the images of operator and Kafka");

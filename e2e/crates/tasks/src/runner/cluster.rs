@@ -3,7 +3,7 @@
 use crate::cli::TestArgs;
 use anyhow::{Result, bail};
 use e2e_harness::suite::Suite;
-use e2e_harness::{Context, existing_cluster, install};
+use e2e_harness::{Context, Extent, existing_cluster, install};
 use local_cluster::args::{Network, Platform, Target, UpArgs};
 use local_cluster::build::operator::{self, Purpose};
 use local_cluster::build::prebuilt;
@@ -173,8 +173,13 @@ fn as_guest(
 }
 
 fn context_for(target: &Target, arguments: &TestArgs) -> Result<Context> {
-    let mut context = Context::new(target.clone(), arguments.full, arguments.only.clone())?;
+    let mut context = Context::new(target.clone())?;
+    context.only.clone_from(&arguments.only);
     context.quick = arguments.quick;
+    context.full = arguments.full;
+    if arguments.full {
+        context.set_extent(Extent::Full);
+    }
     Ok(context)
 }
 

@@ -16,6 +16,7 @@ use crate::checks;
 use crate::checks::background::Depth;
 use crate::cli::{CheckArgs, Part, TestArgs};
 use anyhow::{Context as _, Result, ensure};
+use e2e_harness::Extent;
 use e2e_suites::suites;
 use local_cluster::args::Target;
 use local_cluster::build::operator::Purpose;
@@ -81,6 +82,10 @@ pub fn bench(target: &Target, arguments: &TestArgs) -> Result<ExitCode> {
     };
 
     cluster::run_on(target, arguments, &suites, image, |context| {
+        if arguments.full {
+            context.set_extent(Extent::FullBenchmark);
+        }
+
         for suite in &suites {
             let Some(bench) = suite.bench else { continue };
             for figure in bench(context).with_context(|| format!("measure {}", suite.name))? {

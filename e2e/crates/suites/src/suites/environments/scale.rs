@@ -138,8 +138,7 @@ fn measure(context: &Context, programs: &Programs, name: &str, arguments: &str) 
         },
     )?;
 
-    let measured = Context::new(target.clone(), false, Vec::new())
-        .and_then(|empty| print_figures(&empty, programs, name, arguments));
+    let measured = Context::new(target.clone()).and_then(|empty| print_figures(&empty, programs, name, arguments));
     down::down(&target.name)?;
     measured
 }

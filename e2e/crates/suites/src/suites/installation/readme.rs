@@ -37,7 +37,7 @@ pub fn on_kind(target: &Target) -> Result<()> {
         use_current_context: true,
         ..target.clone()
     };
-    let context = Context::new(target, false, Vec::new())?;
+    let context = Context::new(target)?;
     let mut shell = Command::new("sh");
     shell.current_dir(paths::repository());
     let ran = exec::run(shell.args(["-c", &script()?])).context("run the commands of README.md");
