@@ -34,7 +34,7 @@ struct Size {
 
 pub fn run(context: &Context) -> Result<Vec<Measurement>> {
     let mut figures = Figures::default();
-    let size = if context.full {
+    let size = if context.is_full_benchmark() {
         Size {
             // With the first user, this is the limit of a namespace.
             users: 9_999,

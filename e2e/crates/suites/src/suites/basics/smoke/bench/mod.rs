@@ -44,7 +44,7 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
 /// With `--full`, operators are compiled as for their published images, because most of their memory is the pages of
 /// their binaries.
 fn load_release_build(context: &Context) -> Result<()> {
-    if context.is_local() && context.full {
+    if context.is_local() && context.is_full_benchmark() {
         containerd::load(&context.target().name, &build::operator::image_for(Purpose::Release)?)?;
     }
     Ok(())
@@ -55,7 +55,7 @@ fn build_released(context: &Context) -> Result<Option<Released>> {
         return Ok(None);
     }
 
-    let purpose = if context.full {
+    let purpose = if context.is_full_benchmark() {
         Purpose::Release
     } else {
         Purpose::Measurement
@@ -108,7 +108,11 @@ fn only_one_cluster(context: &Context, figures: &mut Figures) -> Result<()> {
 
 /// For how long the idle operator is measured.
 const fn window(context: &Context) -> Duration {
-    if context.full { LONG_WINDOW } else { SHORT_WINDOW }
+    if context.is_full_benchmark() {
+        LONG_WINDOW
+    } else {
+        SHORT_WINDOW
+    }
 }
 
 fn one_cluster(context: &Context, window: Duration, figures: &mut Figures) -> Result<()> {
