@@ -36,8 +36,6 @@ pub struct Report {
     pub tested: Vec<String>,
     /// Run only tests whose name contains one of these texts. If empty, run all.
     only: Vec<String>,
-    /// Whether to run the tests that take too long for CI.
-    full: bool,
     /// Whether to leave out the tests that don't fit into `make test`.
     quick: bool,
 }
@@ -47,7 +45,6 @@ impl Report {
     pub fn of(context: &Context) -> Self {
         Self {
             only: context.only.clone(),
-            full: context.full,
             quick: context.quick,
             ..Self::default()
         }
@@ -103,15 +100,6 @@ impl Report {
         result.is_ok()
     }
 
-    /// Like [`Report::test`], but only with `--full`. Otherwise it prints how long the test takes.
-    pub fn long(&mut self, name: &str, takes: &str, check: impl FnOnce() -> Result<()>) -> bool {
-        if self.full {
-            return self.test(name, check);
-        }
-        self.skip(name, &format!("{takes}: --full"));
-        true
-    }
-
     /// Like [`Report::test`], but not with `--quick`.
     pub fn unless_quick(&mut self, name: &str, check: impl FnOnce() -> Result<()>) {
         if self.quick {
@@ -163,20 +151,6 @@ mod tests {
         assert!(!report.prerequisite("history 1", || Err(anyhow!("broken"))));
 
         assert_eq!(report.tested, ["a volume grows"]);
-    }
-
-    #[test]
-    fn a_long_test_runs_only_with_full() {
-        let mut report = Report::default();
-        assert!(report.long("rolls", "an hour", || Err(anyhow!("not asked for"))));
-
-        let mut full = Report {
-            full: true,
-            ..Report::default()
-        };
-        assert!(!full.long("rolls", "an hour", || Err(anyhow!("broken"))));
-
-        assert_eq!((report.skipped, report.failed.len(), full.failed.len()), (1, 0, 1));
     }
 
     #[test]

@@ -22,9 +22,8 @@ import org.apache.kafka.common.TopicPartition;
 /** A random {@link Workload} is saved and restored while the pods are killed. Then both clusters must be equal. */
 public final class BackupDifferential {
     public static final List<Scenario> ALL = Stream.of(Bucket.Server.values())
-            .map(server -> new Scenario(
+            .map(server -> Scenario.alone(
                     "backup: equal records and groups after ten kills of each pod, on " + server,
-                    server == Bucket.Server.S3 ? Scenario.Kind.ALONE : Scenario.Kind.LONG,
                     scene -> new BackupDifferential(scene, server).run()))
             .toList();
 

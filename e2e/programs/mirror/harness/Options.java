@@ -32,7 +32,6 @@ public final class Options {
 
     public Path pythonPrograms;
 
-    public boolean full;
     public long seed = System.currentTimeMillis() % 1_000_000;
     /** Number of scenarios that run at the same time. */
     int parallel = 8;
@@ -40,6 +39,7 @@ public final class Options {
     public Duration patience = Duration.ofSeconds(120);
 
     private final List<String> only = new ArrayList<>();
+    private boolean isFull;
 
     public Options(List<String> arguments) {
         for (var words = arguments.iterator(); words.hasNext(); ) {
@@ -57,7 +57,7 @@ public final class Options {
                 case "--samples" -> samples = Path.of(words.next());
                 case "--python" -> python = Path.of(words.next());
                 case "--python-programs" -> pythonPrograms = Path.of(words.next());
-                case "--full" -> full = true;
+                case "--full" -> isFull = true;
                 case "--seed" -> seed = Long.parseLong(words.next());
                 case "--parallel" -> parallel = Integer.parseInt(words.next());
                 case "--patience" -> patience = Duration.ofSeconds(Long.parseLong(words.next()));
@@ -68,6 +68,14 @@ public final class Options {
         if (binary == null || libraries == null || work == null) {
             throw new IllegalArgumentException("--binary, --libraries and --work are required");
         }
+    }
+
+    /** The size of a scenario: `usual`, or with `--full` `full`. That flag can't decide whether a scenario runs. */
+    public int size(int usual, int full) {
+        if (usual < 1 || full <= usual) {
+            throw new IllegalArgumentException("--full may only make a scenario larger");
+        }
+        return isFull ? full : usual;
     }
 
     public boolean selects(Scenario scenario) {

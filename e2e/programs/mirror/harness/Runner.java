@@ -28,10 +28,8 @@ public final class Runner {
             result.get();
         }
         world.stopForgetful();
-        for (Scenario scenario : chosen(Scenario.Kind.ALONE, Scenario.Kind.LONG)) {
-            if (scenario.kind() == Scenario.Kind.LONG && !world.options.full) {
-                print("skipped", 0, scenario, "minutes: --full", List.of());
-            } else if (!play(scenario)) {
+        for (Scenario scenario : chosen(Scenario.Kind.ALONE)) {
+            if (!play(scenario)) {
                 world.east.heal();
                 world.west.heal();
             }
@@ -39,9 +37,9 @@ public final class Runner {
         return !hasFailed;
     }
 
-    private List<Scenario> chosen(Scenario.Kind... kinds) {
+    private List<Scenario> chosen(Scenario.Kind kind) {
         return scenarios.stream()
-                .filter(scenario -> List.of(kinds).contains(scenario.kind()) && world.options.selects(scenario))
+                .filter(scenario -> scenario.kind() == kind && world.options.selects(scenario))
                 .toList();
     }
 

@@ -6,9 +6,7 @@ public record Scenario(String name, Kind kind, Body body) {
         /** Runs beside others. */
         SHARED,
         /** Stops brokers, or needs the CPUs. */
-        ALONE,
-        /** Runs alone, and only with `--full`. */
-        LONG
+        ALONE
     }
 
     public interface Body {

@@ -129,7 +129,7 @@ public final class Benchmark {
 
     private void manyPartitions() throws Exception {
         Cluster source = source(DEFAULT_BUFFER);
-        List<TopicPartition> partitions = SizeScenarios.createPartitions(source, "many-");
+        List<TopicPartition> partitions = SizeScenarios.createPartitions(source, "many-", 10_000);
         fill(source, partitions, "compression.type=lz4", "linger.ms=2000", "buffer.memory=" + (512 << 20));
         print("mirror_" + MANY_PARTITIONS + "_", builtIn(source, Listener.MTLS, "many-*", partitions));
     }

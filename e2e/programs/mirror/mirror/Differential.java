@@ -35,8 +35,6 @@ public final class Differential {
 
     private record Size(int rounds, int burst, int records) {}
 
-    private static final Size SHORT = new Size(1, 40, 30_000);
-    private static final Size FULL = new Size(3, 180, 1_000_000);
     private static final List<String> SETTINGS =
             List.of("retention.ms", "max.message.bytes", "cleanup.policy", "delete.retention.ms");
 
@@ -52,7 +50,8 @@ public final class Differential {
     private Differential(Scene scene) throws Exception {
         this.scene = scene;
         scene.notes.add("seed " + scene.world.options.seed);
-        size = scene.world.options.full ? FULL : SHORT;
+        var options = scene.world.options;
+        size = new Size(options.size(1, 3), options.size(40, 180), options.size(30_000, 1_000_000));
         random = new Random(scene.world.options.seed);
         workload = new Workload(scene, size.burst);
         election = new MirroredElection(scene.east, scene.name("fragile"));

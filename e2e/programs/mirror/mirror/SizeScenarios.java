@@ -21,11 +21,8 @@ public final class SizeScenarios {
             Scenario.alone(
                     "size: a backlog that compresses well stays within the memory limit",
                     SizeScenarios::compressesWell),
-            new Scenario(
-                    "size: a backlog on nine brokers is copied without a problem",
-                    Scenario.Kind.LONG,
-                    SizeScenarios::nineBrokers),
-            new Scenario("size: 10,000 partitions are copied", Scenario.Kind.LONG, SizeScenarios::manyPartitions));
+            Scenario.alone("size: a backlog on nine brokers is copied without a problem", SizeScenarios::nineBrokers),
+            Scenario.alone("size: thousands of partitions are copied", SizeScenarios::manyPartitions));
 
     /** The default limit of the mirror's pod. */
     private static final int MEBIBYTES = 256;
@@ -69,7 +66,8 @@ public final class SizeScenarios {
     private static void manyPartitions(Scene scene) throws Exception {
         Cluster source = scene.cluster("source", Release.OPTIMISED, 1, Map.of());
         Cluster target = scene.cluster("target", Release.OPTIMISED, 1, Map.of());
-        List<TopicPartition> partitions = createPartitions(source, scene.name("t"));
+        int count = scene.world.options.size(2_000, 10_000);
+        List<TopicPartition> partitions = createPartitions(source, scene.name("t"), count);
         source.records.write(partitions.size(), index -> Records.unique(partitions.get(index), 20), "batch.size=200");
         Mirror mirror = Mirror.of(scene, "west", source, target).start();
         Wait.until("each partition has a record", Wait.patience.multipliedBy(3), () -> {
@@ -81,11 +79,11 @@ public final class SizeScenarios {
         expectWithinLimit(scene, mirror);
     }
 
-    /** Creates 10,000 partitions in 20 topics. */
-    static List<TopicPartition> createPartitions(Cluster cluster, String prefix) throws Exception {
+    /** Creates `count` partitions in 20 topics. */
+    static List<TopicPartition> createPartitions(Cluster cluster, String prefix, int count) throws Exception {
         List<TopicPartition> partitions = new ArrayList<>();
         for (int number = 0; number < 20; number++) {
-            partitions.addAll(cluster.topics.partitions(cluster.topics.create(prefix + number, 500)));
+            partitions.addAll(cluster.topics.partitions(cluster.topics.create(prefix + number, count / 20)));
         }
         return partitions;
     }

@@ -8,7 +8,7 @@ impl TestCluster<'_> {
     /// Makes a change under load, and checks that no record was lost and no partition was below its minimum.
     pub fn under_load<T>(&self, name: &str, act: impl FnOnce(&Ledger<'_>) -> Result<T>) -> Result<T> {
         let load = Load {
-            rate: if self.context.full { 1000 } else { 600 },
+            rate: self.context.size::<600, 1000>().into(),
             ..Load::new(name).in_batches()
         };
         let ledger = Ledger::start(self.context, self.namespace, self.name, load)?;

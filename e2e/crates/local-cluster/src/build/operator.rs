@@ -97,13 +97,14 @@ pub fn binary() -> PathBuf {
 }
 
 /// Compiles the binary as for a release, which takes about 35 minutes. It needs less memory than [`binary`].
-pub fn binary_for_release() -> Result<PathBuf> {
+/// Cargo also gets `variables`.
+pub fn binary_for_release(variables: &[(&str, &str)]) -> Result<PathBuf> {
     let _lock = Purpose::Release.lock()?;
     let target = Purpose::Release.target()?;
     let binary = target.join("productionkafka");
     // Another benchmark may be running it, and a running program can't be overwritten.
     remove(&binary)?;
-    compile(&paths::repository(), &target, Purpose::Release, &binary)?;
+    compile(&paths::repository(), &target, Purpose::Release, variables, &binary)?;
     Ok(binary)
 }
 
@@ -115,7 +116,7 @@ pub fn inputs() -> Result<Vec<PathBuf>> {
 
     // Cargo writes the list with each build, also of another source. Its format is `binary: input input …`.
     let _lock = purpose.lock()?;
-    compile(&paths::repository(), &target, purpose, binary.path())?;
+    compile(&paths::repository(), &target, purpose, &[], binary.path())?;
     let list = fs::read_to_string(target.join("debug/productionkafka.d")).context("read Cargo's list of inputs")?;
     let (_, inputs) = list.trim().split_once(": ").context("Cargo lists no inputs")?;
 
@@ -174,7 +175,7 @@ const LARGEST_BINARY: u64 = 125 << 20;
 pub fn fill(layer: &Path, source: &Path, target: &Path, purpose: Purpose) -> Result<()> {
     remove(layer)?;
     fs::create_dir_all(layer)?;
-    compile(source, target, purpose, &layer.join("productionkafka"))?;
+    compile(source, target, purpose, &[], &layer.join("productionkafka"))?;
     let jar = exporter()?;
     fs::copy(&jar, layer.join("jmx_prometheus_javaagent.jar")).with_context(|| format!("copy {}", jar.display()))?;
     compile_metrics_agent(source, layer)
@@ -194,7 +195,7 @@ fn compile_metrics_agent(source: &Path, layer: &Path) -> Result<()> {
 }
 
 /// Compiles the operator from `source` in the folder `target`, and copies its binary to `to`.
-fn compile(source: &Path, target: &Path, purpose: Purpose, to: &Path) -> Result<()> {
+fn compile(source: &Path, target: &Path, purpose: Purpose, variables: &[(&str, &str)], to: &Path) -> Result<()> {
     fs::create_dir_all(target)?;
     let dockerfile = fs::read_to_string(source.join(DOCKERFILE))
         .with_context(|| format!("read {DOCKERFILE} in {}", source.display()))?;
@@ -205,7 +206,7 @@ fn compile(source: &Path, target: &Path, purpose: Purpose, to: &Path) -> Result<
     };
 
     let mut cargo = cargo::command();
-    cargo.current_dir(source);
+    cargo.current_dir(source).envs(variables.iter().copied());
     cargo.args([
         "rustc",
         "--quiet",

@@ -11,7 +11,8 @@
 
 suites:
   access:
-    minutes: 22
+    minutes: 35
+    estimated: true
     code: [protection/access]
     harness: [setups/identity_providers.rs, setups/keycloak.rs, tools/operator_kills.rs, tools/operator_process.rs]
     sources: [src/agent/acl_sync, src/agent/acl_sync.rs, crates/api/src/cluster/listeners.rs, crates/api/src/topic.rs,
@@ -33,7 +34,8 @@ suites:
       e2e/crates/local-cluster/src/build/test_programs/applications.rs, docs/clients.md, docs/groups-and-records.md]
 
   backup:
-    minutes: 7
+    minutes: 16
+    estimated: true
     code: [copies/backup.rs]
     harness: [setups/mirror_program.rs]
     sources: [src/agent/backup.rs, crates/transfer/src/backup, src/cli/backup.rs, crates/kafka-client/src,
@@ -66,7 +68,8 @@ suites:
       crates/decisions/src/planner/cluster/disks/volume_growth, crates/decisions/src/planner/reassignment]
 
   certificates:
-    minutes: 3
+    minutes: 29
+    estimated: true
     code: [protection/certificates]
     harness: [setups/certificates, tools/openssl.rs]
     sources: [src/controller/cluster/certificates, src/controller/connections.rs, crates/decisions/src/pki,
@@ -177,7 +180,8 @@ suites:
       crates/decisions/src/planner/out_of_service, crates/decisions/src/planner/cluster/out_of_service]
 
   hardening:
-    minutes: 19
+    minutes: 24
+    estimated: true
     code: [migration/hardening]
     harness: [setups/own_cluster.rs, setups/strimzi]
     sources: [crates/api/src/status/exceptions.rs, crates/api/src/cluster/exceptions.rs, src/cli/cluster/access,
@@ -220,7 +224,8 @@ suites:
       crates/decisions/src/render/volumes.rs]
 
   incidents-power-cuts:
-    minutes: 28
+    minutes: 31
+    estimated: true
     code: [operations/incidents]
     harness: [setups/backup.rs, setups/bounded_cluster.rs, setups/manual_manifests.rs, setups/pipelines.rs,
       setups/power_loss.rs]
@@ -236,7 +241,8 @@ suites:
       crates/decisions/src/model/settings/topic_keys.tsv, e2e/programs/settings]
 
   ledger:
-    minutes: 3
+    minutes: 10
+    estimated: true
     code: [basics/ledger]
     sources: [e2e/programs/ledger, e2e/crates/local-cluster/src/build/test_programs/ledger.rs, e2e/crates/harness/src/ledger]
 
@@ -263,7 +269,8 @@ suites:
       crates/decisions/src/planner/users/pending_deletions.rs, charts/productionkafka/templates/policies.yaml, crds, examples]
 
   mirror:
-    minutes: 16
+    minutes: 24
+    estimated: true
     code: [copies/mirror]
     harness: [setups/mirror_program.rs, tools/operator_kills.rs]
     sources: [crates/transfer/Cargo.toml, crates/transfer/proptest-regressions, crates/transfer/src/lib.rs,
@@ -272,7 +279,8 @@ suites:
       crates/decisions/src/render/mirror.rs, examples/mirror.yaml, docs/runbooks/mirror.md]
 
   mirror-faults:
-    minutes: 24
+    minutes: 30
+    estimated: true
     code: [copies/mirror_faults.rs]
     harness: [setups/mirror_program.rs]
     sources: [src/agent/mirror_copy.rs, crates/kafka-client/src, crates/transfer/src/mirror, e2e/programs/mirror/Main.java,
@@ -300,7 +308,8 @@ suites:
       examples/dev.yaml, e2e/programs/go/programs/policies, e2e/crates/local-cluster/src/cluster/network.rs, docs/tutorial.md]
 
   observability:
-    minutes: 8
+    minutes: 37
+    estimated: true
     code: [monitoring/observability]
     harness: [tools/dashboard_queries.rs, tools/prometheus.rs]
     sources: [src/agent/node_tuning.rs, src/cli/capacity, src/cli/plan, src/controller/gauges,
@@ -347,7 +356,8 @@ suites:
       docs/runbooks]
 
   quorum:
-    minutes: 5
+    minutes: 13
+    estimated: true
     code: [operations/quorum]
     harness: [setups/six_nodes, tools/operator_kills.rs]
     sources: [src/agent/node_init, src/cli/quorum.rs, crates/decisions/src/planner/cluster/quorum/kraft_version.rs,
@@ -364,7 +374,8 @@ suites:
 
   release:
     # Most of it is the compilation of two unoptimised binaries for the release, and of one for arm64.
-    minutes: 28
+    minutes: 29
+    estimated: true
     code: [installation/release.rs]
     harness: [setups/readme.rs, setups/stand_ins.rs]
     sources: [images/operator, e2e/crates/local-cluster/src/build/oci.rs, e2e/crates/local-cluster/src/build/operator.rs,
@@ -378,7 +389,8 @@ suites:
       e2e/crates/local-cluster/src/versions.rs, docs/upgrade-the-operator.md]
 
   rolling-updates:
-    minutes: 18
+    minutes: 29
+    estimated: true
     code: [operations/rolling_updates]
     harness: [setups/six_nodes, tools/machine.rs, tools/operator_kills.rs, test_cluster]
     sources: [src/agent/probe, src/controller/cluster/execute, src/controller/cluster/pod_templates.rs,
@@ -401,13 +413,15 @@ suites:
       crates/decisions/src/planner/users, crates/decisions/src/render/settings/client_properties.rs, e2e/inputs/safe-defaults]
 
   scale:
-    # It runs only with `--full`.
-    minutes: 0
+    # The tests take seven minutes. The rest is the compilation of an optimised operator.
+    minutes: 20
+    estimated: true
     code: [environments/scale.rs]
     sources: [src/controller/memory, src/controller/queue, src/controller/watch, e2e/crates/scale]
 
   security:
-    minutes: 6
+    minutes: 17
+    estimated: true
     code: [protection/security]
     harness: [setups/certificates]
     sources: [crates/api/src/cluster/security.rs, src/cli/verify, src/cli/verify.rs,
@@ -418,7 +432,8 @@ suites:
       examples/teams.yaml, e2e/programs/nonsense, e2e/crates/local-cluster/src/build/test_programs/kafka_variants.rs]
 
   smoke:
-    minutes: 21
+    minutes: 28
+    estimated: true
     code: [basics/smoke]
     harness: [tools/operator_process.rs]
     sources: [Cargo.lock, Cargo.toml, crates/api/src, src/controller/cluster, src/controller/watch, src/error.rs, src/k8s,

@@ -126,9 +126,6 @@ pub const ALL: &[Suite] = &[
     OPERATOR_RBAC,
 ];
 
-/// The suites that run only with `--full`, or if they are named. All of their tests are long.
-pub const LONG: &[&str] = &[scale::SUITE.name];
-
 /// The suites that check how much memory the operator needs. They get an optimised build.
 pub const MEASURING: &[&str] = &[security::SUITE.name];
 

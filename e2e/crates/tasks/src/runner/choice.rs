@@ -27,17 +27,11 @@ pub struct Choice {
 
 impl Choice {
     pub fn of(arguments: &TestArgs) -> Result<Self> {
-        let mut chosen = match (arguments.shard, &arguments.changed) {
+        let chosen = match (arguments.shard, &arguments.changed) {
             (Some(shard), _) => of_shard(shard)?,
             (None, Some(reference)) => touched_since(reference)?,
             (None, None) => named(&arguments.suites)?,
         };
-
-        if arguments.suites.is_empty() && !arguments.full {
-            for long in chosen.extract_if(.., |suite| suites::LONG.contains(&suite.name)) {
-                println!("skipped suite {}: --full", long.name);
-            }
-        }
 
         let is_everything = arguments.suites.is_empty() && arguments.shard.is_none() && arguments.changed.is_none();
         let slow_checks = if arguments.shard == Some(ShardName::Checks) || (arguments.check && is_everything) {
@@ -178,15 +172,15 @@ mod tests {
 
         let all = batches(&choice(""), true);
         assert_eq!(all, expected);
-        assert_eq!(all.concat().len(), suites::ALL.len() - suites::LONG.len());
-        assert!(all.concat().contains(&"release") && all.concat().contains(&"ledger"));
+        assert_eq!(all.concat().len(), suites::ALL.len());
+        assert!(all.concat().contains(&"release") && all.concat().contains(&"scale"));
     }
 
     #[test]
     fn on_one_cluster_the_suites_keep_the_order_of_their_list() {
         let all: Vec<&str> = suites::ALL.iter().map(|suite| suite.name).collect();
 
-        assert_eq!(batches(&choice("--full"), false), [all]);
+        assert_eq!(batches(&choice(""), false), [all]);
         assert_eq!(batches(&choice("scale tour"), true), [["scale", "tour"]]);
     }
 

@@ -74,7 +74,7 @@ mod tests {
     fn with_setup_only() -> Report {
         let mut report = Report::default();
         report.setup("brokers are Ready", || Ok(()));
-        report.skip("a long test", "--full");
+        report.skip("the audit log names users", "not a local cluster");
         report
     }
 

@@ -14,7 +14,7 @@ use std::process::Command;
 
 pub const SUITE: Suite = Suite {
     name: "backup",
-    about: "exact restores after kills, deleted topics and damaged objects, on S3; with --full also on Azure and GCS",
+    about: "exact restores after kills, deleted topics and damaged objects, on S3, Azure and GCS",
     nodes: 0,
     kafka: &[],
     operator: true,
@@ -54,13 +54,8 @@ fn run(context: &Context) -> Result<Report> {
     program
         .arg("--samples")
         .arg(paths::repository().join("src/tests/released/backups"));
-    if context.full {
-        program
-            .arg("--gcs")
-            .arg(go::one("gcs")?)
-            .arg("--node-modules")
-            .arg(servers::azurite()?);
-    }
+    program.arg("--gcs").arg(go::one("gcs")?);
+    program.arg("--node-modules").arg(servers::azurite()?);
 
     mirror_program::scenarios(program, report)
 }

@@ -1,5 +1,6 @@
-//! Many clusters and large clusters, at a tenth of the size that the operator is meant for. `--full` adds the full and the
-//! double size. `e2e/crates/scale` has the program that plays Kubernetes' controllers and Kafka, and measures.
+//! Many clusters and large clusters. The benchmarks have a tenth of the size that the operator is meant for, and `--full`
+//! adds the full and the double size. `e2e/crates/scale` has the program that plays Kubernetes' controllers and Kafka, and
+//! measures.
 
 use anyhow::{Context as _, Result, ensure};
 use e2e_harness::suite::Suite;
@@ -58,7 +59,7 @@ fn run(context: &Context) -> Report {
     let mut report = Report::of(context);
     if context.is_local() {
         let name = "100 brokers with 100,000 partitions are created, changed, repaired and restarted";
-        report.long(name, "two minutes", || {
+        report.test(name, || {
             measure(
                 context,
                 &Programs::for_tests()?,
@@ -68,7 +69,7 @@ fn run(context: &Context) -> Report {
         });
 
         let name = "with 5,000 topics and 1,000 users, the page works in Chromium and nothing is written";
-        report.long(name, "five minutes", || {
+        report.test(name, || {
             packages::for_browser()?;
             let script = browser::scripts()?.join("visit.mjs");
             let arguments = format!("--applications=1000 --more-topics=4000 --browser={}", script.display());
@@ -87,10 +88,10 @@ fn bench(context: &Context) -> Result<Vec<Measurement>> {
     }
     let operator = match std::env::var_os("SCALE_OPERATOR") {
         Some(binary) => std::fs::canonicalize(binary).context("find SCALE_OPERATOR")?,
-        None => build::operator::binary_for_release()?,
+        None => build::operator::binary_for_release(&[])?,
     };
     let programs = Programs::with(operator)?;
-    for (name, arguments) in TENTH.iter().chain(LARGE.iter().filter(|_| context.full)) {
+    for (name, arguments) in TENTH.iter().chain(LARGE.iter().filter(|_| context.is_full_benchmark())) {
         if context.measures(name) {
             measure(context, &programs, name, arguments)?;
         }

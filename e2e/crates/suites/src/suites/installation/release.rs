@@ -30,13 +30,6 @@ pub const SUITE: Suite = Suite {
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
-/// Variables with which Cargo compiles the profile `image` in minutes.
-const UNOPTIMISED: [(&str, &str); 3] = [
-    ("CARGO_PROFILE_IMAGE_OPT_LEVEL", "0"),
-    ("CARGO_PROFILE_IMAGE_LTO", "off"),
-    ("CARGO_PROFILE_IMAGE_CODEGEN_UNITS", "16"),
-];
-
 fn run(context: &Context) -> Result<Report> {
     let mut report = Report::of(context);
     if !context.is_local() {
@@ -52,11 +45,9 @@ fn run(context: &Context) -> Result<Report> {
     if report.test("release: the image and the charts are pushed", || {
         publish(context, &address, work.path())
     }) {
-        report.long(
-            "release: its binary is the one that the benchmarks measure",
-            "an optimised build",
-            || is_measured_binary(&files),
-        );
+        report.test("release: its binary is the one that the benchmarks measure", || {
+            is_measured_binary(context, &files)
+        });
         report.test(
             "release: the commands of the notes install the charts, up to a record",
             || {
@@ -114,18 +105,17 @@ fn publish(context: &Context, registry: &str, work: &Path) -> Result<()> {
         "--built built --to release --push --without-advisories",
     ] {
         let mut release = Command::new(std::env::current_exe()?);
-        if !context.full {
-            release.envs(UNOPTIMISED);
-        }
+        release.envs(context.variables_for_release().iter().copied());
         exec::run(release.args(common.split(' ').chain(step.split(' '))).current_dir(work))?;
     }
     Ok(())
 }
 
-fn is_measured_binary(files: &Path) -> Result<()> {
+fn is_measured_binary(context: &Context, files: &Path) -> Result<()> {
     let released = digest::file(&files.join(program()))?;
+    let measured = operator::binary_for_release(context.variables_for_release())?;
     ensure!(
-        released == digest::file(&operator::binary_for_release()?)?,
+        released == digest::file(&measured)?,
         "the benchmarks measure another binary"
     );
     Ok(())
@@ -176,7 +166,7 @@ fn arm64() -> Result<()> {
         .args(["-c", &compile_command(&dockerfile)?])
         .env("TARGETARCH", "arm64")
         .env("PROFILE", "image")
-        .envs(UNOPTIMISED)
+        .envs(operator::UNOPTIMISED)
         .env_remove("CARGO_TARGET_DIR");
     exec::quietly(shell.current_dir(&folder))?;
 

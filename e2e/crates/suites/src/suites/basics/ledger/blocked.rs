@@ -11,9 +11,8 @@ use e2e_harness::{Context, Report};
 use std::time::Duration;
 
 pub fn run(context: &Context, report: &mut Report) {
-    report.long(
+    report.test(
         "two of three brokers freeze: writing stops, nothing is lost, and the figures say so",
-        "a minute",
         || frozen(context),
     );
 }

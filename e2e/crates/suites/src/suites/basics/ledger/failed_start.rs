@@ -8,9 +8,7 @@ use e2e_harness::{Context, Report};
 const LOAD: &str = "too-large";
 
 pub fn run(context: &Context, report: &mut Report) {
-    report.long("a load that doesn't start leaves no pod", "two minutes", || {
-        leaves_no_pod(context)
-    });
+    report.test("a load that doesn't start leaves no pod", || leaves_no_pod(context));
 }
 
 fn leaves_no_pod(context: &Context) -> Result<()> {

@@ -8,11 +8,9 @@ use std::thread::sleep;
 use std::time::Duration;
 
 pub fn run(context: &Context, report: &mut Report) {
-    report.long(
-        "a healthy cluster: nothing lost, doubled or out of order",
-        "minutes, and every suite with a load shows it",
-        || untouched(context),
-    );
+    report.test("a healthy cluster: nothing lost, doubled or out of order", || {
+        untouched(context)
+    });
 }
 
 fn untouched(context: &Context) -> Result<()> {

@@ -13,9 +13,7 @@ pub fn run(context: &Context, report: &mut Report) {
     report.test("unclean leader election: the ledger reports the loss", || {
         unclean(context)
     });
-    report.long("acks=1: the ledger reports the loss", "a minute", || {
-        acks_of_the_leader(context)
-    });
+    report.test("acks=1: the ledger reports the loss", || acks_of_the_leader(context));
 }
 
 /// The follower freezes and leaves the in-sync replicas. The leader alone acknowledges records, then freezes too.

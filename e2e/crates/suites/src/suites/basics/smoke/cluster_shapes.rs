@@ -20,8 +20,6 @@ struct Shape {
     nodes: usize,
     disks: usize,
     resource: fn() -> Result<String>,
-    /// Whether the test needs `--full`. Another suite tests nearly the same.
-    long: bool,
 }
 
 const SHAPES: [Shape; 3] = [
@@ -32,7 +30,6 @@ const SHAPES: [Shape; 3] = [
         nodes: 3,
         disks: 2,
         resource: || Ok(two_disks()),
-        long: false,
     },
     Shape {
         about: "Kafka 4.2.2: one node that is everything",
@@ -41,7 +38,6 @@ const SHAPES: [Shape; 3] = [
         nodes: 1,
         disks: 1,
         resource: || Ok(single()),
-        long: false,
     },
     Shape {
         about: "examples/minimal.yaml",
@@ -50,7 +46,6 @@ const SHAPES: [Shape; 3] = [
         nodes: 3,
         disks: 1,
         resource: minimal,
-        long: true,
     },
 ];
 
@@ -64,19 +59,14 @@ pub fn run(context: &Context, report: &mut Report) {
     }
 
     for shape in &SHAPES {
-        let check = || {
+        report.test(shape.about, || {
             let result = runs(context, shape);
             if result.is_err() {
                 diagnosis::print(context, NAMESPACE, install::NAMESPACE);
             }
             resources::clean(context, NAMESPACE)?;
             result
-        };
-        if shape.long {
-            report.long(shape.about, "a minute", check);
-        } else {
-            report.test(shape.about, check);
-        }
+        });
     }
 }
 

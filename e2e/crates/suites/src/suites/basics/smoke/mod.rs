@@ -63,11 +63,7 @@ fn run(context: &Context) -> Result<Report> {
     invalid_clusters::run(context, &mut report);
     examples::run(context, &mut report);
     strimzi::run(context, &mut report);
-    if context.full {
-        hibernation::run(context, &mut report);
-    } else {
-        report.skip("hibernation", "the next tests also stop and start all nodes: --full");
-    }
+    hibernation::run(context, &mut report);
     recreate::run(context, &mut report);
 
     setup::clean(context)?;

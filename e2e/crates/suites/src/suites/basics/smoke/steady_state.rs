@@ -33,7 +33,7 @@ pub const SETTLE: Duration = Duration::from_secs(40);
 
 pub fn run(context: &Context, clients: &Clients<'_>, report: &mut Report) {
     // One minute includes one check of the volumes and two checks of consumer lag.
-    let window = Duration::from_secs(if context.full { 600 } else { 60 });
+    let window = Duration::from_secs(context.size::<60, 600>().into());
     report.test("the count of configuration changes sees a change", || {
         control(context, clients)
     });

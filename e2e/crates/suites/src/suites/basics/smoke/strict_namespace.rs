@@ -1,6 +1,6 @@
 //! Tests a namespace with strict rules: a quota without spare room, default limits, tainted Kubernetes nodes, and
 //! policies for labels and user ids. A cluster, its user and its topic must become ready there, and the cluster
-//! must restart a node. With `--full` it's upgraded, which restarts all of them.
+//! must restart a node. Then it's upgraded, which restarts all of them.
 
 use anyhow::{Result, bail, ensure};
 use e2e_harness::objects::{Cluster, Pod};
@@ -62,7 +62,7 @@ fn lives(context: &Context) -> Result<()> {
         "productionkafka.dev/restart=now",
     ])?;
     wait_pods_replaced(context, &[uid.trim().to_owned()].into())?;
-    if context.full { upgrade(context) } else { Ok(()) }
+    upgrade(context)
 }
 
 fn upgrade(context: &Context) -> Result<()> {

@@ -17,7 +17,7 @@ pub fn run(sites: &Sites<'_>, report: &mut Report) {
         report.skip(name, "it cordons all Kubernetes nodes");
         return;
     }
-    report.long(name, "three minutes", || {
+    report.test(name, || {
         let result = replaced(sites);
         let removed = sites.context.kubectl(&["delete", "node", NODE, "--ignore-not-found"]);
         result.and(removed.map(drop))

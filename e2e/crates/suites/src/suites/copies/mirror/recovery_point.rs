@@ -28,9 +28,7 @@ pub fn run(sites: &Sites<'_>, report: &mut Report) {
         "every record from before the reported recovery point is there, and it's at most 10 s too early",
         || reported(sites),
     );
-    report.long("idle mirrors cause no writes to Kubernetes", "two minutes", || {
-        idle(sites)
-    });
+    report.test("idle mirrors cause no writes to Kubernetes", || idle(sites));
 }
 
 /// Stops the mirror's process while records are written. Compares what it has reported with what is there.

@@ -16,9 +16,8 @@ pub fn run(sites: &Sites<'_>, report: &mut Report) {
     report.test("the way back copies only new records", || {
         switch(sites, (WEST, &sites.west), (EAST, &sites.east))
     });
-    report.long(
+    report.test(
         "the operator and both mirrors are killed after each step of a switch",
-        "three minutes",
         || {
             switch_with_kills(sites, EAST)?;
             switch_with_kills(sites, WEST)

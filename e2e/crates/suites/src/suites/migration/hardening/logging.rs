@@ -102,9 +102,15 @@ pub fn measure(plugin: &Plugin<'_>, pod: &Client<'_>) -> Result<()> {
         Ok(number.parse()?)
     };
 
+    let single_records = 1_000 * u32::from(plugin.context.size::<1, 8>());
+    let batched_records = 50 * single_records;
     let rates = || -> Result<[f64; 2]> {
-        let single = rate("--num-records 8000 --record-size 100 --command-property batch.size=0")?;
-        let batched = rate("--num-records 400000 --record-size 100 --command-property linger.ms=5")?;
+        let single = rate(&format!(
+            "--num-records {single_records} --record-size 100 --command-property batch.size=0"
+        ))?;
+        let batched = rate(&format!(
+            "--num-records {batched_records} --record-size 100 --command-property linger.ms=5"
+        ))?;
         Ok([single, batched])
     };
 

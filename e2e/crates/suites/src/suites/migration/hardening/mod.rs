@@ -97,9 +97,7 @@ fn tests(context: &Context, report: &mut Report) -> Result<()> {
     report.test("the logging ends when the command is killed", || {
         logging::ends_after_a_kill(plugin)
     });
-    report.long("what the logging costs", "eight minutes", || {
-        logging::measure(plugin, tools)
-    });
+    report.test("what the logging costs", || logging::measure(plugin, tools));
 
     if !report.setup("each application gets its suggested user while the others run", || {
         give_users(plugin, shop)

@@ -55,7 +55,7 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
     }
 
     size(context, &mut figures, "status_size")?;
-    if context.full {
+    if context.is_full_benchmark() {
         many(context, &mut figures)?;
     }
 

@@ -85,7 +85,7 @@ const EDITS: [Edit; 20] = [
 ];
 
 pub fn run(context: &Context, report: &mut Report) {
-    report.long("twenty edits happen as planned", "a quarter of an hour", || {
+    report.test("twenty edits happen as planned", || {
         let outcome = all(context);
         // Without this, the suite could not delete the cluster after a failure.
         let free = json!({"spec": {"maintenance": {"deletionProtection": false}}}).to_string();

@@ -16,7 +16,6 @@ const TIME_LIMIT: Duration = Duration::from_mins(1);
 const CONTROLLER: &str = "orders-controllers-0-0";
 /// Time to wait after the last change. From then on, the operator checks twice a minute.
 const CALM: Duration = Duration::from_secs(40);
-const STEADY: Duration = Duration::from_mins(5);
 
 /// Seconds from killing the broker's process to each report.
 pub struct Detected {
@@ -27,11 +26,7 @@ pub struct Detected {
 
 pub fn run(context: &Context, prometheus: &Prometheus<'_>, report: &mut Report) {
     // Before any broker fails: Kafka gives it its partitions back up to five minutes later, which changes the status.
-    report.long(
-        "a steady cluster that is watched costs no write",
-        "five minutes, and the suite smoke counts the writes of a steady cluster",
-        || steady(context),
-    );
+    report.test("a steady cluster that is watched costs no write", || steady(context));
 
     report.test("a broker that is killed is told, and its alert is pending", || {
         let detected = detect(context, prometheus)?;
@@ -42,9 +37,8 @@ pub fn run(context: &Context, prometheus: &Prometheus<'_>, report: &mut Report) 
         Ok(())
     });
 
-    report.long(
+    report.test(
         "a broker that Kafka fences is told, although its pod still looks well",
-        "a minute and a half",
         || {
             let (kafka, status) = fenced(context)?;
             say(&format!(
@@ -164,7 +158,8 @@ fn steady(context: &Context) -> Result<()> {
     };
     std::thread::sleep(Duration::from_secs(20));
     let since = Timestamp::now();
-    std::thread::sleep(STEADY);
+    let window = Duration::from_mins(context.size::<1, 5>().into());
+    std::thread::sleep(window);
     let entries = audit.since(since, install::ACCOUNT)?;
     let writes: Vec<String> = entries
         .iter()
@@ -172,6 +167,6 @@ fn steady(context: &Context) -> Result<()> {
         .map(|entry| format!("{} {}", entry.resource(), entry.name()))
         .collect();
     ensure!(writes.is_empty(), "it wrote {writes:?}");
-    say(&format!("no write in {} s", STEADY.as_secs()));
+    say(&format!("no write in {} s", window.as_secs()));
     Ok(())
 }

@@ -21,9 +21,8 @@ const BACK: Duration = Duration::from_mins(12);
 const BALLAST: &str = "920M";
 
 pub fn run(context: &Context, prometheus: &Prometheus<'_>, report: &mut Report) {
-    report.long(
+    report.test(
         "disks fill up: told before, and the runbook brings every acknowledged record back",
-        "ten minutes",
         || {
             let outcome = full(context, prometheus);
             context.kubectl(&["-n", NAMESPACE, "delete", "pk", CLUSTER, "--ignore-not-found"])?;

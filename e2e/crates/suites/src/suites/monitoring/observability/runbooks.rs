@@ -20,9 +20,8 @@ pub fn run(context: &Context, prometheus: &Prometheus<'_>, report: &mut Report) 
         || lag(context, prometheus),
     );
     // Must be the last test: the operator's new pod has an address that Prometheus doesn't know.
-    report.long(
+    report.test(
         "no operator: the alert is pending, Kafka runs on, and a new one takes over",
-        "a minute",
         || operator(context, prometheus),
     );
 }

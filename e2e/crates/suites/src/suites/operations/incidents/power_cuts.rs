@@ -12,7 +12,6 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 const THREE_PARTITIONS: &str = "100:101:102,101:102:100,102:100:101";
-const MANY_LOGS: u32 = 4000;
 
 /// Runs a shell command in the directory of each replica on the broker whose name matches the pattern.
 fn in_replicas(cluster: &BoundedCluster<'_>, broker: i32, pattern: &str, line: &str) -> Result<String> {
@@ -103,17 +102,16 @@ pub fn early_holes(cluster: &mut BoundedCluster<'_>) -> Result<()> {
 }
 
 /// Only broker 100 has all records. A named pipe in the place of an index holds up its reading until the test opens it.
-/// With `--full`, each broker also has 4,000 logs.
+/// Each broker also has many other logs.
 pub fn slow_disk(cluster: &mut BoundedCluster<'_>) -> Result<()> {
     // Both delays together exceed the time after which a wait is reported, and with `--full` also its limit.
-    let delay = Duration::from_secs(if cluster.context.full { 180 } else { 45 });
+    let delay = Duration::from_secs(cluster.context.size::<45, 180>().into());
+    let many_logs = u32::from(cluster.context.size::<200, 4000>());
     let index = "00000000000000000000.index";
 
     cluster.create_topic("slow", "101:102:100,102:101:100", 2)?;
     cluster.write("slow", 1000)?;
-    if cluster.context.full {
-        create_many_logs(cluster)?;
-    }
+    create_many_logs(cluster, many_logs)?;
 
     let _stopped = stop(cluster, &all_pods())?;
     in_replicas(
@@ -124,9 +122,7 @@ pub fn slow_disk(cluster: &mut BoundedCluster<'_>) -> Result<()> {
     )?;
     for broker in [101, 102] {
         cut_in_half(cluster, broker, "slow-?")?;
-        if cluster.context.full {
-            damage_some_of_many_logs(cluster, broker)?;
-        }
+        damage_some_of_many_logs(cluster, broker)?;
     }
     reboot(cluster, &all_pods())?;
 
@@ -143,11 +139,10 @@ pub fn slow_disk(cluster: &mut BoundedCluster<'_>) -> Result<()> {
         in_replicas(cluster, 100, partition, &release)?;
     }
     expect_whole(cluster, "slow", 2, 1000)?;
-    if cluster.context.full {
-        // A consumer of thousands of partitions may need long for its first record.
-        cluster.expect_records_with_timeout("wide", MANY_LOGS, Duration::from_secs(120))?;
-        cluster.delete_topic("wide")?;
-    }
+
+    // A consumer of thousands of partitions may need long for its first record.
+    cluster.expect_records_with_timeout("wide", many_logs, Duration::from_secs(120))?;
+    cluster.delete_topic("wide")?;
 
     // The container that has reported the wait had read all logs.
     for expected in [
@@ -162,18 +157,15 @@ pub fn slow_disk(cluster: &mut BoundedCluster<'_>) -> Result<()> {
     Ok(())
 }
 
-/// Each broker gets that many logs, with about one record each.
-fn create_many_logs(cluster: &BoundedCluster<'_>) -> Result<()> {
-    let topic = format!("--create --topic wide --partitions {MANY_LOGS} --replication-factor 3");
+/// Each broker gets `count` logs, with about one record each.
+fn create_many_logs(cluster: &BoundedCluster<'_>, count: u32) -> Result<()> {
+    let topic = format!("--create --topic wide --partitions {count} --replication-factor 3");
     cluster.admin.tool_within(180, "kafka-topics.sh", &topic)?;
 
     let in_turns = "partitioner.class=org.apache.kafka.clients.producer.RoundRobinPartitioner";
     let options = format!("{in_turns} batch.size=0 delivery.timeout.ms=280000 --throughput -1");
-    let printed = cluster.produce("wide", MANY_LOGS, &options)?;
-    ensure!(
-        printed.contains(&format!("{MANY_LOGS} records sent")),
-        "{printed:.2000}"
-    );
+    let printed = cluster.produce("wide", count, &options)?;
+    ensure!(printed.contains(&format!("{count} records sent")), "{printed:.2000}");
     cluster.wait_nothing_to_do()
 }
 
@@ -182,7 +174,7 @@ fn damage_some_of_many_logs(cluster: &BoundedCluster<'_>, broker: i32) -> Result
         cluster.in_volume(
             broker,
             volume,
-            "find kafka-log/wide-*0 -name '*.log' -exec truncate -s -100 {} +",
+            "find kafka-log -path '*/wide-*0/*.log' -exec truncate -s -100 {} +",
         )?;
     }
     Ok(())
@@ -332,7 +324,7 @@ pub fn under_load(cluster: &mut BoundedCluster<'_>) -> Result<()> {
     let pods = all_pods();
 
     let mut outages = Vec::new();
-    for seed in 0..if cluster.context.full { 20 } else { 2 } {
+    for seed in 0..u8::try_from(cluster.context.size::<2, 20>())? {
         cluster.wait_nothing_to_do()?;
         ledger.wait_written(3000, TIMEOUT)?;
         let _stopped = stop(cluster, &pods)?;

@@ -44,9 +44,8 @@ fn run(context: &Context) -> Result<Report> {
 
     resources::clean(context, NAMESPACE)?;
     if report.setup("three controllers and three brokers are Ready", || start(context)) {
-        report.long(
+        report.test(
             "the disk of one controller is lost: it votes again with another",
-            "three minutes",
             || lost(context),
         );
         report.test("what forms the addresses of a pool's nodes can't be changed", || {
@@ -83,16 +82,12 @@ fn run(context: &Context) -> Result<Report> {
                 "takes half an hour: --full",
             );
         }
-        report.long(
-            "controllers become brokers, too: each restarts once",
-            "two minutes",
-            || combined_roles::controllers_become_brokers(context),
-        );
-        report.long(
-            "brokers replace the controllers: each restarts once",
-            "three minutes",
-            || combined_roles::brokers_replace_controllers(context),
-        );
+        report.test("controllers become brokers, too: each restarts once", || {
+            combined_roles::controllers_become_brokers(context)
+        });
+        report.test("brokers replace the controllers: each restarts once", || {
+            combined_roles::brokers_replace_controllers(context)
+        });
     }
 
     resources::end(context, NAMESPACE, report)

@@ -159,7 +159,7 @@ fn cut_off(context: &Context) -> Result<()> {
         },
     )?;
 
-    sleep(Duration::from_secs(if context.full { 300 } else { 20 }));
+    sleep(Duration::from_secs(context.size::<20, 300>().into()));
     let replaced = cluster.replaced_pods(&before)?;
     ensure!(replaced.is_empty(), "replaced while cut off: {replaced:?}");
     ensure!(cluster.evictions_by_pod(since)?.is_empty(), "pods were taken away");

@@ -20,7 +20,7 @@ pub fn is_selected(report: &Report) -> bool {
 pub fn run(context: &Context, report: &mut Report) {
     // All later tests need the new operator.
     report.setup(UPGRADE, || upgrade(context));
-    report.long(PRINCIPALS, "two restarts of all nodes", || reserve_principals(context));
+    report.test(PRINCIPALS, || reserve_principals(context));
 }
 
 /// Gives the nodes new principals, which takes two restarts of each node. Nodes with old and new principals must

@@ -10,11 +10,9 @@ use serde_json::{Value, json};
 use std::time::Duration;
 
 pub fn run(context: &Context, report: &mut Report) {
-    report.long(
-        "a static setting of brokers restarts brokers alone",
-        "a roll, and an upgrade rolls too",
-        || setting(context),
-    );
+    report.test("a static setting of brokers restarts brokers alone", || {
+        setting(context)
+    });
     report.test("a setting that Kafka takes over while it runs restarts nothing", || {
         dynamic(context)
     });

@@ -24,9 +24,8 @@ pub fn run(context: &Context, report: &mut Report) {
             || other_class(context),
         );
     }
-    report.long(
+    report.test(
         "disks: one that's being deleted keeps its pod; one that's lost fills up again",
-        "two minutes",
         || lost(context),
     );
 }

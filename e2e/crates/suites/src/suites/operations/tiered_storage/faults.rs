@@ -136,9 +136,8 @@ pub fn outage(cluster: &TieredCluster<'_>) -> Result<()> {
                 kafka.status("nextAction")?
             );
 
-            if cluster.context.full {
-                std::thread::sleep(Duration::from_mins(10).saturating_sub(begun.elapsed()));
-            }
+            let shortest_outage = Duration::from_mins(cluster.context.size::<1, 10>().into());
+            std::thread::sleep(shortest_outage.saturating_sub(begun.elapsed()));
 
             kafka.wait_status("conditions[?(@.type==\"Ready\")].status", "True")?;
             kafka.wait_status("tieredStorage", "hoursUntilFull")?;

@@ -115,7 +115,7 @@ pub fn write_segments(cluster: &TieredCluster<'_>) -> Result<()> {
         return Ok(());
     }
 
-    let count = if cluster.context.full { 10_000 } else { 1_000 };
+    let count = cluster.context.size::<1_000, 10_000>().into();
     let partitions = 12;
     let mut config = tiered_config();
     resources::merge(&mut config, &json!({"segment.ms": 1_000, "local.retention.ms": 1_000}));

@@ -274,7 +274,8 @@ impl Rule {
 /// Runs all cases with `--full`, otherwise every fourth, because each case starts two Java processes. Every fourth
 /// case still includes allowed, prefixed and denied topic ACLs.
 pub fn run(context: &Context) -> Result<()> {
-    let cases: Vec<Case> = cases().into_iter().step_by(if context.full { 1 } else { 4 }).collect();
+    let quarters = usize::from(context.size::<1, 4>());
+    let cases: Vec<Case> = cases().into_iter().step_by(4 / quarters).collect();
     let admin = test_cluster(context).start_admin(super::fixture::BROKER)?;
     let secret = format!("{OURS}-kafka-credentials");
     topics(context, &cases)?;

@@ -21,16 +21,12 @@ pub fn run(context: &Context, report: &mut Report) {
     report.test("Kerberos: a principal with a keytab writes and reads", || {
         kerberos(context)
     });
-    report.long(
-        "a delegation token stands for its user until it is ended",
-        "half a minute",
-        || token(context),
-    );
-    report.long(
-        "a listener's own certificate: clients trust who signed it",
-        "half a minute",
-        || edge(context),
-    );
+    report.test("a delegation token stands for its user until it is ended", || {
+        token(context)
+    });
+    report.test("a listener's own certificate: clients trust who signed it", || {
+        edge(context)
+    });
 }
 
 /// Creates a delegation token with Kafka's tool. A client with the token acts as its user until the token expires.

@@ -18,14 +18,11 @@ pub fn run(context: &Context, report: &mut Report) {
         "a password is replaced under load; the old one works until its end and not after",
         || turned(context, "turn-scram", Authentication::ScramSha512),
     );
-    report.long(
+    report.test(
         "a certificate is replaced under load; the old one loses its rights at its end",
-        "two minutes",
         || turned(context, "turn-mtls", Authentication::Mtls),
     );
-    report.long("a listener comes and goes under load", "two rolls", || {
-        listener(context)
-    });
+    report.test("a listener comes and goes under load", || listener(context));
 }
 
 fn load(name: &str, authentication: Authentication) -> Load {

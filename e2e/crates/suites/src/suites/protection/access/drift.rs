@@ -18,11 +18,9 @@ pub fn run(context: &Context, report: &mut Report) {
         "rights and credentials changed by hand are changed back; strangers' stay",
         || changed_by_hand(context),
     );
-    report.long(
-        "rights that no resource manages go where that's asked for",
-        "a minute",
-        || pruned(context),
-    );
+    report.test("rights that no resource manages go where that's asked for", || {
+        pruned(context)
+    });
     report.test("with a user go its credential, quotas and rights", || gone(context));
 }
 

@@ -37,11 +37,7 @@ pub fn run(context: &Context, report: &mut Report) {
 
     authentication::run(context, report);
     mirror_logins::run(context, report);
-    report.long(
-        "another address restarts its broker alone",
-        "a minute and a half",
-        || moved(context),
-    );
+    report.test("another address restarts its broker alone", || moved(context));
     gateway::run(context, report);
 }
 

@@ -22,9 +22,8 @@ pub fn run(context: &Context, report: &mut Report) {
         );
         return;
     }
-    report.long(
+    report.test(
         "users come, change and go while the operator is killed again and again",
-        "a minute",
         || lives(context),
     );
 }
@@ -66,11 +65,7 @@ fn lives(context: &Context) -> Result<()> {
     };
 
     // Each kill costs the time of a leader election.
-    let deaths = if context.full {
-        &LIVES[..]
-    } else {
-        LIVES.get(..3).unwrap_or_default()
-    };
+    let deaths = LIVES.get(..context.size::<3, 6>().into()).unwrap_or(&LIVES);
     let (first, rest) = deaths.split_at(deaths.len() / 3);
 
     apply(context, 0..USERS, "life-one")?;

@@ -14,20 +14,13 @@ use e2e_harness::tools::openssl::said;
 use e2e_harness::{Context, Report, resources, say};
 use std::time::{Duration, Instant};
 
-/// Number of rotations. This test needs `--full`.
-const MANY: usize = 5;
-
 pub fn run(context: &Context, report: &mut Report) {
-    report.long(
-        "others replace the clients' authority under load: nothing restarts, certificates by the former one end with it",
-        "three minutes",
+    report.test("others replace the clients' authority under load: nothing restarts, certificates by the former one end with it",
         || clients(context),
     );
-    report.long(
-        "the cluster's authority is replaced five times under load",
-        "fifteen rolls",
-        || (1..=MANY).try_for_each(|number| cluster(context, number)),
-    );
+    report.test("the cluster's authority is replaced under load", || {
+        (1..=context.size::<1, 5>()).try_for_each(|number| cluster(context, number))
+    });
 }
 
 fn keys(context: &Context, secret: &str) -> Result<Vec<String>> {
@@ -114,7 +107,7 @@ fn works(client: &Client<'_>, properties: &str) -> Result<()> {
 }
 
 /// Replaces the cluster CA. Clients that trust both CAs must keep working during the whole rotation.
-fn cluster(context: &Context, number: usize) -> Result<()> {
+fn cluster(context: &Context, number: u16) -> Result<()> {
     let secret = format!("{CLUSTER}-cluster-ca");
     let first = node_processes(context)?;
 

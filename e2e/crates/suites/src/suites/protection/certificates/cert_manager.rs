@@ -28,9 +28,8 @@ const ISSUED: Duration = Duration::from_mins(2);
 const FOLLOWED: Duration = Duration::from_mins(10);
 
 pub fn run(context: &Context, report: &mut Report) {
-    report.long(
+    report.test(
         "cert-manager issues and renews the clients' authority and a listener's certificate under load",
-        "ten minutes, and the compilation of cert-manager",
         || {
             definitions(context, true)?;
             let result = issued(context);

@@ -8,18 +8,14 @@ use e2e_harness::{Context, Report, say};
 use std::collections::BTreeMap;
 use std::time::Instant;
 
-/// Number of renewals with `--full`.
-const MANY: usize = 60;
-
 pub fn run(context: &Context, report: &mut Report) {
     report.test(
-        "every listener shows a new certificate under load; no process restarts, nobody is refused",
-        || renewed(context, 1),
+        "after each renewal in a row, every listener shows a new certificate under load; no process restarts, nobody is refused",
+        || renewed(context, context.size::<2, 60>()),
     );
-    report.long("sixty renewals in a row", "an hour", || renewed(context, MANY));
 }
 
-fn renewed(context: &Context, times: usize) -> Result<()> {
+fn renewed(context: &Context, times: u16) -> Result<()> {
     let scram = load(context, "renew-scram", Authentication::ScramSha512)?;
     let mtls = load(context, "renew-mtls", Authentication::Mtls)?;
     let before = node_processes(context)?;

@@ -15,7 +15,7 @@ const TIME_LIMIT: Duration = Duration::from_mins(1);
 const WATCHED: Duration = Duration::from_secs(22);
 
 pub fn run(context: &Context, report: &mut Report) {
-    report.long("the status names a policy that rejects evictions", "a minute", || {
+    report.test("the status names a policy that rejects evictions", || {
         freeze(context)?;
         let outcome = waits(context);
         for kind in ["validatingadmissionpolicybinding", "validatingadmissionpolicy"] {

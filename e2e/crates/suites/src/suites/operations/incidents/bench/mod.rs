@@ -35,7 +35,7 @@ fn compare_outages(context: &Context, incidents: &[&Incident], figures: &mut Fig
     let mut stage = Stage::start(context)?;
     let mut outages: BTreeMap<String, Vec<f64>> = BTreeMap::new();
 
-    for _ in 0..if context.full { 3 } else { 1 } {
+    for _ in 0..context.size::<1, 3>() {
         for guards in [Guards::On, Guards::Off] {
             stage.switch(guards)?;
 

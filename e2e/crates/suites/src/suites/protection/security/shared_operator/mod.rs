@@ -18,7 +18,7 @@ const TAKES: Duration = Duration::from_mins(10);
 pub fn run(context: &Context, report: &mut Report) {
     let name = "two teams share an operator: one does all that could harm it, the other one must not notice";
     if context.is_local() {
-        report.long(name, "ten minutes", || shared(context));
+        report.test(name, || shared(context));
     } else {
         report.skip(name, "its image is only on a local cluster");
     }
