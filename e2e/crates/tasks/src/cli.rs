@@ -96,7 +96,7 @@ pub struct TestArgs {
     /// Use the operators in this folder of `cargo e2e build`, instead of compiling them.
     #[arg(long, value_name = "FOLDER", conflicts_with = "image_loaded")]
     pub built: Option<PathBuf>,
-    /// Also run the tests that take too long for CI.
+    /// Make tests larger, with more rounds, records or minutes. Benchmarks also take their long measurements.
     #[arg(long)]
     pub full: bool,
     /// Leave out the tests of the tour that don't fit into the time of `make test`.

@@ -45,8 +45,7 @@ pub fn inside(target: &Target, words: &[String]) -> Result<Command> {
 
 pub struct Context {
     target: Target,
-    /// Whether to run the tests that take too long for CI.
-    pub full: bool,
+    /// Suites ask [`Context::size`] instead.
     pub(crate) extent: Extent,
     /// Whether to leave out the tests that don't fit into `make test`.
     pub quick: bool,
@@ -72,7 +71,6 @@ impl Context {
 
         Ok(Self {
             target,
-            full: false,
             extent: Extent::Usual,
             quick: false,
             only: Vec::new(),

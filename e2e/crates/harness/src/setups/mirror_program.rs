@@ -1,6 +1,6 @@
 //! Runs `e2e/programs/mirror`, which starts brokers, mirrors and backups as plain processes.
 
-use crate::{Context, Report};
+use crate::{Context, Extent, Report};
 use anyhow::{Context as _, Result, ensure};
 use local_cluster::build::test_programs::mirror;
 use local_cluster::build::toolchains::{jdk, packages};
@@ -61,7 +61,7 @@ pub fn program(context: &Context, command: &str) -> Result<Command> {
         .arg(paths::repository().join("e2e/programs/mirror/worker.properties"));
     program.arg("--work").arg(work());
     program.args(context.only.iter().flat_map(|only| ["--only", only]));
-    program.args(context.full.then_some("--full"));
+    program.args((context.extent != Extent::Usual).then_some("--full"));
     Ok(program)
 }
 

@@ -58,6 +58,13 @@ suites:
     sources: [src/controller/users/scram.rs, crates/decisions/src/planner/users/credentials/scram.rs,
       e2e/inputs/strimzi/bitnami.properties, docs/move-from-bitnami.md]
 
+  broker-scaling:
+    minutes: 22
+    estimated: true
+    code: [operations/rolling_updates]
+    harness: [setups/six_nodes, tools/machine.rs, tools/operator_kills.rs, test_cluster]
+    sources: [crates/decisions/src/planner/cluster/reassignment, crates/decisions/src/planner/reassignment]
+
   capacity:
     # Six tests on two clusters. They fill volumes, move data, and wait five minutes for a measurement of the load.
     minutes: 33
@@ -356,7 +363,7 @@ suites:
       docs/runbooks]
 
   quorum:
-    minutes: 13
+    minutes: 31
     estimated: true
     code: [operations/quorum]
     harness: [setups/six_nodes, tools/operator_kills.rs]
@@ -364,6 +371,13 @@ suites:
       crates/decisions/src/planner/cluster/quorum/bootstrap.rs, crates/decisions/src/planner/cluster/quorum/unsafe_recovery.rs,
       crates/decisions/src/planner/cluster/quorum/voters.rs, crates/decisions/src/planner/quorum,
       crates/kafka-client/src/unsafe_recovery]
+
+  quorum-moves:
+    minutes: 32
+    estimated: true
+    code: [operations/quorum]
+    harness: [setups/six_nodes, tools/operator_kills.rs]
+    sources: [src/agent/node_init, crates/decisions/src/planner/cluster/quorum, crates/decisions/src/planner/quorum]
 
   readme:
     minutes: 5
@@ -388,8 +402,23 @@ suites:
     sources: [src/cli/run.rs, crates/decisions/src/planner/cluster/state, charts/productionkafka-crds, crds,
       e2e/crates/local-cluster/src/versions.rs, docs/upgrade-the-operator.md]
 
+  rolling-faults:
+    minutes: 32
+    estimated: true
+    code: [operations/rolling_updates]
+    harness: [setups/six_nodes, tools/machine.rs, tools/operator_kills.rs, test_cluster]
+    sources: [src/controller/cluster/execute, crates/decisions/src/planner/cluster/rolling_update/restarts.rs,
+      crates/decisions/src/planner/rolling_update, crates/decisions/src/render/disruption_budgets.rs]
+
+  rolling-halts:
+    minutes: 16
+    estimated: true
+    code: [operations/rolling_updates]
+    harness: [setups/six_nodes, tools/machine.rs, tools/operator_kills.rs, test_cluster]
+    sources: [crates/decisions/src/planner/cluster/rolling_update/halt.rs, crates/decisions/src/planner/rolling_update]
+
   rolling-updates:
-    minutes: 29
+    minutes: 25
     estimated: true
     code: [operations/rolling_updates]
     harness: [setups/six_nodes, tools/machine.rs, tools/operator_kills.rs, test_cluster]
@@ -496,6 +525,14 @@ suites:
     code: [monitoring/traffic]
     sources: [images/operator/metrics-agent, crates/decisions/src/render/settings/jmx_exporter.rs,
       e2e/programs/ledger/UsedTopics.java]
+
+  volume-changes:
+    minutes: 22
+    estimated: true
+    code: [operations/rolling_updates]
+    harness: [setups/six_nodes, tools/machine.rs, tools/operator_kills.rs, test_cluster]
+    sources: [crates/decisions/src/planner/cluster/disks, crates/decisions/src/planner/disk_replacement.rs,
+      crates/decisions/src/render/volumes.rs]
 
 # No suite runs these. `cargo e2e check` compiles or tests them.
 checks: [src/tests, e2e/README.md, e2e/programs/go/actionlint, e2e/inputs/rules, e2e/crates/tasks/src/checks,

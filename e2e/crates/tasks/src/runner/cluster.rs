@@ -176,7 +176,6 @@ fn context_for(target: &Target, arguments: &TestArgs) -> Result<Context> {
     let mut context = Context::new(target.clone())?;
     context.only.clone_from(&arguments.only);
     context.quick = arguments.quick;
-    context.full = arguments.full;
     if arguments.full {
         context.set_extent(Extent::Full);
     }

@@ -14,7 +14,7 @@ const PAGE: &str = "docs/security.md";
 /// API groups of permissions that every account has.
 const EVERYBODYS: [&str; 2] = ["authorization.k8s.io", "authentication.k8s.io"];
 
-/// Permissions that are needed, but don't appear in the audit log or aren't used by the suites that run in CI.
+/// Permissions that are needed, but don't appear in the audit log or aren't certain to be used by a suite.
 const UNSEEN: [(&str, &str); 14] = [
     (
         "update kafkabackups.productionkafka.dev/finalizers",
@@ -65,6 +65,12 @@ const UNSEEN: [(&str, &str); 14] = [
     ),
 ];
 
+/// Permissions that a value of the chart adds, and that a suite uses with that value.
+const OPTIONAL: [&str; 1] = [
+    // rbac.deleteVolumes
+    "delete persistentvolumeclaims",
+];
+
 /// `others`: the suites whose requests count.
 pub fn run(context: &Context, others: &[&Suite]) -> Result<Report> {
     let mut report = Report::of(context);
@@ -87,7 +93,7 @@ pub fn run(context: &Context, others: &[&Suite]) -> Result<Report> {
     });
 
     report.test("every request so far is covered by a default installation", || {
-        let beyond: Vec<&String> = used.difference(&granted).collect();
+        let beyond = beyond_default(&used, &granted);
         ensure!(beyond.is_empty(), "used and not granted: {beyond:?}");
         Ok(())
     });
@@ -103,6 +109,12 @@ pub fn run(context: &Context, others: &[&Suite]) -> Result<Report> {
     let missing = missing_logs(others, &context.permissions_by_suite);
     test_all_are_used(&mut report, &unused, &missing, context.expects_all_suites);
     Ok(report)
+}
+
+/// The used permissions that neither a default installation nor a value of the chart grants.
+fn beyond_default<'a>(used: &'a BTreeSet<String>, granted: &'a BTreeSet<String>) -> Vec<&'a str> {
+    let beyond = used.difference(granted).map(String::as_str);
+    beyond.filter(|permission| !OPTIONAL.contains(permission)).collect()
 }
 
 /// `missing`: the suites whose requests aren't known.
@@ -208,6 +220,13 @@ mod tests {
             run: |_| Ok(Report::default()),
             bench: None,
         }
+    }
+
+    #[test]
+    fn only_an_optional_permission_may_be_used_without_being_granted_by_default() {
+        let used = set(&["delete persistentvolumeclaims", "get pods", "list secrets"]);
+
+        assert_eq!(beyond_default(&used, &set(&["get pods"])), ["list secrets"]);
     }
 
     #[test]

@@ -23,16 +23,24 @@ use std::time::{Duration, Instant};
 
 pub const SUITE: Suite = Suite {
     name: "quorum",
-    about: "controllers grow, shrink, move and lose their disks under load, one change of voters at a time",
+    about: "controllers grow, shrink, fail, lose their disks and change their roles under load",
     nodes: 3,
     kafka: &["4.2.1", "4.3.2", "4.4.0"],
     operator: true,
     namespaces: &[NAMESPACE],
-    run,
+    run: |context| run(context, test_failures_and_roles),
     bench: Some(bench::run),
 };
 
-fn run(context: &Context) -> Result<Report> {
+pub const MOVES: Suite = Suite {
+    name: "quorum-moves",
+    about: "controllers are replaced and move under load, one change of voters at a time",
+    run: |context| run(context, test_moves),
+    bench: None,
+    ..SUITE
+};
+
+fn run(context: &Context, tests: fn(&Context, &mut Report)) -> Result<Report> {
     let mut report = Report::of(context);
     if context.audit.is_none() {
         report.skip(
@@ -44,53 +52,56 @@ fn run(context: &Context) -> Result<Report> {
 
     resources::clean(context, NAMESPACE)?;
     if report.setup("three controllers and three brokers are Ready", || start(context)) {
-        report.test(
-            "the disk of one controller is lost: it votes again with another",
-            || lost(context),
-        );
-        report.test("what forms the addresses of a pool's nodes can't be changed", || {
-            addressed(context)
-        });
-        report.test("three controllers become five and three again", || {
-            scaled(context, 5)?;
-            scaled(context, 3)
-        });
-        if context.full {
-            report.test(
-                "two of three controllers are away: it blocks, says what is left, and goes on",
-                || away(context),
-            );
-            committed_records::run(context, &mut report);
-            report.test(
-                "two of three disks are lost for good: nothing happens until a person gives them up",
-                || given_up(context),
-            );
-            report.test("the leader is replaced by another controller", || leader(context));
-            report.test("all controllers move to another pool", || moved(context));
-            report.test("one controller is enough, and three again", || {
-                scaled(context, 1)?;
-                scaled(context, 3)
-            });
-            operator_killed::run(context, &mut report);
-            removed_controllers::run(context, &mut report);
-            cold_start::run(context, &mut report);
-            static_quorum::run(context, &mut report);
-            combined_roles::run(context, &mut report);
-        } else {
-            report.skip(
-                "controllers away, paused, moved, one alone; the leader goes",
-                "takes half an hour: --full",
-            );
-        }
-        report.test("controllers become brokers, too: each restarts once", || {
-            combined_roles::controllers_become_brokers(context)
-        });
-        report.test("brokers replace the controllers: each restarts once", || {
-            combined_roles::brokers_replace_controllers(context)
-        });
+        tests(context, &mut report);
     }
 
     resources::end(context, NAMESPACE, report)
+}
+
+fn test_failures_and_roles(context: &Context, report: &mut Report) {
+    report.test(
+        "the disk of one controller is lost: it votes again with another",
+        || lost(context),
+    );
+    report.test("what forms the addresses of a pool's nodes can't be changed", || {
+        addressed(context)
+    });
+    report.test("three controllers become five and three again", || {
+        scaled(context, 5)?;
+        scaled(context, 3)
+    });
+
+    report.test(
+        "two of three controllers are away: it blocks, says what is left, and goes on",
+        || away(context),
+    );
+    committed_records::run(context, report);
+    report.test(
+        "two of three disks are lost for good: nothing happens until a person gives them up",
+        || given_up(context),
+    );
+
+    combined_roles::run(context, report);
+    report.test("controllers become brokers, too: each restarts once", || {
+        combined_roles::controllers_become_brokers(context)
+    });
+    report.test("brokers replace the controllers: each restarts once", || {
+        combined_roles::brokers_replace_controllers(context)
+    });
+}
+
+fn test_moves(context: &Context, report: &mut Report) {
+    report.test("the leader is replaced by another controller", || leader(context));
+    report.test("all controllers move to another pool", || moved(context));
+    report.test("one controller is enough, and three again", || {
+        scaled(context, 1)?;
+        scaled(context, 3)
+    });
+
+    operator_killed::run(context, report);
+    removed_controllers::run(context, report);
+    cold_start::run(context, report);
+    static_quorum::run(context, report);
 }
 
 /// The first node id of a pool can't be changed, because Kafka's metadata log contains the addresses of voters.

@@ -15,23 +15,53 @@ mod volumes;
 mod zones;
 
 use anyhow::Result;
-use e2e_harness::setups::six_nodes::{NAMESPACE, operator_upgrade, resource_to_apply, start};
+use e2e_harness::setups::six_nodes::{NAMESPACE, operator_upgrade, resource_to_apply, start, start_as};
 use e2e_harness::suite::Suite;
 use e2e_harness::{Context, Report, resources};
 use local_cluster::versions::FIRST_RELEASE;
+use serde_json::json;
 
 pub const SUITE: Suite = Suite {
     name: "rolling-updates",
-    about: "restarts, upgrades and bad changes under load: nothing lost, no partition below its minimum",
+    about: "restarts and upgrades under load: nothing lost, no partition below its minimum",
     nodes: 3,
     kafka: &["4.2.1", "4.3.2", "4.4.0"],
     operator: true,
     namespaces: &[NAMESPACE],
-    run,
+    run: |context| run(context, test_upgrades),
     bench: Some(bench::run),
 };
 
-fn run(context: &Context) -> Result<Report> {
+pub const FAULTS: Suite = Suite {
+    name: "rolling-faults",
+    about: "the operator, pods and Kubernetes nodes fail or are drained under load",
+    run: |context| run(context, test_faults),
+    bench: None,
+    ..SUITE
+};
+
+pub const HALTS: Suite = Suite {
+    name: "rolling-halts",
+    about: "changes that can't work reach at most one pod, and can be reverted",
+    run: |context| run(context, test_halts),
+    ..FAULTS
+};
+
+pub const VOLUMES: Suite = Suite {
+    name: "volume-changes",
+    about: "volumes grow, come, go, fail and are lost under load",
+    run: |context| run(context, test_volumes),
+    ..FAULTS
+};
+
+pub const SCALING: Suite = Suite {
+    name: "broker-scaling",
+    about: "brokers come, leave and are replaced under load",
+    run: |context| run(context, test_scaling),
+    ..FAULTS
+};
+
+fn run(context: &Context, tests: fn(&Context, &mut Report)) -> Result<Report> {
     let mut report = Report::of(context);
     if context.audit.is_none() {
         report.skip(
@@ -42,37 +72,64 @@ fn run(context: &Context) -> Result<Report> {
     }
 
     resources::clean(context, NAMESPACE)?;
-    let from_release = released_operator::is_selected(&report);
+    tests(context, &mut report);
+    resources::end(context, NAMESPACE, report)
+}
+
+/// Returns whether the cluster is ready.
+fn start_kafka(context: &Context, report: &mut Report, version: &str) -> bool {
+    let mut resource = resource_to_apply();
+    resources::merge(&mut resource, &json!({"spec": {"version": version}}));
+
+    let name = format!("Kafka {version}: three controllers and three brokers are Ready");
+    report.setup(&name, || start_as(context, &resource))
+}
+
+fn test_upgrades(context: &Context, report: &mut Report) {
+    let from_release = released_operator::is_selected(report);
     let mut follows = false;
     let up = report.setup("Kafka 4.2.1: three controllers and three brokers are Ready", || {
         follows = from_release && operator_upgrade::start(context, FIRST_RELEASE, &resource_to_apply())?;
         if follows { Ok(()) } else { start(context) }
     });
-
-    if up {
-        if follows {
-            released_operator::run(context, &mut report);
-        } else if from_release {
-            report.skip("the way from the released operator", "the repository has no history");
-        }
-        restarts::run(context, &mut report);
-        if context.full {
-            operator_faults::run(context, &mut report);
-            blocked_restarts::run(context, &mut report);
-            drains::run(context, &mut report);
-            lost_kubernetes_node::run(context, &mut report);
-            failing_changes::run(context, &mut report);
-        } else {
-            report.skip("faults, drains and changes that can't work", "takes an hour: --full");
-        }
-        restarts::upgrade_first(context, &mut report);
-        volumes::run(context, &mut report);
-        if context.full {
-            scaling::run(context, &mut report);
-            restarts::upgrade_last(context, &mut report);
-        }
-        zones::run(context, &mut report);
+    if !up {
+        return;
     }
 
-    resources::end(context, NAMESPACE, report)
+    if follows {
+        released_operator::run(context, report);
+    } else if from_release {
+        report.skip("the way from the released operator", "the repository has no history");
+    }
+    restarts::run(context, report);
+    restarts::upgrade_first(context, report);
+}
+
+fn test_faults(context: &Context, report: &mut Report) {
+    if start_kafka(context, report, "4.2.1") {
+        operator_faults::run(context, report);
+        blocked_restarts::run(context, report);
+        drains::run(context, report);
+        lost_kubernetes_node::run(context, report);
+    }
+}
+
+fn test_halts(context: &Context, report: &mut Report) {
+    if start_kafka(context, report, "4.2.1") {
+        failing_changes::run(context, report);
+    }
+}
+
+fn test_volumes(context: &Context, report: &mut Report) {
+    if start_kafka(context, report, "4.3.2") {
+        volumes::run(context, report);
+    }
+}
+
+fn test_scaling(context: &Context, report: &mut Report) {
+    if start_kafka(context, report, "4.3.2") {
+        scaling::run(context, report);
+        restarts::upgrade_last(context, report);
+        zones::run(context, report);
+    }
 }

@@ -13,17 +13,15 @@ use std::time::Duration;
 
 pub fn run(context: &Context, report: &mut Report) {
     report.test("disks: they grow and nothing restarts", || grown(context));
-    if context.full {
-        report.test("disks: one more for each broker, each restarts once", || more(context));
-        report.test("disks: one that fails is named, and its broker serves on", || {
-            failed(context)
-        });
-        report.test("disks: one less for each broker, one after the other", || less(context));
-        report.test(
-            "disks: of another class, one after the other, the former ones are deleted",
-            || other_class(context),
-        );
-    }
+    report.test("disks: one more for each broker, each restarts once", || more(context));
+    report.test("disks: one that fails is named, and its broker serves on", || {
+        failed(context)
+    });
+    report.test("disks: one less for each broker, one after the other", || less(context));
+    report.test(
+        "disks: of another class, one after the other, the former ones are deleted",
+        || other_class(context),
+    );
     report.test(
         "disks: one that's being deleted keeps its pod; one that's lost fills up again",
         || lost(context),
