@@ -1,4 +1,4 @@
-//! Asks Git about a checkout: its commit, and the files that have changed.
+//! Asks Git about a checkout: its files, and those that have changed.
 
 use anyhow::{Context as _, Result};
 use local_cluster::exec;
@@ -6,15 +6,10 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::process::Command;
 
-/// The commit of the checkout. `None` if it has uncommitted changes or untracked files.
-pub fn clean_commit(root: &Path) -> Result<Option<String>> {
-    let changes = git(root, &["status", "--porcelain", "--untracked-files=normal"])?;
-    if !changes.is_empty() {
-        return Ok(None);
-    }
-
-    let commit = git(root, &["rev-parse", "HEAD"])?;
-    Ok(Some(commit.trim().to_owned()))
+/// The tracked files of the checkout, even deleted ones, and the untracked ones that Git doesn't ignore.
+pub fn files(root: &Path) -> Result<BTreeSet<String>> {
+    let listed = git(root, &["ls-files", "--cached", "--others", "--exclude-standard", "-z"])?;
+    Ok(listed.split_terminator('\0').map(str::to_owned).collect())
 }
 
 /// The files that have changed since the checkout has left the history of `reference`: committed, uncommitted and
@@ -32,7 +27,7 @@ pub fn changed_since(root: &Path, reference: &str) -> Result<BTreeSet<String>> {
 
 fn git(root: &Path, words: &[&str]) -> Result<String> {
     let mut git = Command::new("git");
-    // The suites run as root, and `git status` would otherwise replace the user's index.
+    // The suites run as root, and `git diff` would otherwise replace the user's index.
     git.arg("--no-optional-locks").arg("-C").arg(root);
     exec::output(git.args(words))
 }
@@ -59,16 +54,6 @@ mod tests {
 
         commit(folder.path());
         folder
-    }
-
-    #[test]
-    fn a_checkout_with_an_edit_or_an_untracked_file_has_no_clean_commit() {
-        for (file, is_clean) in [("ignored", true), ("edited", false), ("untracked", false)] {
-            let folder = repository();
-            fs::write(folder.path().join(file), "new").unwrap();
-
-            assert_eq!(clean_commit(folder.path()).unwrap().is_some(), is_clean, "{file}");
-        }
     }
 
     #[test]

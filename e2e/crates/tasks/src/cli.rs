@@ -39,7 +39,7 @@ pub enum Command {
     Test(TestArgs),
     /// List the shards, with their suites and planned minutes.
     Shards,
-    /// Show when each suite last passed, on which commit and in what time, and a newer failure.
+    /// Show the result and the times of each suite, and which suites have no current result.
     Results,
     /// Compile this program and the operators that the suites need into a folder, for `test --built`.
     Build {
@@ -87,7 +87,7 @@ pub struct TestArgs {
     /// Run the suites that the changes since the Git reference REF touch, including uncommitted and untracked files.
     #[arg(long, value_name = "REF", conflicts_with = "suites")]
     pub changed: Option<String>,
-    /// Leave out what has already passed on this commit.
+    /// Leave out what has a current result: it has passed, and nothing that it tests has changed since.
     #[arg(long)]
     pub resume: bool,
     /// Print what would run, and run nothing.

@@ -53,7 +53,7 @@ pub struct Context {
     pub only: Vec<String>,
     /// `None` on the caller's own cluster.
     pub audit: Option<Audit>,
-    /// The permissions that the operator has used in each suite that has passed, in this run or on this commit.
+    /// The permissions that the operator has used in each suite that has passed in this run, or has a current result.
     pub permissions_by_suite: BTreeMap<String, BTreeSet<String>>,
     /// Whether all other suites should have passed by now, so that a missing one is a failure.
     pub expects_all_suites: bool,

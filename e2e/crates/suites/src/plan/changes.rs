@@ -1,8 +1,7 @@
 //! Finds the suites that changed files touch. Pure.
 
-use super::table::Table;
+use super::table::{Table, is_within};
 use std::collections::BTreeMap;
-use std::path::Path;
 
 /// Every file in these folders belongs to a suite, or to the checks.
 const SOURCE_FOLDERS: [&str; 7] = ["src", "crates", "charts", "crds", "images", "examples", "e2e"];
@@ -53,22 +52,17 @@ fn needs_suite(table: &Table, file: &str) -> bool {
     is_source && !table.checks.iter().any(|path| is_within(file, path))
 }
 
-/// Compares whole names, so `src/mirror` doesn't contain `src/mirrors.rs`.
-fn is_within(file: &str, path: &str) -> bool {
-    Path::new(file).starts_with(path)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use local_cluster::{digest, paths};
-    use std::fs;
 
     const TABLE: &str = "
 suites:
   tour: {minutes: 1, code: [tour], sources: [src/planner]}
   quorum: {minutes: 1, code: [quorum], sources: [src/planner/quorum, docs/quorum.md]}
 checks: [src/tests]
+unshared: [docs]
 ";
 
     fn files_in(folder: &str) -> Vec<String> {
@@ -122,29 +116,5 @@ checks: [src/tests]
             "add these to a suite in plan/table.yaml: {unknown:?}"
         );
         assert!(table.suites.contains_key(FALLBACK));
-    }
-
-    #[test]
-    fn a_page_of_the_manual_belongs_to_a_suite_whose_code_reads_it() {
-        let table = Table::read().unwrap();
-        let mut pages = 0;
-
-        let folders = ["e2e/crates/suites/src/suites", "e2e/crates/harness/src/setups"];
-        for file in folders.into_iter().flat_map(files_in) {
-            let code = fs::read_to_string(paths::repository().join(&file)).unwrap();
-            // Pictures are written, not read.
-            let texts = code
-                .split('"')
-                .map(|text| text.trim_start_matches("../"))
-                .filter(|text| !text.starts_with("docs/images/"));
-
-            for page in texts.filter(|text| text.starts_with("docs/") && !text.contains(' ')) {
-                let readers = suites_of(&table, &file);
-                let is_listed = suites_of(&table, page).iter().any(|suite| readers.contains(suite));
-                assert!(is_listed, "{file} reads {page}: add it to its suite in plan/table.yaml");
-                pages += 1;
-            }
-        }
-        assert!(pages >= 10, "only {pages} pages were found");
     }
 }

@@ -5,10 +5,10 @@ use serde::Deserialize;
 use std::collections::BTreeMap;
 
 /// Folder of the suites' own code.
-const CODE: &str = "e2e/crates/suites/src/suites";
+pub(super) const CODE: &str = "e2e/crates/suites/src/suites";
 
 /// Folder of the code that suites share.
-const HARNESS: &str = "e2e/crates/harness/src";
+pub(super) const HARNESS: &str = "e2e/crates/harness/src";
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -16,6 +16,8 @@ pub struct Table {
     pub suites: BTreeMap<String, Row>,
     /// Files and folders that no suite runs. `cargo e2e check` covers them.
     pub checks: Vec<String>,
+    /// Files and folders that only count for the results of the suites that name them.
+    pub unshared: Vec<String>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -55,6 +57,12 @@ impl Row {
     }
 }
 
+/// Compares whole names, so `src/mirror` doesn't contain `src/mirrors.rs`.
+pub(super) fn is_within(file: &str, path: &str) -> bool {
+    let rest = file.strip_prefix(path);
+    rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -73,7 +81,12 @@ mod tests {
     #[test]
     fn every_path_in_the_table_exists() {
         let table = Table::read().unwrap();
-        let named = table.suites.values().flat_map(Row::paths).chain(table.checks.clone());
+        let named = table
+            .suites
+            .values()
+            .flat_map(Row::paths)
+            .chain(table.checks.clone())
+            .chain(table.unshared.clone());
         let missing: Vec<String> = named.filter(|path| !paths::repository().join(path).exists()).collect();
 
         assert!(missing.is_empty(), "plan/table.yaml names {missing:?}");

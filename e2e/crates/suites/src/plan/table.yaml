@@ -1,4 +1,5 @@
-# How long each suite takes, and which files it depends on. The shards and `cargo e2e test --changed` follow from this.
+# How long each suite takes, and which files it depends on. The shards, `cargo e2e test --changed` and the life of
+# a result follow from this.
 #
 # minutes    on two cores, without `--full`, rounded up. `cargo e2e results` prints the last times.
 # estimated  set if the minutes weren't measured
@@ -8,6 +9,9 @@
 #
 # A changed file selects every suite that names the file or a folder above it. Code that all suites use is listed with
 # the broad ones: `tour`, `smoke` and `plugin`.
+#
+# A result depends on more files: on all of them, except for the code of other suites, the files of unit tests, and the lists
+# `checks` and `unshared` below. Of those, it depends on the ones that its suite names.
 
 suites:
   access:
@@ -40,8 +44,7 @@ suites:
     harness: [setups/mirror_program.rs]
     sources: [src/agent/backup.rs, crates/transfer/src/backup, src/cli/backup.rs, crates/kafka-client/src,
       crates/transfer/src/mirror, crates/transfer/src/stored, src/tests/released/backups, e2e/programs/go/gcs, e2e/programs/go/versitygw,
-      e2e/programs/mirror/Main.java, e2e/programs/mirror/backup, e2e/programs/mirror/harness, e2e/programs/mirror/pom.xml,
-      e2e/programs/neighbours/python/bookings.py,
+      e2e/programs/mirror, e2e/programs/neighbours/python/bookings.py,
       e2e/crates/local-cluster/src/build/test_programs/mirror.rs]
 
   balance:
@@ -56,7 +59,7 @@ suites:
     code: [migration/bitnami.rs]
     harness: [setups/strimzi/old_cluster.rs]
     sources: [src/controller/users/scram.rs, crates/decisions/src/planner/users/credentials/scram.rs,
-      e2e/inputs/strimzi/bitnami.properties, docs/move-from-bitnami.md]
+      e2e/inputs/strimzi, docs/move-from-bitnami.md]
 
   broker-scaling:
     minutes: 22
@@ -72,7 +75,8 @@ suites:
     harness: [setups/backup.rs, setups/bounded_cluster.rs, setups/manual_manifests.rs, setups/pipelines.rs]
     sources: [crates/api/src/cluster/capacity.rs, crates/decisions/src/planner/cluster/reassignment/automatic_rebalance.rs,
       crates/decisions/src/planner/cluster/disks/disk_protection, crates/decisions/src/planner/cluster/reassignment/throttle.rs,
-      crates/decisions/src/planner/cluster/disks/volume_growth, crates/decisions/src/planner/reassignment]
+      crates/decisions/src/planner/cluster/disks/volume_growth, crates/decisions/src/planner/reassignment, README.md,
+      docs/backup.md, docs/connect.md, docs/mirrors.md, docs/troubleshooting.md]
 
   certificates:
     minutes: 29
@@ -90,7 +94,8 @@ suites:
     harness: [setups/backup.rs, setups/bounded_cluster.rs, setups/manual_manifests.rs, setups/pipelines.rs,
       setups/power_loss.rs]
     sources: [src/controller/cluster/execute, crates/decisions/src/planner/cluster/plan.rs,
-      crates/decisions/src/planner/cluster/state, crates/decisions/src/planner/rolling_update]
+      crates/decisions/src/planner/cluster/state, crates/decisions/src/planner/rolling_update, README.md, docs/backup.md,
+      docs/connect.md, docs/mirrors.md, docs/troubleshooting.md]
 
   clients:
     minutes: 10
@@ -144,7 +149,7 @@ suites:
     code: [installation/install.rs]
     harness: [setups/readme.rs, setups/stand_ins.rs]
     sources: [Cargo.toml, Cargo.lock, README.md, images/operator, e2e/crates/local-cluster/src/build/buildah.rs,
-      e2e/crates/local-cluster/src/build/from_git.rs, docs/tutorial.md]
+      e2e/crates/local-cluster/src/build/from_git.rs, docs/tutorial.md, Makefile, e2e/scripts]
 
   disaster:
     minutes: 12
@@ -162,21 +167,24 @@ suites:
     harness: [setups/backup.rs, setups/bounded_cluster.rs, setups/manual_manifests.rs, setups/pipelines.rs]
     sources: [crates/transfer/src/backup/save/round.rs, src/controller/cluster/snapshot/disks/offline_volumes.rs,
       src/controller/connect, crates/decisions/src/planner/cluster/disks/disk_protection,
-      crates/decisions/src/planner/cluster/disks/volume_growth, crates/decisions/src/planner/connect/writers.rs]
+      crates/decisions/src/planner/cluster/disks/volume_growth, crates/decisions/src/planner/connect/writers.rs, README.md,
+      docs/backup.md, docs/connect.md, docs/mirrors.md, docs/troubleshooting.md]
 
   gitops-argo-cd:
     minutes: 13
     code: [installation/gitops]
     harness: [setups/backup.rs, setups/manual_manifests.rs, setups/readme.rs, setups/stand_ins.rs]
     sources: [crates/api/src/immutable.rs, src/cli/kubernetes/field_managers.rs, src/controller/backup/finished_restores.rs,
-      examples/gitops, e2e/inputs/gitops, e2e/programs/go/gitops]
+      examples/gitops, e2e/inputs/gitops, e2e/programs/go/gitops, README.md, docs/backup.md, docs/connect.md, docs/mirrors.md,
+      docs/troubleshooting.md, docs/tutorial.md]
 
   gitops-flux:
     minutes: 20
     code: [installation/gitops]
     harness: [setups/backup.rs, setups/manual_manifests.rs, setups/readme.rs, setups/stand_ins.rs]
     sources: [crates/api/src/immutable.rs, src/cli/kubernetes/field_managers.rs, src/controller/backup/finished_restores.rs,
-      examples/gitops, e2e/inputs/gitops, e2e/programs/go/gitops]
+      examples/gitops, e2e/inputs/gitops, e2e/programs/go/gitops, README.md, docs/backup.md, docs/connect.md, docs/mirrors.md,
+      docs/troubleshooting.md, docs/tutorial.md]
 
   grey-failures:
     minutes: 25
@@ -192,7 +200,7 @@ suites:
     code: [migration/hardening]
     harness: [setups/own_cluster.rs, setups/strimzi]
     sources: [crates/api/src/status/exceptions.rs, crates/api/src/cluster/exceptions.rs, src/cli/cluster/access,
-      crates/decisions/src/planner/users/access, e2e/inputs/strimzi, docs/harden-a-cluster.md]
+      crates/decisions/src/planner/users/access, e2e/inputs/strimzi, docs/harden-a-cluster.md, docs/move-from-strimzi.md]
 
   incidents-advice:
     minutes: 9
@@ -209,7 +217,8 @@ suites:
       crates/decisions/src/planner/cluster/rolling_update/halt.rs, crates/decisions/src/planner/cluster/reassignment/mod.rs,
       crates/decisions/src/planner/cluster/reassignment/batch.rs, crates/decisions/src/planner/cluster/reassignment/throttle.rs,
       crates/decisions/src/planner/cluster/rolling_update/restarts.rs, crates/decisions/src/planner/reassignment,
-      crates/decisions/src/planner/rolling_update, e2e/inputs/kafka-rules.txt]
+      crates/decisions/src/planner/rolling_update, e2e/inputs/kafka-rules.txt, docs/runbooks/broker-failure.md,
+      docs/runbooks/namespace-deleted.md]
 
   incidents-lost-volumes:
     minutes: 18
@@ -219,7 +228,8 @@ suites:
     sources: [src/cli/cluster/export_secrets.rs, docs/runbooks/broker-failure.md, docs/runbooks/namespace-deleted.md,
       src/agent/node_init, src/controller/cluster/snapshot, crates/decisions/src/planner/start_check/broker_start.rs,
       crates/decisions/src/planner/cluster/snapshot, crates/decisions/src/planner/cluster/disks/volumes.rs,
-      crates/decisions/src/planner/disk_replacement.rs, crates/decisions/src/planner/unclean_election.rs]
+      crates/decisions/src/planner/disk_replacement.rs, crates/decisions/src/planner/unclean_election.rs,
+      e2e/inputs/kafka-rules.txt]
 
   incidents-one-broker:
     minutes: 15
@@ -228,7 +238,8 @@ suites:
       setups/power_loss.rs]
     sources: [src/cli/cluster/logs.rs, crates/decisions/src/planner/cluster/status,
       crates/decisions/src/render/pods/environment.rs, crates/decisions/src/render/pods/pod_additions.rs,
-      crates/decisions/src/render/volumes.rs]
+      crates/decisions/src/render/volumes.rs, docs/runbooks/broker-failure.md, docs/runbooks/namespace-deleted.md,
+      e2e/inputs/kafka-rules.txt]
 
   incidents-power-cuts:
     minutes: 31
@@ -238,7 +249,8 @@ suites:
       setups/power_loss.rs]
     sources: [src/agent/node_init, src/cli/cluster/elect, crates/kafka-client/src/log/replica_logs.rs,
       crates/kafka-client/src/unclean_election.rs, crates/decisions/src/planner/start_check/broker_start.rs,
-      crates/decisions/src/planner/start_check/start_decision, crates/decisions/src/planner/unclean_election.rs]
+      crates/decisions/src/planner/start_check/start_decision, crates/decisions/src/planner/unclean_election.rs,
+      docs/runbooks/broker-failure.md, docs/runbooks/namespace-deleted.md, e2e/inputs/kafka-rules.txt]
 
   kafka-settings:
     minutes: 2
@@ -283,15 +295,14 @@ suites:
     sources: [crates/transfer/Cargo.toml, crates/transfer/proptest-regressions, crates/transfer/src/lib.rs,
       crates/api/src/mirror.rs, src/cli/mirror, src/cli/mirror.rs, src/controller/mirror,
       src/controller/workload, crates/transfer/src/mirror, crates/decisions/src/render/pods/helper_pod.rs,
-      crates/decisions/src/render/mirror.rs, examples/mirror.yaml, docs/runbooks/mirror.md]
+      crates/decisions/src/render/mirror.rs, examples/mirror.yaml, docs/runbooks/mirror.md, e2e/programs/mirror]
 
   mirror-faults:
     minutes: 30
     estimated: true
     code: [copies/mirror_faults.rs]
     harness: [setups/mirror_program.rs]
-    sources: [src/agent/mirror_copy.rs, crates/kafka-client/src, crates/transfer/src/mirror, e2e/programs/mirror/Main.java,
-      e2e/programs/mirror/harness, e2e/programs/mirror/mirror, e2e/programs/mirror/pom.xml, e2e/programs/mirror/worker.properties,
+    sources: [src/agent/mirror_copy.rs, crates/kafka-client/src, crates/transfer/src/mirror, e2e/programs/mirror,
       e2e/crates/local-cluster/src/build/test_programs/mirror.rs]
 
   neighbours:
@@ -306,13 +317,14 @@ suites:
 
   networks:
     minutes: 15
-    code: [environments/networks, basics/tour/recovery.rs]
+    code: [environments/networks, basics/tour/recovery.rs, copies/mirror/mod.rs]
     harness: [setups/identity_providers.rs, setups/keycloak.rs, setups/own_cluster.rs, setups/readme.rs,
       setups/six_nodes, setups/stand_ins.rs]
     sources: [src/controller/cluster/listeners, crates/decisions/src/planner/cluster/listeners,
       crates/decisions/src/render/listeners/listener_properties.rs, crates/decisions/src/render/network_policies.rs,
       crates/decisions/src/render/listeners/services.rs, crates/runtime/src/test_support.rs, crates/runtime/src/http_client.rs,
-      examples/dev.yaml, e2e/programs/go/programs/policies, e2e/crates/local-cluster/src/cluster/network.rs, docs/tutorial.md]
+      examples/dev.yaml, e2e/programs/go/programs/policies, e2e/crates/local-cluster/src/cluster/network.rs, docs/tutorial.md,
+      e2e/programs/mirror, docs/runbooks/mirror.md, README.md]
 
   observability:
     minutes: 37
@@ -327,7 +339,7 @@ suites:
 
   operator-rbac:
     minutes: 1
-    code: [protection/operator_rbac.rs]
+    code: [protection/operator_rbac.rs, mod.rs]
     sources: [charts/productionkafka/templates, e2e/crates/harness/src/permissions.rs, docs/security.md]
 
   out-of-service:
@@ -348,11 +360,13 @@ suites:
 
   platforms:
     minutes: 20
-    code: [environments/platforms, basics/tour]
+    code: [environments/platforms/mod.rs, environments/platforms/admission.rs, environments/platforms/dns_cache.rs,
+      environments/platforms/placement.rs, basics/tour, copies/mirror/mod.rs, monitoring/plugin/commands.rs]
     harness: [setups/backup.rs, setups/certificates, setups/debezium.rs, setups/own_cluster.rs, setups/six_nodes]
     sources: [src/controller/cluster/snapshot/rolling_update/dns_cache.rs, src/controller/users/acl_job/state.rs,
       crates/decisions/src/planner/cluster/status/shared_nodes.rs, crates/decisions/src/planner/rolling_update/dns_caches.rs,
-      crates/decisions/src/render/pods/affinity.rs, crates/runtime/src/dns.rs, e2e/programs/go/webhook]
+      crates/decisions/src/render/pods/affinity.rs, crates/runtime/src/dns.rs, e2e/programs/go/webhook, e2e/programs/mirror,
+      docs/runbooks/mirror.md, docs/upgrade-the-operator.md]
 
   plugin:
     minutes: 16
@@ -360,7 +374,7 @@ suites:
     harness: [setups/six_nodes/mod.rs, tools/status_page.rs]
     sources: [src/cli, src/overview, crates/runtime/src/server, examples/capacity.yaml, e2e/programs/browser,
       e2e/inputs/strimzi/legacy.yaml, e2e/crates/local-cluster/src/build/test_programs/browser.rs, e2e/inputs/situations.jsonl,
-      docs/runbooks]
+      docs/runbooks, src/tests/released/backups]
 
   quorum:
     minutes: 31
@@ -384,7 +398,7 @@ suites:
     code: [installation/readme.rs]
     harness: [setups/readme.rs, setups/stand_ins.rs]
     sources: [README.md, charts/productionkafka, charts/productionkafka-crds, examples/client-pod.yaml, examples/dev.yaml,
-      images/operator, docs/tutorial.md, e2e/scripts/demo-on-kind.sh]
+      images/operator, docs/tutorial.md, Makefile, e2e/scripts]
 
   release:
     # Most of it is the compilation of two unoptimised binaries for the release, and of one for arm64.
@@ -393,14 +407,15 @@ suites:
     code: [installation/release.rs]
     harness: [setups/readme.rs, setups/stand_ins.rs]
     sources: [images/operator, e2e/crates/local-cluster/src/build/oci.rs, e2e/crates/local-cluster/src/build/operator.rs,
-      e2e/crates/local-cluster/src/build/sources.rs, e2e/crates/tasks/src/release]
+      e2e/crates/local-cluster/src/build/sources.rs, e2e/crates/tasks/src/release, e2e/crates/tasks/src/checks,
+      LICENSE, deny.toml, README.md, docs/tutorial.md]
 
   rollback:
     minutes: 5
-    code: [basics/tour/mod.rs, basics/tour/rollback.rs]
+    code: [basics/tour/mod.rs, basics/tour/rollback.rs, copies/mirror/mod.rs, monitoring/plugin/commands.rs]
     harness: [setups/backup.rs, setups/certificates, setups/debezium.rs, setups/six_nodes]
     sources: [src/cli/run.rs, crates/decisions/src/planner/cluster/state, charts/productionkafka-crds, crds,
-      e2e/crates/local-cluster/src/versions.rs, docs/upgrade-the-operator.md]
+      e2e/crates/local-cluster/src/versions.rs, docs/upgrade-the-operator.md, e2e/programs/mirror, docs/runbooks/mirror.md]
 
   rolling-faults:
     minutes: 32
@@ -439,7 +454,8 @@ suites:
     code: [protection/safe_defaults]
     harness: [setups/manual_manifests.rs]
     sources: [README.md, charts/productionkafka/templates, crates/decisions/src/planner/topics, e2e/inputs/safe-defaults,
-      crates/decisions/src/planner/users, crates/decisions/src/render/settings/client_properties.rs, e2e/inputs/safe-defaults]
+      crates/decisions/src/planner/users, crates/decisions/src/render/settings/client_properties.rs, e2e/inputs/safe-defaults,
+      docs/backup.md, docs/connect.md, docs/mirrors.md, docs/troubleshooting.md]
 
   scale:
     # The tests take seven minutes. The rest is the compilation of an optimised operator.
@@ -449,9 +465,10 @@ suites:
     sources: [src/controller/memory, src/controller/queue, src/controller/watch, e2e/crates/scale]
 
   security:
+    # `mod.rs` gives it the optimised operator.
     minutes: 17
     estimated: true
-    code: [protection/security]
+    code: [protection/security, mod.rs]
     harness: [setups/certificates]
     sources: [crates/api/src/cluster/security.rs, src/cli/verify, src/cli/verify.rs,
       src/controller/cluster/deletion_protection.rs, src/controller/memory, src/controller/queue,
@@ -497,7 +514,7 @@ suites:
       crates/decisions/src/planner/cluster/snapshot/tiered_operations.rs,
       crates/decisions/src/planner/cluster/snapshot/tiered_storage.rs,
       crates/decisions/src/planner/cluster/snapshot/tiered_work.rs, images/operator/metrics-agent/SegmentCollector.java,
-      e2e/programs/tiered-storage]
+      e2e/programs/tiered-storage, docs/runbooks/tiered-storage.md]
 
   tiered-storage:
     minutes: 38
@@ -518,7 +535,8 @@ suites:
     harness: [setups/backup.rs, setups/certificates, setups/debezium.rs, setups/six_nodes, tools/status_page.rs]
     sources: [.cargo, Cargo.lock, Cargo.toml, rust-toolchain.toml, crates/api, crates/decisions, crates/kafka-client, src/agent,
       src/controller, src/k8s, src/lib.rs, src/main.rs, e2e/crates/local-cluster, e2e/crates/suites/Cargo.toml,
-      e2e/crates/harness, e2e/programs/ledger/Witness.java]
+      e2e/crates/harness, e2e/programs/ledger/Witness.java, e2e/programs/mirror, docs/runbooks/mirror.md,
+      docs/upgrade-the-operator.md]
 
   traffic:
     minutes: 3
@@ -539,3 +557,7 @@ checks: [src/tests, e2e/README.md, e2e/programs/go/actionlint, e2e/inputs/rules,
   e2e/crates/tasks/src/demo, e2e/crates/suites/src/checkout.rs, e2e/crates/suites/src/lib.rs, e2e/crates/suites/src/plan,
   e2e/crates/suites/src/results, e2e/crates/suites/src/suites/independence.rs,
   e2e/crates/suites/src/suites/monitoring/screenshots.rs, e2e/programs/dashboards, e2e/scripts/check-computer.sh]
+
+# These only count for the results of the suites that name them.
+unshared: [docs, CHANGELOG.md, CONTRIBUTING.md, LICENSE, README.md, SECURITY.md, Makefile, .ci, .github, clippy.toml, deny.toml,
+  rustfmt.toml, e2e/crates/balance, e2e/crates/scale, e2e/crates/tasks/src/release, e2e/inputs, e2e/programs/mirror, e2e/scripts]

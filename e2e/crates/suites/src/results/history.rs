@@ -1,8 +1,8 @@
-//! What the kept results say: which suites have passed on a commit, and when each has last passed. Pure.
+//! What the kept results say: which suites have passed with their present inputs, and when each has last passed. Pure.
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Outcome {
@@ -10,11 +10,12 @@ pub enum Outcome {
     Failed,
 }
 
-/// One run of all tests of a suite, or of the slow checks, on an unchanged commit.
+/// One run of all tests of a suite, or of the slow checks.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Record {
     pub name: String,
-    pub commit: String,
+    /// Digest of the files that can change the outcome.
+    pub inputs: String,
     pub outcome: Outcome,
     pub finished: Timestamp,
     pub seconds: u64,
@@ -36,38 +37,29 @@ impl History {
         Self { records }
     }
 
-    /// Whether the suite has passed on this commit, and hasn't failed on it since. If `full` is set, only a pass with
+    /// The newest pass with these inputs, unless the suite has failed with them since. If `full` is set, only a pass with
     /// `--full` counts.
-    pub fn has_passed(&self, name: &str, commit: &str, full: bool) -> bool {
+    pub fn current_pass(&self, name: &str, inputs: &str, full: bool) -> Option<&Record> {
         self.newest_first(name)
-            .filter(|record| record.commit == commit)
+            .filter(|record| record.inputs == inputs)
             .take_while(|record| record.outcome == Outcome::Passed)
-            .any(|record| record.full || !full)
+            .find(|record| record.full || !full)
     }
 
-    /// The permissions that the operator has used in each suite that has passed on this commit.
-    pub fn permissions_by_suite(&self, commit: &str) -> BTreeMap<String, BTreeSet<String>> {
-        let mut by_suite = BTreeMap::new();
-        for record in self.records.iter().filter(|record| record.commit == commit) {
-            match record.outcome {
-                Outcome::Passed => by_suite.insert(record.name.clone(), record.permissions.clone()),
-                Outcome::Failed => by_suite.remove(&record.name),
-            };
+    /// The current pass of a suite, or else its last pass and a newer failure, as one line.
+    pub fn describe(&self, name: &str, inputs: &str) -> String {
+        if let Some(record) = self.current_pass(name, inputs, false) {
+            return format!("current  {}", describe_pass(record));
         }
-        by_suite
-    }
 
-    /// The last pass of a suite and a newer failure, as one line.
-    pub fn describe(&self, name: &str) -> String {
         let last_pass = self.newest_first(name).find(|record| record.outcome == Outcome::Passed);
-        let passed = match last_pass {
-            Some(record) => format!("passed {} in {} s", occasion(record), record.seconds),
-            None => "never passed".to_owned(),
-        };
+        let passed = last_pass.map_or_else(|| "never passed".to_owned(), describe_pass);
 
         match self.newest_first(name).next() {
-            Some(record) if record.outcome == Outcome::Failed => format!("{passed}; FAILED {}", occasion(record)),
-            _ => passed,
+            Some(record) if record.outcome == Outcome::Failed => {
+                format!("missing  {passed}; FAILED {}", occasion(record))
+            }
+            _ => format!("missing  {passed}"),
         }
     }
 
@@ -76,10 +68,14 @@ impl History {
     }
 }
 
+fn describe_pass(record: &Record) -> String {
+    format!("passed {} in {} s", occasion(record), record.seconds)
+}
+
 fn occasion(record: &Record) -> String {
     let time = record.finished.strftime("%Y-%m-%d %H:%M UTC");
     let full = if record.full { " with --full" } else { "" };
-    format!("{time} on {:.8}{full}", record.commit)
+    format!("{time}{full}")
 }
 
 #[cfg(test)]
@@ -87,20 +83,20 @@ mod tests {
     use super::Outcome::{Failed, Passed};
     use super::*;
 
-    fn record(minute: i64, commit: &str, outcome: Outcome) -> Record {
+    fn record(minute: i64, inputs: &str, outcome: Outcome) -> Record {
         Record {
             name: "smoke".to_owned(),
-            commit: commit.to_owned(),
+            inputs: inputs.to_owned(),
             outcome,
             finished: Timestamp::from_second(minute * 60).unwrap(),
             seconds: 75,
             full: false,
-            permissions: BTreeSet::from([format!("get {commit}")]),
+            permissions: BTreeSet::new(),
         }
     }
 
     #[test]
-    fn only_the_newest_result_of_the_same_commit_decides() {
+    fn only_the_newest_result_with_the_same_inputs_decides() {
         for (records, has_passed) in [
             (vec![], false),
             (vec![record(1, "a", Passed)], true),
@@ -110,37 +106,45 @@ mod tests {
             (vec![record(1, "a", Passed), record(2, "b", Failed)], true),
         ] {
             let history = History::new(records);
-            assert_eq!(history.has_passed("smoke", "a", false), has_passed, "{history:?}");
-            assert!(!history.has_passed("tour", "a", false));
-
-            let permissions = history.permissions_by_suite("a").remove("smoke");
-            assert_eq!(permissions, has_passed.then(|| BTreeSet::from(["get a".to_owned()])));
+            assert_eq!(
+                history.current_pass("smoke", "a", false).is_some(),
+                has_passed,
+                "{history:?}"
+            );
+            assert!(history.current_pass("tour", "a", false).is_none());
         }
     }
 
     #[test]
-    fn a_pass_without_the_long_tests_does_not_replace_a_full_run() {
+    fn a_pass_at_the_usual_size_does_not_replace_a_full_run() {
         let short = History::new(vec![record(1, "a", Passed)]);
-        assert!(!short.has_passed("smoke", "a", true));
+        assert!(short.current_pass("smoke", "a", true).is_none());
 
         let full = History::new(vec![Record {
             full: true,
             ..record(1, "a", Passed)
         }]);
-        assert!(full.has_passed("smoke", "a", true) && full.has_passed("smoke", "a", false));
+        assert!(full.current_pass("smoke", "a", true).is_some() && full.current_pass("smoke", "a", false).is_some());
     }
 
     #[test]
-    fn the_last_pass_is_shown_with_a_failure_only_if_that_is_newer() {
-        let describe = |records| History::new(records).describe("smoke");
-        let passed = "passed 1970-01-01 00:02 UTC on 01234567 in 75 s";
-        let pass = record(2, "0123456789", Passed);
+    fn without_a_current_pass_the_last_one_is_shown_with_a_newer_failure() {
+        let describe = |records| History::new(records).describe("smoke", "now");
+        let passed = "passed 1970-01-01 00:02 UTC in 75 s";
+        let pass = record(2, "earlier", Passed);
 
-        assert_eq!(describe(vec![]), "never passed");
-        assert_eq!(describe(vec![record(1, "b", Failed), pass.clone()]), passed);
+        assert_eq!(describe(vec![]), "missing  never passed");
         assert_eq!(
-            describe(vec![record(1, "a", Passed), pass, record(3, "b", Failed)]),
-            format!("{passed}; FAILED 1970-01-01 00:03 UTC on b")
+            describe(vec![record(2, "now", Passed), record(3, "other", Failed)]),
+            format!("current  {passed}")
+        );
+        assert_eq!(
+            describe(vec![record(1, "now", Failed), pass.clone()]),
+            format!("missing  {passed}")
+        );
+        assert_eq!(
+            describe(vec![record(1, "a", Passed), pass, record(3, "now", Failed)]),
+            format!("missing  {passed}; FAILED 1970-01-01 00:03 UTC")
         );
     }
 }

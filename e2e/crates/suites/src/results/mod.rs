@@ -1,6 +1,8 @@
-//! The results of suites, each with its commit. They are kept in the cache folder, outside of Git.
+//! The results of suites, each with a digest of what it has tested. They are kept in the cache folder, outside of Git.
 
 mod history;
+mod snapshot;
 pub mod store;
 
 pub use history::{History, Outcome, Record};
+pub use snapshot::Snapshot;

@@ -3,7 +3,7 @@
 
 use super::history::{History, Record};
 use anyhow::{Context as _, Result};
-use local_cluster::{digest, paths};
+use local_cluster::paths;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -12,11 +12,10 @@ pub fn folder() -> Result<PathBuf> {
 }
 
 pub fn write(folder: &Path, record: &Record) -> Result<()> {
-    let of_commit = folder.join(&record.commit);
-    fs::create_dir_all(&of_commit).with_context(|| format!("create {}", of_commit.display()))?;
+    fs::create_dir_all(folder).with_context(|| format!("create {}", folder.display()))?;
 
     // An interrupted run must not leave half of a result.
-    let file = of_commit.join(format!("{}-{}.json", record.name, record.finished.as_millisecond()));
+    let file = folder.join(format!("{}-{}.json", record.name, record.finished.as_millisecond()));
     let unfinished = file.with_extension("tmp");
     let text = serde_json::to_string_pretty(record)?;
     fs::write(&unfinished, text).with_context(|| format!("write {}", unfinished.display()))?;
@@ -29,7 +28,8 @@ pub fn read(folder: &Path) -> Result<History> {
     }
 
     let mut records = Vec::new();
-    for file in digest::files(folder)? {
+    for entry in fs::read_dir(folder).with_context(|| format!("list {}", folder.display()))? {
+        let file = entry?.path();
         if file.extension() != Some("json".as_ref()) {
             continue;
         }
@@ -53,11 +53,11 @@ mod tests {
     fn a_written_result_is_read_and_a_damaged_one_is_named() {
         let cache = tempfile::tempdir().unwrap();
         let folder = cache.path().join("results");
-        assert!(!read(&folder).unwrap().has_passed("smoke", "a", false));
+        assert_eq!(read(&folder).unwrap().current_pass("smoke", "a", false), None);
 
         let record = Record {
             name: "smoke".to_owned(),
-            commit: "a".to_owned(),
+            inputs: "a".to_owned(),
             outcome: Outcome::Passed,
             finished: Timestamp::UNIX_EPOCH,
             seconds: 1,
@@ -65,13 +65,10 @@ mod tests {
             permissions: BTreeSet::from(["get pods".to_owned()]),
         };
         write(&folder, &record).unwrap();
-        fs::write(folder.join("a/interrupted.tmp"), "{").unwrap();
-        assert_eq!(
-            read(&folder).unwrap().permissions_by_suite("a")["smoke"],
-            record.permissions
-        );
+        fs::write(folder.join("interrupted.tmp"), "{").unwrap();
+        assert_eq!(read(&folder).unwrap().current_pass("smoke", "a", false), Some(&record));
 
-        fs::write(folder.join("a/damaged.json"), "{").unwrap();
+        fs::write(folder.join("damaged.json"), "{").unwrap();
         assert!(read(&folder).unwrap_err().to_string().contains("damaged.json"));
     }
 }

@@ -5,7 +5,9 @@ use super::cluster;
 use crate::cli::TestArgs;
 use anyhow::{Context as _, Result, ensure};
 use e2e_harness::suite::Suite;
-use e2e_suites::{checkout, suites};
+use e2e_suites::plan::inputs::Inputs;
+use e2e_suites::results::Snapshot;
+use e2e_suites::suites;
 use local_cluster::build::operator::Purpose;
 use local_cluster::build::{prebuilt, remove};
 use local_cluster::paths;
@@ -14,8 +16,8 @@ use std::path::{Path, PathBuf};
 
 const PURPOSES: [Purpose; 2] = [Purpose::Suites, Purpose::Measurement];
 
-/// The file of a build that says what it was compiled from. It is written last.
-const SOURCE_FILE: &str = "commit";
+/// The file of a build with the digest of the checkout that it was compiled from. It is written last.
+const SOURCE_FILE: &str = "source";
 
 /// Name of this program in a build.
 const RUNNER_FILE: &str = "e2e";
@@ -31,7 +33,7 @@ pub fn purpose(batch: &[&Suite], arguments: &TestArgs) -> Purpose {
 
 /// Fills a folder with this program, the checkout's operator without and with optimisation, and the released operators.
 pub fn everything(folder: &Path) -> Result<()> {
-    let source = describe_checkout()?;
+    let source = digest_of_checkout()?;
     fs::create_dir_all(folder).with_context(|| format!("create {}", folder.display()))?;
     remove(&folder.join(SOURCE_FILE))?;
 
@@ -45,11 +47,11 @@ pub fn everything(folder: &Path) -> Result<()> {
     prebuilt::add_releases(folder)?;
 
     ensure!(
-        describe_checkout()? == source,
+        digest_of_checkout()? == source,
         "the checkout has changed during the build"
     );
     fs::write(folder.join(SOURCE_FILE), &source).with_context(|| format!("write into {}", folder.display()))?;
-    println!("the build of {source} is in {}", folder.display());
+    println!("the build is in {}", folder.display());
     Ok(())
 }
 
@@ -57,7 +59,7 @@ pub fn everything(folder: &Path) -> Result<()> {
 /// compiles its operator while its cluster starts.
 pub fn for_batches(arguments: &TestArgs, batches: &[Batch]) -> Result<Option<PathBuf>> {
     if let Some(folder) = &arguments.built {
-        ensure_built_from(folder, &describe_checkout()?)?;
+        ensure_built_from(folder, &digest_of_checkout()?)?;
         prebuilt::cache_releases(folder)?;
         return Ok(Some(folder.clone()));
     }
@@ -75,19 +77,18 @@ pub fn for_batches(arguments: &TestArgs, batches: &[Batch]) -> Result<Option<Pat
     Ok(Some(folder))
 }
 
-fn describe_checkout() -> Result<String> {
-    let commit = checkout::clean_commit(&paths::repository())?;
-    Ok(commit.unwrap_or_else(|| "uncommitted changes".to_owned()))
+fn digest_of_checkout() -> Result<String> {
+    Ok(Snapshot::take(&paths::repository())?.digest(&Inputs::WholeCheckout))
 }
 
-/// Results are kept with the checkout's commit, so the operator must be from the same one.
+/// Results are kept for the files of the checkout, so the operator and the suites must be compiled from the same ones.
 fn ensure_built_from(folder: &Path, checkout: &str) -> Result<()> {
     let source = fs::read_to_string(folder.join(SOURCE_FILE))
         .with_context(|| format!("{} has no complete build: run `cargo e2e build`", folder.display()))?;
 
     ensure!(
         source == checkout,
-        "{} is built from {source}, but the checkout has {checkout}: run `cargo e2e build` again",
+        "{} is built from other files than those of the checkout: run `cargo e2e build` again",
         folder.display()
     );
     Ok(())
@@ -98,7 +99,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_incomplete_build_or_one_of_another_commit_is_rejected() {
+    fn an_incomplete_build_or_one_of_other_files_is_rejected() {
         let folder = tempfile::tempdir().unwrap();
         assert!(ensure_built_from(folder.path(), "abc").is_err());
 

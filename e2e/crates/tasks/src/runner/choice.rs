@@ -4,12 +4,10 @@ use crate::checks::background::Depth;
 use crate::cli::{ShardName, TestArgs};
 use anyhow::{Context as _, Result, bail, ensure};
 use e2e_harness::suite::Suite;
+use e2e_suites::plan::inputs::CHECKS;
 use e2e_suites::plan::{Table, changes, shards};
 use e2e_suites::{checkout, suites};
 use local_cluster::paths;
-
-/// Name of the nightly slow checks among the results.
-pub const CHECKS: &str = "checks";
 
 /// Number of changed files that are printed as the reason for a suite.
 const SHOWN_FILES: usize = 3;
@@ -57,7 +55,7 @@ impl Choice {
             names.push(CHECKS);
         }
         if !names.is_empty() {
-            println!("already passed on this commit: {}", names.join(", "));
+            println!("left out, because they have a current result: {}", names.join(", "));
         }
     }
 

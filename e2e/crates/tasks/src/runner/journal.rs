@@ -1,9 +1,10 @@
-//! Keeps the results of a run with their commit, if the run tests exactly that commit.
+//! Keeps the results of a run with a digest of what each suite has tested, and finds those that still count.
 
 use crate::cli::TestArgs;
 use anyhow::Result;
-use e2e_suites::checkout;
-use e2e_suites::results::{History, Outcome, Record, store};
+use e2e_suites::plan::Table;
+use e2e_suites::plan::inputs::Inputs;
+use e2e_suites::results::{History, Outcome, Record, Snapshot, store};
 use local_cluster::args::Target;
 use local_cluster::paths;
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,8 +14,9 @@ use std::time::Duration;
 pub struct Journal {
     checkout: PathBuf,
     folder: PathBuf,
-    /// `None` if the results of this run aren't kept.
-    commit: Option<String>,
+    table: Table,
+    /// The checkout at the start of the run. `None` if the results of this run aren't kept.
+    tested: Option<Snapshot>,
     full: bool,
     /// The results of earlier runs.
     history: History,
@@ -25,58 +27,69 @@ impl Journal {
         let mut journal = Self {
             checkout: paths::repository(),
             folder: store::folder()?,
-            commit: None,
+            table: Table::read()?,
+            tested: None,
             full: arguments.full,
             history: History::default(),
         };
 
         match partial_flag(target, arguments) {
             Some(flag) => println!("results aren't kept with {flag}"),
-            None => journal.find_commit()?,
+            None => journal.read_checkout_and_history()?,
         }
         Ok(journal)
     }
 
-    fn find_commit(&mut self) -> Result<()> {
-        match checkout::clean_commit(&self.checkout) {
-            Ok(Some(commit)) => {
-                self.commit = Some(commit);
+    fn read_checkout_and_history(&mut self) -> Result<()> {
+        match Snapshot::take(&self.checkout) {
+            Ok(snapshot) => {
+                self.tested = Some(snapshot);
                 self.history = store::read(&self.folder)?;
             }
-            Ok(None) => println!("results aren't kept: the checkout has uncommitted changes"),
             // The suites also run in a copy of the source without Git.
             Err(error) => println!("results aren't kept: {error:#}"),
         }
         Ok(())
     }
 
-    /// Whether an earlier run of this suite has passed on this commit.
+    /// Whether an earlier run of this suite has passed with the same inputs.
     pub fn has_passed(&self, name: &str) -> bool {
-        let commit = self.commit.as_deref();
-        commit.is_some_and(|commit| self.history.has_passed(name, commit, self.full))
+        self.current_pass(name, self.full).is_some()
     }
 
-    /// The permissions that the operator has used in the suites that earlier runs have passed on this commit.
+    /// The permissions that the operator has used in each suite that has a current result.
     pub fn permissions_by_suite(&self) -> BTreeMap<String, BTreeSet<String>> {
-        let commit = self.commit.as_deref();
-        commit.map_or_else(BTreeMap::new, |commit| self.history.permissions_by_suite(commit))
+        let passes = self
+            .table
+            .suites
+            .keys()
+            .filter_map(|name| self.current_pass(name, false));
+        passes
+            .map(|pass| (pass.name.clone(), pass.permissions.clone()))
+            .collect()
     }
 
-    pub fn keep(&mut self, name: &str, outcome: Outcome, took: Duration, permissions: BTreeSet<String>) -> Result<()> {
-        let Some(commit) = self.commit.clone() else {
+    fn current_pass(&self, name: &str, full: bool) -> Option<&Record> {
+        let inputs = Inputs::of(&self.table, name).ok()?;
+        let digest = self.tested.as_ref()?.digest(&inputs);
+        self.history.current_pass(name, &digest, full)
+    }
+
+    pub fn keep(&self, name: &str, outcome: Outcome, took: Duration, permissions: BTreeSet<String>) -> Result<()> {
+        let Some(tested) = &self.tested else {
             return Ok(());
         };
 
-        // Suites read charts, examples and pages while they run, so an edit during the run changes what they test.
-        if checkout::clean_commit(&self.checkout)? != self.commit {
-            println!("results aren't kept any more: the checkout has changed during the run");
-            self.commit = None;
+        // Some files are compiled at the start and others are read later, so after an edit nobody knows what was tested.
+        let inputs = Inputs::of(&self.table, name)?;
+        if tested.is_edited_in(&Snapshot::take(&self.checkout)?, &inputs) {
+            println!("the result of {name} isn't kept: one of its files was edited during the run");
             return Ok(());
         }
 
         let record = Record {
             name: name.to_owned(),
-            commit,
+            inputs: tested.digest(&inputs),
             outcome,
             finished: jiff::Timestamp::now(),
             seconds: took.as_secs(),
@@ -104,25 +117,58 @@ mod tests {
     use local_cluster::args::Images;
     use local_cluster::exec;
     use std::fs;
-    use std::path::Path;
     use std::process::Command;
+    use std::time::SystemTime;
+    use tempfile::TempDir;
 
-    fn journal_in(folder: &Path) -> Journal {
+    /// Of the suites in these tests, only `neighbours` reads it.
+    const PAGE: &str = "docs/neighbours.md";
+    const CODE: &str = "src/lib.rs";
+
+    /// A folder with a checkout in which nothing is committed.
+    fn folder_with_checkout() -> TempDir {
+        let folder = tempfile::tempdir().unwrap();
+        exec::quietly(Command::new("git").args(["init", "checkout"]).current_dir(&folder)).unwrap();
+        write(&folder, PAGE, "first");
+        write(&folder, CODE, "first");
+        folder
+    }
+
+    fn write(folder: &TempDir, file: &str, text: &str) {
+        let path = folder.path().join("checkout").join(file);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, text).unwrap();
+    }
+
+    fn journal_in(folder: &TempDir) -> Journal {
         let mut journal = Journal {
-            checkout: folder.join("checkout"),
-            folder: folder.join("results"),
-            commit: None,
+            checkout: folder.path().join("checkout"),
+            folder: folder.path().join("results"),
+            table: Table::read().unwrap(),
+            tested: None,
             full: false,
             history: History::default(),
         };
-        journal.find_commit().unwrap();
+        journal.read_checkout_and_history().unwrap();
         journal
     }
 
-    fn pass(journal: &mut Journal, name: &str) {
-        journal
-            .keep(name, Outcome::Passed, Duration::ZERO, BTreeSet::new())
-            .unwrap();
+    fn pass_both(journal: &Journal) {
+        for name in ["neighbours", "traffic"] {
+            journal
+                .keep(name, Outcome::Passed, Duration::ZERO, BTreeSet::new())
+                .unwrap();
+        }
+    }
+
+    /// The suites that the next run leaves out. `operator-rbac` must get the permissions of exactly those.
+    fn current(folder: &TempDir) -> Vec<String> {
+        let journal = journal_in(folder);
+        let names = journal.table.suites.keys().filter(|name| journal.has_passed(name));
+        let names: Vec<String> = names.cloned().collect();
+
+        assert_eq!(Vec::from_iter(journal.permissions_by_suite().into_keys()), names);
+        names
     }
 
     #[test]
@@ -149,34 +195,33 @@ mod tests {
     }
 
     #[test]
-    fn a_pass_counts_only_while_the_checkout_is_unchanged() {
-        let folder = tempfile::tempdir().unwrap();
-        let folder = folder.path();
-        for words in [
-            "init checkout",
-            "-C checkout -c user.name=test -c user.email=test@example.com commit --no-gpg-sign --allow-empty -m test",
+    fn a_pass_counts_whenever_the_files_of_its_suite_are_the_same() {
+        let folder = folder_with_checkout();
+        pass_both(&journal_in(&folder));
+
+        for (file, text, expected) in [
+            ("src/tests/mod.rs", "new", &["neighbours", "traffic"][..]),
+            (PAGE, "second", &["traffic"]),
+            (CODE, "second", &[]),
+            (CODE, "first", &["traffic"]),
         ] {
-            exec::quietly(Command::new("git").args(words.split(' ')).current_dir(folder)).unwrap();
+            write(&folder, file, text);
+            assert_eq!(current(&folder), expected, "{file}: {text}");
         }
+    }
 
-        let mut started_clean = journal_in(folder);
-        pass(&mut started_clean, "before the edit");
+    #[test]
+    fn an_edit_during_a_run_drops_the_results_of_its_readers_even_if_it_is_undone() {
+        let folder = folder_with_checkout();
+        // Two writes in a row may get the same time.
+        let page = fs::File::open(folder.path().join("checkout").join(PAGE)).unwrap();
+        page.set_modified(SystemTime::UNIX_EPOCH).unwrap();
 
-        let edit = folder.join("checkout/edit");
-        fs::write(&edit, "").unwrap();
-        pass(&mut started_clean, "during the edit");
-        let mut started_dirty = journal_in(folder);
-        assert!(!started_dirty.has_passed("before the edit"));
+        let journal = journal_in(&folder);
+        write(&folder, PAGE, "second");
+        write(&folder, PAGE, "first");
+        pass_both(&journal);
 
-        fs::remove_file(edit).unwrap();
-        pass(&mut started_clean, "after the edit");
-        pass(&mut started_dirty, "compiled with the edit");
-
-        let next = journal_in(folder);
-        assert!(next.has_passed("before the edit"));
-        assert_eq!(
-            next.permissions_by_suite().into_keys().collect::<Vec<_>>(),
-            ["before the edit"]
-        );
+        assert_eq!(current(&folder), ["traffic"]);
     }
 }

@@ -1,7 +1,6 @@
 //! Runs the slow checks and batches of suites. A failure doesn't stop the run, so that one run shows all problems.
 
 use super::build;
-use super::choice::CHECKS;
 use super::cluster::{self, Image};
 use super::journal::Journal;
 use super::summary::{self, Summary};
@@ -11,6 +10,7 @@ use anyhow::{Context as _, Result, bail};
 use e2e_harness::permissions::Recorder;
 use e2e_harness::suite::Suite;
 use e2e_harness::{Context, Report, resources};
+use e2e_suites::plan::inputs::CHECKS;
 use e2e_suites::results::Outcome;
 use e2e_suites::suites;
 use local_cluster::args::Target;

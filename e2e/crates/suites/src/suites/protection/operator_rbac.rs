@@ -120,7 +120,7 @@ fn beyond_default<'a>(used: &'a BTreeSet<String>, granted: &'a BTreeSet<String>)
 /// `missing`: the suites whose requests aren't known.
 fn test_all_are_used(report: &mut Report, unused: &[&str], missing: &[&str], expects_all_suites: bool) {
     let name = "every permission was used";
-    let without_log = format!("no audit log of a passed run on this commit: {}", missing.join(", "));
+    let without_log = format!("no current result with an audit log: {}", missing.join(", "));
 
     // After a part of the suites, one of the others may explain an unused permission.
     if !expects_all_suites && !unused.is_empty() && !missing.is_empty() {
