@@ -19,6 +19,17 @@ pub struct Target {
     pub images: Images,
 }
 
+impl Target {
+    /// The cluster that a suite starts for itself while it runs on this one.
+    #[must_use]
+    pub fn for_own_cluster(&self) -> Self {
+        Self {
+            name: format!("{:.16}-own", self.name),
+            ..self.clone()
+        }
+    }
+}
+
 /// Images to use with `--use-current-context`. Local clusters always use the images that are built here.
 #[derive(Clone, Debug, Default, Args)]
 pub struct Images {

@@ -30,10 +30,7 @@ pub fn on_cluster_with<T>(context: &Context, flags: &str, tests: impl FnOnce(&Co
     // Packages must not be installed into the copy of /etc.
     packages::for_images()?;
 
-    let target = Target {
-        name: format!("{:.16}-net", context.target().name),
-        ..context.target().clone()
-    };
+    let target = context.target().for_own_cluster();
     let tested = start(&target, flags).and_then(|mut own| {
         own.quick = context.quick;
         own.extent = context.extent;

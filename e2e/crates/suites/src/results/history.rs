@@ -1,5 +1,6 @@
 //! What the kept results say: which suites have passed with their present inputs, and when each has last passed. Pure.
 
+use super::times::Times;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -18,7 +19,7 @@ pub struct Record {
     pub inputs: String,
     pub outcome: Outcome,
     pub finished: Timestamp,
-    pub seconds: u64,
+    pub times: Times,
     /// Whether it ran with `--full`.
     pub full: bool,
     /// The permissions that the operator has used, on all clusters of the suite.
@@ -69,7 +70,7 @@ impl History {
 }
 
 fn describe_pass(record: &Record) -> String {
-    format!("passed {} in {} s", occasion(record), record.seconds)
+    format!("passed {} in {}", occasion(record), record.times)
 }
 
 fn occasion(record: &Record) -> String {
@@ -89,7 +90,11 @@ mod tests {
             inputs: inputs.to_owned(),
             outcome,
             finished: Timestamp::from_second(minute * 60).unwrap(),
-            seconds: 75,
+            times: Times {
+                seconds: 75,
+                cpu_seconds: 50,
+                waiting_seconds: 50,
+            },
             full: false,
             permissions: BTreeSet::new(),
         }
@@ -130,7 +135,7 @@ mod tests {
     #[test]
     fn without_a_current_pass_the_last_one_is_shown_with_a_newer_failure() {
         let describe = |records| History::new(records).describe("smoke", "now");
-        let passed = "passed 1970-01-01 00:02 UTC in 75 s";
+        let passed = "passed 1970-01-01 00:02 UTC in 75 s, CPU 50 s, waiting 50 s";
         let pass = record(2, "earlier", Passed);
 
         assert_eq!(describe(vec![]), "missing  never passed");

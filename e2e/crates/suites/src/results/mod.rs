@@ -3,6 +3,8 @@
 mod history;
 mod snapshot;
 pub mod store;
+mod times;
 
 pub use history::{History, Outcome, Record};
 pub use snapshot::Snapshot;
+pub use times::Times;

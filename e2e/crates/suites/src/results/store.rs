@@ -44,7 +44,7 @@ pub fn read(folder: &Path) -> Result<History> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::history::Outcome;
+    use super::super::{Outcome, Times};
     use super::*;
     use jiff::Timestamp;
     use std::collections::BTreeSet;
@@ -60,7 +60,7 @@ mod tests {
             inputs: "a".to_owned(),
             outcome: Outcome::Passed,
             finished: Timestamp::UNIX_EPOCH,
-            seconds: 1,
+            times: Times::default(),
             full: false,
             permissions: BTreeSet::from(["get pods".to_owned()]),
         };

@@ -4,12 +4,11 @@ use crate::cli::TestArgs;
 use anyhow::Result;
 use e2e_suites::plan::Table;
 use e2e_suites::plan::inputs::Inputs;
-use e2e_suites::results::{History, Outcome, Record, Snapshot, store};
+use e2e_suites::results::{History, Outcome, Record, Snapshot, Times, store};
 use local_cluster::args::Target;
 use local_cluster::paths;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
-use std::time::Duration;
 
 pub struct Journal {
     checkout: PathBuf,
@@ -75,7 +74,7 @@ impl Journal {
         self.history.current_pass(name, &digest, full)
     }
 
-    pub fn keep(&self, name: &str, outcome: Outcome, took: Duration, permissions: BTreeSet<String>) -> Result<()> {
+    pub fn keep(&self, name: &str, outcome: Outcome, times: Times, permissions: BTreeSet<String>) -> Result<()> {
         let Some(tested) = &self.tested else {
             return Ok(());
         };
@@ -92,7 +91,7 @@ impl Journal {
             inputs: tested.digest(&inputs),
             outcome,
             finished: jiff::Timestamp::now(),
-            seconds: took.as_secs(),
+            times,
             full: self.full,
             permissions,
         };
@@ -156,7 +155,7 @@ mod tests {
     fn pass_both(journal: &Journal) {
         for name in ["neighbours", "traffic"] {
             journal
-                .keep(name, Outcome::Passed, Duration::ZERO, BTreeSet::new())
+                .keep(name, Outcome::Passed, Times::default(), BTreeSet::new())
                 .unwrap();
         }
     }

@@ -89,7 +89,7 @@ pub(super) fn batches(batches: &[Batch], slow_checks: Option<Depth>) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use e2e_suites::results::{Outcome, Record};
+    use e2e_suites::results::{Outcome, Record, Times};
     use std::collections::BTreeSet;
 
     #[test]
@@ -99,7 +99,7 @@ mod tests {
             inputs: "a".to_owned(),
             outcome: Outcome::Passed,
             finished: jiff::Timestamp::UNIX_EPOCH,
-            seconds: 0,
+            times: Times::default(),
             full: false,
             permissions: BTreeSet::new(),
         }]);

@@ -3,9 +3,11 @@
 pub mod build;
 mod choice;
 mod cluster;
+mod cpu_time;
 mod journal;
 pub mod listing;
 mod run;
+mod stopwatch;
 mod summary;
 
 use self::choice::Choice;

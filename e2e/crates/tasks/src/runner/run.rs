@@ -3,6 +3,7 @@
 use super::build;
 use super::cluster::{self, Image};
 use super::journal::Journal;
+use super::stopwatch::Stopwatch;
 use super::summary::{self, Summary};
 use crate::checks::background::{Beside, Depth};
 use crate::cli::TestArgs;
@@ -48,22 +49,20 @@ impl<'a> Run<'a> {
 
     /// Runs the slow checks, and waits for them.
     pub fn slow_checks(&mut self, depth: Depth) -> Result<()> {
-        let started = Instant::now();
+        let stopwatch = Stopwatch::start(None);
         let failures = Beside::slow_checks(depth, self.arguments.full)?.finish()?;
-        let took = started.elapsed();
+        let times = stopwatch.stop()?;
 
         let (outcome, word) = if failures.is_empty() {
             (Outcome::Passed, "passed")
         } else {
             (Outcome::Failed, "failed")
         };
-        self.summary
-            .lines
-            .push(format!("{CHECKS}: {word} ({} s)", took.as_secs()));
+        self.summary.lines.push(format!("{CHECKS}: {word} ({times})"));
         self.summary.failures.extend(failures);
 
         if depth == Depth::Nightly {
-            self.journal.keep(CHECKS, outcome, took, BTreeSet::new())?;
+            self.journal.keep(CHECKS, outcome, times, BTreeSet::new())?;
         }
         Ok(())
     }
@@ -156,14 +155,14 @@ impl<'a> Run<'a> {
 
     fn suite(&mut self, suite: &Suite, context: &Context) -> Result<Option<Outcome>> {
         println!("suite {}: {}", suite.name, suite.about);
-        let started = Instant::now();
         let recorder = Recorder::start(context)?;
+        let stopwatch = Stopwatch::start(context.is_local().then(|| context.target().clone()));
         let report = report_of(suite, context);
-        let took = started.elapsed();
+        let times = stopwatch.stop()?;
 
         let outcome = summary::outcome(&report);
-        println!("{}", summary::closing_line(suite.name, &report, took));
-        self.summary.add(suite.name, report, took);
+        println!("{}", summary::closing_line(suite.name, &report, times));
+        self.summary.add(suite.name, report, times);
 
         let permissions = recorder.finish(context).context("read the audit log")?;
         if outcome == Some(Outcome::Passed) && self.arguments.has_all_tests() {
@@ -179,7 +178,7 @@ impl<'a> Run<'a> {
         if let Some(outcome) = outcome
             && is_complete
         {
-            self.journal.keep(suite.name, outcome, took, permissions)?;
+            self.journal.keep(suite.name, outcome, times, permissions)?;
         }
         Ok(outcome)
     }

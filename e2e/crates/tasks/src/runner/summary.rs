@@ -1,8 +1,7 @@
 //! Judges the reports of a run, and collects the lines that end its output. Pure.
 
 use e2e_harness::Report;
-use e2e_suites::results::Outcome;
-use std::time::Duration;
+use e2e_suites::results::{Outcome, Times};
 
 /// `None` if the suite has run no test. It has then neither passed nor failed.
 pub fn outcome(report: &Report) -> Option<Outcome> {
@@ -13,14 +12,14 @@ pub fn outcome(report: &Report) -> Option<Outcome> {
 }
 
 /// Summary line of a suite.
-pub fn closing_line(suite: &str, report: &Report, took: Duration) -> String {
+pub fn closing_line(suite: &str, report: &Report, times: Times) -> String {
     let counts = if outcome(report).is_some() {
         format!("{} passed, {} failed", report.passed, report.failed.len())
     } else {
         "no test ran".to_owned()
     };
 
-    format!("{suite}: {counts}, {} skipped ({} s)", report.skipped, took.as_secs())
+    format!("{suite}: {counts}, {} skipped ({times})", report.skipped)
 }
 
 #[derive(Default)]
@@ -33,8 +32,8 @@ pub struct Summary {
 }
 
 impl Summary {
-    pub fn add(&mut self, suite: &'static str, report: Report, took: Duration) {
-        self.lines.push(closing_line(suite, &report, took));
+    pub fn add(&mut self, suite: &'static str, report: Report, times: Times) {
+        self.lines.push(closing_line(suite, &report, times));
         if outcome(&report).is_none() {
             self.suites_without_tests.push(suite);
         }
@@ -86,8 +85,13 @@ mod tests {
 
     fn summary() -> Summary {
         let mut summary = Summary::default();
-        summary.add("smoke", with_test(), Duration::from_secs(9));
-        summary.add("scale", with_setup_only(), Duration::ZERO);
+        let times = Times {
+            seconds: 9,
+            cpu_seconds: 4,
+            waiting_seconds: 7,
+        };
+        summary.add("smoke", with_test(), times);
+        summary.add("scale", with_setup_only(), Times::default());
         summary
     }
 
@@ -98,8 +102,8 @@ mod tests {
         assert_eq!(
             summary().lines,
             [
-                "smoke: 2 passed, 0 failed, 1 skipped (9 s)",
-                "scale: no test ran, 1 skipped (0 s)"
+                "smoke: 2 passed, 0 failed, 1 skipped (9 s, CPU 4 s, waiting 7 s)",
+                "scale: no test ran, 1 skipped (0 s, CPU 0 s, waiting 0 s)"
             ]
         );
     }
@@ -118,7 +122,7 @@ mod tests {
         assert_eq!(summary().missing_tests(&[], false), [] as [String; 0]);
 
         let mut nothing = Summary::default();
-        nothing.add("scale", with_setup_only(), Duration::ZERO);
+        nothing.add("scale", with_setup_only(), Times::default());
         assert_eq!(nothing.missing_tests(&[], false).len(), 1);
     }
 

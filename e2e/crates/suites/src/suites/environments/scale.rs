@@ -5,7 +5,7 @@
 use anyhow::{Context as _, Result, ensure};
 use e2e_harness::suite::Suite;
 use e2e_harness::{Context, Measurement, Report};
-use local_cluster::args::{Network, Platform, Target, UpArgs};
+use local_cluster::args::{Network, Platform, UpArgs};
 use local_cluster::build::operator::Purpose;
 use local_cluster::build::test_programs::browser;
 use local_cluster::build::toolchains::{cargo, packages};
@@ -124,10 +124,7 @@ impl Programs {
 
 /// Each run has an empty API server of its own.
 fn measure(context: &Context, programs: &Programs, name: &str, arguments: &str) -> Result<()> {
-    let target = Target {
-        name: format!("{:.16}-api", context.target().name),
-        ..context.target().clone()
-    };
+    let target = context.target().for_own_cluster();
     up::up(
         &target.name,
         &UpArgs {
