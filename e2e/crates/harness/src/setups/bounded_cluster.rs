@@ -48,6 +48,11 @@ pub fn draw(seed: &str, choices: u8) -> u8 {
     u8::from_str_radix(digest.get(..2).unwrap_or_default(), 16).unwrap_or_default() % choices
 }
 
+pub fn resource(kind: &str, name: &str, spec: &Value) -> String {
+    let metadata = json!({"name": name, "namespace": NAMESPACE});
+    json!({"apiVersion": "productionkafka.dev/v1alpha1", "kind": kind, "metadata": metadata, "spec": spec}).to_string()
+}
+
 pub fn broker_pool(name: &str, replicas: i32, sizes: &[&str]) -> Value {
     let volumes: Vec<Value> = sizes
         .iter()

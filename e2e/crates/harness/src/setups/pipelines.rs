@@ -1,7 +1,7 @@
 //! Connectors and a backup that run during incidents. Numbered lines go from a file into topics, and into the bucket.
 
 use super::backup;
-use super::bounded_cluster::{BoundedCluster, CLUSTER, NAMESPACE, TIMEOUT};
+use super::bounded_cluster::{BoundedCluster, CLUSTER, NAMESPACE, TIMEOUT, resource};
 use super::manual_manifests::{self, WORKER};
 use crate::resources;
 use crate::server_pod::{self, PLUGINS, S3};
@@ -107,11 +107,6 @@ impl<'c, 'a> Pipelines<'c, 'a> {
         println!("          all {expected} lines are in {}", topics.join(", "));
         Ok(())
     }
-}
-
-pub fn resource(kind: &str, name: &str, spec: &Value) -> String {
-    let metadata = json!({"name": name, "namespace": NAMESPACE});
-    json!({"apiVersion": "productionkafka.dev/v1alpha1", "kind": kind, "metadata": metadata, "spec": spec}).to_string()
 }
 
 /// A source drops records only without exactly-once.

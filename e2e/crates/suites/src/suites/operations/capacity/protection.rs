@@ -2,9 +2,9 @@
 
 use super::application::{Application, Writes};
 use anyhow::{Result, ensure};
-use e2e_harness::setups::bounded_cluster::{BROKERS, BoundedCluster, NAMESPACE, TIMEOUT, pod};
+use e2e_harness::setups::bounded_cluster::{BROKERS, BoundedCluster, NAMESPACE, TIMEOUT, pod, resource};
 use e2e_harness::setups::manual_manifests::{self, SOURCE, WORKER_VERSION};
-use e2e_harness::setups::pipelines::{Pipelines, STRICT, TOLERANT, resource};
+use e2e_harness::setups::pipelines::{Pipelines, STRICT, TOLERANT};
 use e2e_harness::suite::Suite;
 use e2e_harness::{Context, Report, install, resources};
 use local_cluster::versions::DEFAULT_KAFKA;

@@ -2,8 +2,7 @@
 
 use anyhow::{Result, ensure};
 use e2e_harness::resources;
-use e2e_harness::setups::bounded_cluster::{BoundedCluster, CLUSTER, NAMESPACE, TIMEOUT};
-use e2e_harness::setups::pipelines::resource;
+use e2e_harness::setups::bounded_cluster::{BoundedCluster, CLUSTER, NAMESPACE, TIMEOUT, resource};
 use serde_json::json;
 
 const REQUEST: &str = ".spec.resources.requests.storage";
