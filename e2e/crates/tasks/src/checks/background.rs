@@ -38,6 +38,10 @@ impl Beside {
     /// Starts the checks. With `--full`, the simulation is interrupted at every write and runs thousands of random
     /// histories, which takes more than an hour.
     pub fn slow_checks(depth: Depth, full: bool) -> Result<Self> {
+        Self::start("slow checks", Self::command_for_slow_checks(depth, full)?)
+    }
+
+    fn command_for_slow_checks(depth: Depth, full: bool) -> Result<Command> {
         // The checks get their own session, because the kernel may share CPU time between sessions whatever their
         // priorities are.
         let mut command = Command::new("setsid");
@@ -51,8 +55,7 @@ impl Beside {
         if full {
             command.envs(THOROUGH);
         }
-
-        Self::start("slow checks", command)
+        Ok(command)
     }
 
     fn start(what: &'static str, mut command: Command) -> Result<Self> {
@@ -110,6 +113,17 @@ impl Drop for Beside {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_ignored_unit_tests_run_in_make_test_all_and_full_does_not_decide_it() {
+        for depth in [Depth::Usual, Depth::Nightly] {
+            for full in [false, true] {
+                let command = Beside::command_for_slow_checks(depth, full).unwrap();
+                let has_ignored_tests = command.get_args().any(|argument| argument == "--long-tests");
+                assert_eq!(has_ignored_tests, depth == Depth::Nightly);
+            }
+        }
+    }
 
     #[test]
     fn the_failures_of_the_other_process_are_returned() {
