@@ -99,6 +99,12 @@ impl<'a> Admin<'a> {
         Ok(all)
     }
 
+    /// The sum of the end offsets of a topic's partitions. The topic has at most that many records.
+    pub fn sum_of_end_offsets(&self, topic: &str) -> Result<u64> {
+        let printed = self.tool_within(30, "kafka-get-offsets.sh", &format!("--topic {topic}"))?;
+        sum_of_offsets(&printed).with_context(|| format!("parse the end offsets of {topic}: {printed:.300}"))
+    }
+
     /// All ACLs in the form `User:a READ TOPIC orders LITERAL ALLOW *`, as `kafka-acls.sh` lists them.
     pub fn rights(&self) -> Result<BTreeSet<String>> {
         Ok(rights(&self.tool("kafka-acls.sh", "--list")?))
@@ -120,6 +126,12 @@ fn files(secret: &str) -> String {
          printf 'request.timeout.ms=30000\\n' >> {PROPERTIES}
          printf 'ssl.keystore.location=/tmp/admin.pem\\n' >> {PROPERTIES}"
     )
+}
+
+/// Parses lines such as `orders:0:1200`. `None` if a partition has no offset.
+fn sum_of_offsets(text: &str) -> Option<u64> {
+    let offset = |line: &str| line.rsplit_once(':')?.1.parse::<u64>().ok();
+    text.lines().map(offset).sum()
 }
 
 /// Parses lines with tab-separated fields such as `Topic: a`, `Partition: 0`, `Leader: 100`, `Replicas:
@@ -192,6 +204,12 @@ fn brokers(text: &str) -> BTreeSet<i32> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn end_offsets_are_only_added_up_if_each_partition_has_one() {
+        assert_eq!(sum_of_offsets("orders:0:1200\norders:1:34\n"), Some(1234));
+        assert_eq!(sum_of_offsets("orders:0:1200\norders:1:\n"), None);
+    }
 
     #[test]
     fn replicas_of_partitions_are_parsed() {

@@ -213,13 +213,14 @@ impl<'a> BoundedCluster<'a> {
 
     /// The number of records that Kafka's consumer reads.
     pub fn count(&self, topic: &str) -> Result<u32> {
-        self.count_with_timeout(topic, CONSUMER_TIMEOUT)
+        self.count_up_to(topic, None, CONSUMER_TIMEOUT)
     }
 
-    /// The consumer ends when no record has arrived for `timeout`.
-    fn count_with_timeout(&self, topic: &str, timeout: Duration) -> Result<u32> {
+    /// The consumer ends when no record has arrived for `timeout`, or when it has read `most` records.
+    fn count_up_to(&self, topic: &str, most: Option<u32>, timeout: Duration) -> Result<u32> {
         let format = "--formatter-property print.value=false --formatter-property print.offset=true";
-        let options = format!("--from-beginning --timeout-ms {} {format}", timeout.as_millis());
+        let most = most.map_or_default(|most| format!("--max-messages {most}"));
+        let options = format!("--from-beginning --timeout-ms {} {most} {format}", timeout.as_millis());
 
         // It may wait that long before the first record, and does so after the last.
         let limit = Duration::from_mins(5) + 2 * timeout;
@@ -236,10 +237,14 @@ impl<'a> BoundedCluster<'a> {
     }
 
     pub fn expect_records_with_timeout(&self, topic: &str, expected: u32, timeout: Duration) -> Result<()> {
-        let mut found = self.count_with_timeout(topic, timeout)?;
+        // Only if the end offsets rule out a surplus record, the consumer needn't wait for one.
+        let end = self.admin.sum_of_end_offsets(topic).ok();
+        let most = (expected > 0 && end == Some(expected.into())).then_some(expected);
+
+        let mut found = self.count_up_to(topic, most, timeout)?;
         // On a busy computer, the consumer may time out before it has joined its group.
         if found == 0 && expected > 0 {
-            found = self.count_with_timeout(topic, timeout.max(JOIN_TIMEOUT))?;
+            found = self.count_up_to(topic, most, timeout.max(JOIN_TIMEOUT))?;
         }
         ensure!(
             found == expected,
