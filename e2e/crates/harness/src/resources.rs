@@ -5,6 +5,9 @@ use super::objects::{Condition, Resource, name_of};
 use super::{Context, Report, install};
 use anyhow::{Result, bail, ensure};
 pub use json_patch::merge;
+
+/// `maintenance.canarySoak` of shared clusters. The default adds 40 seconds to each rolling update.
+pub const SHORT_CANARY_SOAK: &str = "5s";
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::time::Duration;

@@ -2,7 +2,7 @@
 
 use crate::kafka_tools::Admin;
 use crate::plugin::Plugin;
-use crate::resources::{self, SMALL_JVM};
+use crate::resources::{self, SHORT_CANARY_SOAK, SMALL_JVM};
 use crate::witness::Witness;
 use crate::{Context, Processes, TestCluster};
 use anyhow::{Result, ensure};
@@ -106,7 +106,7 @@ impl<'a> BoundedCluster<'a> {
             "spec": {
                 "nodePools": [resources::pool("controllers", "Controller", 1), broker_pool("brokers", brokers, sizes)],
                 "highAvailability": {"replicationFactor": brokers, "minInSyncReplicas": brokers.min(2)},
-                "maintenance": {"singleReplicaPartitions": "Restart"},
+                "maintenance": {"singleReplicaPartitions": "Restart", "canarySoak": SHORT_CANARY_SOAK},
                 "listeners": [{"name": "scram", "port": 9094, "authentication": {"type": "ScramSha512"}}],
             },
         });
@@ -125,6 +125,11 @@ impl<'a> BoundedCluster<'a> {
             plugin,
             witness: Witness::new(context),
         })
+    }
+
+    /// For tests and benchmarks of the canary soak itself.
+    pub fn use_default_canary_soak(&self) -> Result<()> {
+        self.change(&json!({"maintenance": {"canarySoak": null}})).map(drop)
     }
 
     /// Lets the suite's witness watch this cluster, unless it does already.

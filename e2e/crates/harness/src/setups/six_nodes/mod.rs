@@ -4,7 +4,7 @@ pub mod application;
 pub mod operator_upgrade;
 pub mod rolling_changes;
 
-use crate::resources::SMALL_JVM;
+use crate::resources::{self, SHORT_CANARY_SOAK, SMALL_JVM};
 use crate::{Context, TestCluster};
 use anyhow::{Context as _, Result};
 use serde_json::Value;
@@ -17,7 +17,7 @@ pub const CLUSTER: &str = "orders";
 pub const READY: Duration = Duration::from_mins(5);
 
 pub fn start(context: &Context) -> Result<()> {
-    start_as(context, &resource_to_apply())
+    start_as(context, &resource_with_short_canary_soak())
 }
 
 /// Installs the operator, applies this resource, and waits until the cluster is ready.
@@ -25,7 +25,14 @@ pub fn start_as(context: &Context, resource: &Value) -> Result<()> {
     test_cluster(context).start(&resource.to_string(), READY)
 }
 
-/// The cluster as it is created first.
+pub fn resource_with_short_canary_soak() -> Value {
+    let mut resource = resource_to_apply();
+    let patch = serde_json::json!({"spec": {"maintenance": {"canarySoak": SHORT_CANARY_SOAK}}});
+    resources::merge(&mut resource, &patch);
+    resource
+}
+
+/// The cluster as it is created first. It only has fields that the first release knows.
 pub fn resource_to_apply() -> Value {
     let pool = |name: &str, role: &str| {
         serde_json::json!({

@@ -1,7 +1,7 @@
 //! Brokers that fail, and the restarts that repair them.
 
 use anyhow::{Result, ensure};
-use e2e_harness::resources::SMALL_JVM;
+use e2e_harness::resources::{SHORT_CANARY_SOAK, SMALL_JVM};
 use e2e_harness::setups::bounded_cluster::{BROKERS, BoundedCluster, NAMESPACE, pod};
 use e2e_harness::witness::Expected;
 use serde_json::json;
@@ -84,6 +84,7 @@ pub fn hanging_broker(cluster: &mut BoundedCluster<'_>) -> Result<()> {
 }
 
 pub fn crashing_canary(cluster: &mut BoundedCluster<'_>) -> Result<()> {
+    cluster.use_default_canary_soak()?;
     let second = cluster.pod_uid(101)?;
     let third = cluster.pod_uid(102)?;
     cluster.edit(&json!({"nodePools/1/resources/limits/memory": "2900Mi"}))?;
@@ -94,7 +95,8 @@ pub fn crashing_canary(cluster: &mut BoundedCluster<'_>) -> Result<()> {
     cluster.wait_status("nextAction", "node 100")?;
     cluster.wait_status("brokers", "3/3")?;
 
-    cluster.edit(&json!({"nodePools/1/resources/limits/memory": "3Gi"}))?;
+    cluster
+        .edit(&json!({"nodePools/1/resources/limits/memory": "3Gi", "maintenance/canarySoak": SHORT_CANARY_SOAK}))?;
     cluster.wait_nothing_to_do()?;
     ensure!(cluster.pod_uid(102)? == third, "{} was restarted", pod(102));
     Ok(())
@@ -106,6 +108,7 @@ pub fn halt_beside_failed_volume(cluster: &mut BoundedCluster<'_>) -> Result<()>
         "the failed volume may have replicas of other topics only",
     );
 
+    cluster.use_default_canary_soak()?;
     cluster.create_topic("shared", &["100:101:102"; 6].join(","), 2)?;
     cluster.write("shared", 1000)?;
 
@@ -130,7 +133,8 @@ pub fn halt_beside_failed_volume(cluster: &mut BoundedCluster<'_>) -> Result<()>
     cluster.restart(101)?;
     cluster.wait_replaced(100, &canary)?;
 
-    cluster.edit(&json!({"nodePools/1/resources/limits/memory": "3Gi"}))?;
+    cluster
+        .edit(&json!({"nodePools/1/resources/limits/memory": "3Gi", "maintenance/canarySoak": SHORT_CANARY_SOAK}))?;
     cluster.wait_nothing_to_do()?;
     cluster.expect_records("shared", 1000)?;
     cluster.delete_topic("shared")

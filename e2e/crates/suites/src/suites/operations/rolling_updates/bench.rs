@@ -5,7 +5,7 @@
 use anyhow::{Context as _, Result, ensure};
 use e2e_harness::audit::Entry;
 use e2e_harness::ledger::{Latency, Ledger, Load, Report};
-use e2e_harness::setups::six_nodes::{self, NAMESPACE, start, test_cluster};
+use e2e_harness::setups::six_nodes::{self, NAMESPACE, test_cluster};
 use e2e_harness::test_cluster::ROLLED;
 use e2e_harness::{Context, Figures, Measurement, install, resources};
 use jiff::Timestamp;
@@ -48,7 +48,7 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
 
 fn restarts(context: &Context, figures: &mut Figures) -> Result<()> {
     resources::clean(context, NAMESPACE)?;
-    start(context)?;
+    six_nodes::start_as(context, &six_nodes::resource_to_apply())?;
     let mut samples = Samples::default();
     let mut pauses = Vec::new();
     samples.add_latency("calm", without_restarts(context)?);

@@ -15,11 +15,13 @@ mod volumes;
 mod zones;
 
 use anyhow::Result;
-use e2e_harness::setups::six_nodes::{NAMESPACE, operator_upgrade, resource_to_apply, start, start_as};
+use e2e_harness::setups::six_nodes::{
+    NAMESPACE, operator_upgrade, resource_to_apply, resource_with_short_canary_soak, start, start_as,
+};
 use e2e_harness::suite::Suite;
 use e2e_harness::{Context, Report, resources};
 use local_cluster::versions::FIRST_RELEASE;
-use serde_json::json;
+use serde_json::{Value, json};
 
 pub const SUITE: Suite = Suite {
     name: "rolling-updates",
@@ -77,12 +79,17 @@ fn run(context: &Context, tests: fn(&Context, &mut Report)) -> Result<Report> {
 }
 
 /// Returns whether the cluster is ready.
-fn start_kafka(context: &Context, report: &mut Report, version: &str) -> bool {
-    let mut resource = resource_to_apply();
-    resources::merge(&mut resource, &json!({"spec": {"version": version}}));
+fn start_kafka(context: &Context, report: &mut Report, resource: &Value) -> bool {
+    report.setup("three controllers and three brokers are Ready", || {
+        start_as(context, resource)
+    })
+}
 
-    let name = format!("Kafka {version}: three controllers and three brokers are Ready");
-    report.setup(&name, || start_as(context, &resource))
+/// The cluster after the first upgrade.
+fn resource_with_kafka_4_3() -> Value {
+    let mut resource = resource_with_short_canary_soak();
+    resources::merge(&mut resource, &json!({"spec": {"version": "4.3.2"}}));
+    resource
 }
 
 fn test_upgrades(context: &Context, report: &mut Report) {
@@ -105,8 +112,9 @@ fn test_upgrades(context: &Context, report: &mut Report) {
     restarts::upgrade_first(context, report);
 }
 
+/// These faults also happen during the canary soak, so it has its default length.
 fn test_faults(context: &Context, report: &mut Report) {
-    if start_kafka(context, report, "4.2.1") {
+    if start_kafka(context, report, &resource_to_apply()) {
         operator_faults::run(context, report);
         blocked_restarts::run(context, report);
         drains::run(context, report);
@@ -115,19 +123,19 @@ fn test_faults(context: &Context, report: &mut Report) {
 }
 
 fn test_halts(context: &Context, report: &mut Report) {
-    if start_kafka(context, report, "4.2.1") {
+    if start_kafka(context, report, &resource_to_apply()) {
         failing_changes::run(context, report);
     }
 }
 
 fn test_volumes(context: &Context, report: &mut Report) {
-    if start_kafka(context, report, "4.3.2") {
+    if start_kafka(context, report, &resource_with_kafka_4_3()) {
         volumes::run(context, report);
     }
 }
 
 fn test_scaling(context: &Context, report: &mut Report) {
-    if start_kafka(context, report, "4.3.2") {
+    if start_kafka(context, report, &resource_with_kafka_4_3()) {
         scaling::run(context, report);
         restarts::upgrade_last(context, report);
         zones::run(context, report);

@@ -67,7 +67,7 @@ pub fn client(admin: &Admin<'_>, command: &str, topic: &str, argument: &str) -> 
 impl<'a> TieredCluster<'a> {
     /// The cluster doesn't have tiered storage yet.
     pub fn start(context: &'a Context, aiven_archives: Option<PathBuf>) -> Result<Self> {
-        let spec = json!({"version": FIRST_KAFKA, "tuning": tuning(), "maintenance": {"canarySoak": "5s"}});
+        let spec = json!({"version": FIRST_KAFKA, "tuning": tuning()});
         let kafka = BoundedCluster::start_with(context, 3, &["1Gi"], &spec)?;
         install_client(&kafka.admin)?;
 

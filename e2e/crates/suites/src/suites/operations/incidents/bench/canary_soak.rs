@@ -8,6 +8,7 @@ use std::time::Instant;
 
 pub fn measure(context: &Context, figures: &mut Figures) -> Result<()> {
     let cluster = BoundedCluster::start(context, 3, &["1Gi"])?;
+    cluster.use_default_canary_soak()?;
     cluster.create_topic("records", "100:101:102,101:102:100,102:100:101", 2)?;
     cluster.write("records", 1000)?;
 

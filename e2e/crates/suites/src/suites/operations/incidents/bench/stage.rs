@@ -34,6 +34,7 @@ impl<'a> Stage<'a> {
     /// The witness's partition is led by broker 100, and is on the second volume of each broker.
     pub fn start(context: &'a Context) -> Result<Self> {
         let mut cluster = BoundedCluster::start(context, 3, &["1Gi", "256Mi"])?;
+        cluster.use_default_canary_soak()?;
         cluster.create_topic(BURSTS, &["100:101:102"; 6].join(","), 2)?;
         // The guard that made a crash worse needed one partition that only two brokers share.
         cluster.create_topic("pair", "100:102", 1)?;
