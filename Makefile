@@ -48,7 +48,7 @@ unit: ## run the unit tests beside the code, unoptimised; of one crate: CRATE=de
 test: runner ## run all checks (format, lints, unit tests, charts), and a short tour on real Kafka
 	cargo e2e test tour --quick --check
 
-test-all: runner ## run deeper checks and all end-to-end suites, shard by shard; skips what has a current result
+test-all: runner ## run deeper checks and every test of all end-to-end suites, shard by shard; skips what has a current result
 	cargo e2e test --check --resume
 
 lint: ## check the format, the lints, and the terms in documentation and messages
