@@ -45,7 +45,7 @@ suites:
     sources: [src/agent/backup.rs, crates/transfer/src/backup, src/cli/backup.rs, crates/kafka-client/src,
       crates/transfer/src/mirror, crates/transfer/src/stored, src/tests/released/backups, e2e/programs/go/gcs, e2e/programs/go/versitygw,
       e2e/programs/mirror, e2e/programs/neighbours/python/bookings.py,
-      e2e/crates/local-cluster/src/build/test_programs/mirror.rs]
+      e2e/crates/local-cluster/src/build/test_programs/mirror.rs, e2e/programs/kafka-jars]
 
   balance:
     # The test takes 19 seconds, after its program is compiled.
@@ -303,7 +303,7 @@ suites:
     code: [copies/mirror_faults.rs]
     harness: [setups/mirror_program.rs]
     sources: [src/agent/mirror_copy.rs, crates/kafka-client/src, crates/transfer/src/mirror, e2e/programs/mirror,
-      e2e/crates/local-cluster/src/build/test_programs/mirror.rs]
+      e2e/crates/local-cluster/src/build/test_programs/mirror.rs, e2e/programs/kafka-jars]
 
   neighbours:
     minutes: 6

@@ -2,14 +2,14 @@
 //! The packages in `e2e/programs/mirror` are compiled against the libraries of the default release.
 
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
-use anyhow::{Context as _, Result};
+use anyhow::Result;
 
-use crate::build::toolchains::{java, jdk, packages};
-use crate::build::{self, cached};
+use super::kafka_jars;
+use crate::build::cached;
+use crate::build::toolchains::{java, packages};
 use crate::versions::{DEFAULT_KAFKA, MIRROR_MAKER, OLD_SOURCES};
-use crate::{digest, exec, paths};
+use crate::{digest, paths};
 
 const BROKER: &str = "kafka_2.13";
 
@@ -66,28 +66,12 @@ fn imported(folder: &Path) -> Result<Vec<PathBuf>> {
 
 fn libraries() -> Result<PathBuf> {
     let versions = SETS.map(|(_, _, version)| version).join("-");
-    let recipe = digest::file(&source().join("pom.xml"))?;
+    let recipe = digest::file(&kafka_jars::pom())?;
     cached(&format!("mirror-libraries-{versions}-{recipe:.12}"), |entry| {
         packages::for_maven()?;
         for (folder, artefact, version) in SETS {
-            download(artefact, version, &entry.join(folder))?;
+            kafka_jars::download(artefact, version, &entry.join(folder))?;
         }
         Ok(())
     })
-}
-
-/// Downloads an artefact of Kafka with its dependencies.
-pub(super) fn download(artefact: &str, version: &str, to: &Path) -> Result<()> {
-    let mut maven = Command::new("mvn");
-    maven.args(["-B", "-q", "-f"]).arg(source().join("pom.xml"));
-    maven.env("JAVA_HOME", jdk::home()?).args([
-        format!("-Dmaven.repo.local={}", paths::cache()?.join("maven").display()),
-        format!("-Dkafka.artifact={artefact}"),
-        format!("-Dkafka.version={version}"),
-        format!("-Dlibs.dir={}", to.display()),
-    ]);
-
-    // Two Maven processes must not write to the same local repository.
-    let _lock = build::lock("maven")?;
-    exec::quietly(maven.arg("prepare-package")).with_context(|| format!("download {artefact} {version}"))
 }

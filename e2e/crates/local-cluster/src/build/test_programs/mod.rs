@@ -2,6 +2,7 @@
 
 pub mod applications;
 pub mod browser;
+mod kafka_jars;
 pub mod kafka_variants;
 pub mod ledger;
 pub mod mirror;

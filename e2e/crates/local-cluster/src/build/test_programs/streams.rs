@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 
-use super::mirror;
+use super::kafka_jars;
 use crate::build::cached;
 use crate::build::toolchains::{java, packages};
 use crate::versions::DEFAULT_KAFKA;
@@ -19,7 +19,7 @@ pub fn jars() -> Result<[PathBuf; 2]> {
 pub fn jars_of(folder: &str) -> Result<[PathBuf; 2]> {
     let libraries = cached(&format!("streams-libraries-{DEFAULT_KAFKA}"), |entry| {
         packages::for_maven()?;
-        mirror::download("kafka-streams", DEFAULT_KAFKA, entry)
+        kafka_jars::download("kafka-streams", DEFAULT_KAFKA, entry)
     })?;
     let library = |name: &str| libraries.join(format!("{name}-{DEFAULT_KAFKA}.jar"));
 

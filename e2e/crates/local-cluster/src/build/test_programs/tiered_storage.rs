@@ -5,7 +5,7 @@ use std::process::Command;
 
 use anyhow::Result;
 
-use super::{mirror, servers};
+use super::{kafka_jars, servers};
 use crate::build::cached;
 use crate::build::toolchains::{java, packages};
 use crate::versions::DEFAULT_KAFKA;
@@ -45,7 +45,7 @@ pub fn client() -> Result<PathBuf> {
 fn jar(name: &str) -> Result<PathBuf> {
     let libraries = cached(&format!("storage-libraries-{DEFAULT_KAFKA}"), |entry| {
         packages::for_maven()?;
-        mirror::download("kafka-storage-api", DEFAULT_KAFKA, entry)
+        kafka_jars::download("kafka-storage-api", DEFAULT_KAFKA, entry)
     })?;
     let library = |name: &str| libraries.join(format!("{name}-{DEFAULT_KAFKA}.jar"));
 
