@@ -1,16 +1,7 @@
 //! What `--full` means. A test can only ask how large it should be, so `--full` can't decide whether a test runs.
 
+use super::Extent;
 use local_cluster::build::operator::UNOPTIMISED;
-
-/// How large tests and benchmarks are.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Extent {
-    Usual,
-    /// `cargo e2e test --full`
-    Full,
-    /// `cargo e2e bench --full`
-    FullBenchmark,
-}
 
 impl super::Context {
     pub const fn set_extent(&mut self, extent: Extent) {

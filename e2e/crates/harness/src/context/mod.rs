@@ -4,8 +4,6 @@
 mod extent;
 mod pod_deletion;
 
-pub use extent::Extent;
-
 use super::Audit;
 use super::objects::{List, Pod};
 use anyhow::{Context as _, Result, bail, ensure};
@@ -41,6 +39,16 @@ pub fn inside(target: &Target, words: &[String]) -> Result<Command> {
     let mut command = Command::new(program);
     command.args(arguments);
     Ok(command)
+}
+
+/// How large tests and benchmarks are.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Extent {
+    Usual,
+    /// `cargo e2e test --full`
+    Full,
+    /// `cargo e2e bench --full`
+    FullBenchmark,
 }
 
 pub struct Context {
