@@ -1,4 +1,5 @@
 //! Times the commands that only read on a small and on a large cluster, nearby and from afar, and records beside kcat.
+//! `--only` selects `small`, `large` or `records`.
 
 use super::distance::{self, FROM_AFAR};
 use super::fixture::{self, AS_IN_A_POD, command, create_topic_and_user, delete_topic_and_user};
@@ -80,10 +81,14 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
             time_records(plugin, partitions, &mut figures)?;
         }
     }
-    if context.measures("reading") {
+    if context.measures("small") || context.measures("large") {
         add_applications(plugin, 0..2)?;
         plugin.sh(&format!("seq 1000 | {}", command("produce", "app-0")))?;
+    }
+    if context.measures("small") {
         time_reading(plugin, "small", &mut figures)?;
+    }
+    if context.measures("large") {
         add_applications(plugin, 2..500)?;
         time_reading(plugin, "large", &mut figures)?;
     }
