@@ -1,13 +1,12 @@
 //! Measures a rolling restart of three controllers and three brokers under load: the total time, each restart, the
 //! time between two restarts, and the producers' latency in each phase. The times of restarts come from the API server.
-//! `--only restarts` selects that, and `--only static_setting` the comparison with the last release.
 
 use anyhow::{Context as _, Result, ensure};
 use e2e_harness::audit::Entry;
 use e2e_harness::ledger::{Latency, Ledger, Load, Report};
 use e2e_harness::setups::six_nodes::{self, NAMESPACE, test_cluster};
 use e2e_harness::test_cluster::ROLLED;
-use e2e_harness::{Context, Figures, Measurement, install, resources};
+use e2e_harness::{Context, Figures, install, resources};
 use jiff::Timestamp;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -35,18 +34,7 @@ impl Samples {
     }
 }
 
-pub fn run(context: &Context) -> Result<Vec<Measurement>> {
-    let mut figures = Figures::default();
-    if context.measures("restarts") {
-        restarts(context, &mut figures)?;
-    }
-    if context.measures("static_setting") {
-        super::static_setting::compare_with_release(context, &mut figures)?;
-    }
-    Ok(figures.0)
-}
-
-fn restarts(context: &Context, figures: &mut Figures) -> Result<()> {
+pub fn restarts(context: &Context, figures: &mut Figures) -> Result<()> {
     resources::clean(context, NAMESPACE)?;
     six_nodes::start_as(context, &six_nodes::resource_to_apply())?;
     let mut samples = Samples::default();

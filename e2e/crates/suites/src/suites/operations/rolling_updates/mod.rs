@@ -19,7 +19,7 @@ use e2e_harness::setups::six_nodes::{
     NAMESPACE, operator_upgrade, resource_to_apply, resource_with_short_canary_soak, start, start_as,
 };
 use e2e_harness::suite::Suite;
-use e2e_harness::{Context, Report, resources};
+use e2e_harness::{Context, Figures, Measurement, Report, resources};
 use local_cluster::versions::FIRST_RELEASE;
 use serde_json::{Value, json};
 
@@ -31,7 +31,7 @@ pub const SUITE: Suite = Suite {
     operator: true,
     namespaces: &[NAMESPACE],
     run: |context| run(context, test_upgrades),
-    bench: Some(bench::run),
+    bench: Some(measure),
 };
 
 pub const FAULTS: Suite = Suite {
@@ -140,4 +140,15 @@ fn test_scaling(context: &Context, report: &mut Report) {
         restarts::upgrade_last(context, report);
         zones::run(context, report);
     }
+}
+
+fn measure(context: &Context) -> Result<Vec<Measurement>> {
+    let mut figures = Figures::default();
+    if context.measures("restarts") {
+        bench::restarts(context, &mut figures)?;
+    }
+    if context.measures("static_setting") {
+        static_setting::compare_with_release(context, &mut figures)?;
+    }
+    Ok(figures.0)
 }
