@@ -1,8 +1,8 @@
 //! Shows on a terminal that a command is working, if it has no progress of its own and hasn't printed anything yet.
 
-use super::terminal::spinner;
-use indicatif::ProgressBar;
+use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
 use productionkafka_runtime::mutex::lock;
+use productionkafka_runtime::printable;
 use std::io::IsTerminal as _;
 use std::sync::Mutex;
 use std::time::Duration;
@@ -80,4 +80,16 @@ pub fn stdin() -> std::io::Stdin {
         end();
     }
     input
+}
+
+/// It's cleared when it is dropped.
+pub(super) fn spinner(message: &str) -> ProgressBar {
+    let bar = ProgressBar::new_spinner()
+        .with_message(printable::line(message))
+        .with_finish(ProgressFinish::AndClear);
+    if let Ok(style) = ProgressStyle::with_template("{spinner} {elapsed:>3} {msg}") {
+        bar.set_style(style);
+    }
+    bar.enable_steady_tick(Duration::from_millis(120));
+    bar
 }

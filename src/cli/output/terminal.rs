@@ -4,10 +4,9 @@ use crate::cli::output;
 use crate::overview::entry::Health;
 use comfy_table::{ColumnConstraint, ContentArrangement, Table, presets};
 use console::Style;
-use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
+use indicatif::ProgressBar;
 use productionkafka_runtime::printable;
 use std::fmt::Display;
-use std::time::Duration;
 
 /// Escaped text, perhaps with a colour.
 pub struct Cell(String);
@@ -76,7 +75,7 @@ pub struct Progress(ProgressBar);
 impl Progress {
     pub fn start(message: &str) -> Self {
         output::activity::end();
-        Self(spinner(message))
+        Self(output::activity::spinner(message))
     }
 
     pub fn show(&self, message: &str) {
@@ -86,16 +85,4 @@ impl Progress {
         }
         self.0.set_message(message);
     }
-}
-
-/// It's cleared when it is dropped.
-pub(super) fn spinner(message: &str) -> ProgressBar {
-    let bar = ProgressBar::new_spinner()
-        .with_message(printable::line(message))
-        .with_finish(ProgressFinish::AndClear);
-    if let Ok(style) = ProgressStyle::with_template("{spinner} {elapsed:>3} {msg}") {
-        bar.set_style(style);
-    }
-    bar.enable_steady_tick(Duration::from_millis(120));
-    bar
 }
