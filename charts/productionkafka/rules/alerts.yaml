@@ -96,7 +96,7 @@ groups:
       description: "Open connections keep working, but clients can't open new ones. Repair DNS, and leave the brokers running."
       runbook_url: RUNBOOKS/probe.md
   # A broker without CPU time hangs, is fenced and is slow in turns, and none of these lasts. So the probe's last finding
-  # counts while a broker isn't ready, unless it is being restarted or KafkaWritesFailing applies.
+  # counts while a broker isn't ready, unless it is being restarted, is out of service, or KafkaWritesFailing applies.
   - alert: KafkaBrokerSlow
     expr: >-
       max by (namespace, name, broker) (
@@ -108,6 +108,7 @@ groups:
           )
           and on (namespace, name) productionkafka_cluster_brokers_ready < productionkafka_cluster_brokers_desired
           unless on (namespace, name) productionkafka_cluster_rollout_since_timestamp_seconds
+          unless on (namespace, name) productionkafka_cluster_out_of_service_since_timestamp_seconds
           unless on (namespace, name, broker) productionkafka_cluster_probe_failing{listener=""}
         )
       )

@@ -899,6 +899,11 @@ tests:
   - {series: 'productionkafka_cluster_brokers_ready{namespace="n", name="good"}', values: '3 2x9'}
   - {series: 'productionkafka_cluster_brokers_desired{namespace="n", name="good"}', values: '3x10'}
   - {series: 'productionkafka_cluster_rollout_since_timestamp_seconds{namespace="n", name="good"}', values: '_ 10x9'}
+  # Somebody stops the broker, as the status advises.
+  - {series: 'productionkafka_cluster_slow_broker{namespace="n", name="stopped", broker="2"}', values: '1 stale'}
+  - {series: 'productionkafka_cluster_brokers_ready{namespace="n", name="stopped"}', values: '3 2x9'}
+  - {series: 'productionkafka_cluster_brokers_desired{namespace="n", name="stopped"}', values: '3x10'}
+  - {series: 'productionkafka_cluster_out_of_service_since_timestamp_seconds{namespace="n", name="stopped"}', values: '_ 10x9'}
   alert_rule_test:
   - eval_time: 90s
     alertname: KafkaBrokerSlow
