@@ -21,6 +21,7 @@ use kube::runtime::events::{Recorder, Reporter};
 use productionkafka_api::NetworkPeer;
 use productionkafka_api::Quantity;
 use productionkafka_decisions::model::quantities;
+use productionkafka_decisions::model::time::timing::Timing;
 use productionkafka_decisions::render::DEFAULT_OPERATOR_IMAGE;
 use productionkafka_decisions::render::labels::MANAGER;
 use productionkafka_runtime::lease::config::{LeaseConfig, LeaseError};
@@ -95,6 +96,9 @@ pub struct Args {
     /// Lead only while holding the Lease. Off is for one process alone.
     #[arg(long, env = "LEADER_ELECT", default_value_t = true, action = clap::ArgAction::Set)]
     leader_elect: bool,
+    /// For end-to-end tests only: the operator waits less after a crash, and reads the brokers more often.
+    #[arg(long, hide = true)]
+    short_timers: bool,
 }
 
 /// One value for clap, which would take a `Vec` as a repeated flag.
@@ -339,7 +343,14 @@ fn reconciler_context(
         stores,
         connections: Arc::new(Network(metrics)),
         recorder: Recorder::new(clients.calls.clone(), reporter),
-        environment: Environment::real(),
+        environment: Environment {
+            timing: if args.short_timers {
+                Timing::FOR_TESTS
+            } else {
+                Timing::REAL
+            },
+            ..Environment::real()
+        },
     }
 }
 

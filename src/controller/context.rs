@@ -8,6 +8,7 @@ use crate::k8s::access::Kubernetes;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use kube::runtime::events::Recorder;
+use productionkafka_decisions::model::time::timing::Timing;
 use std::ops::Deref;
 use std::sync::Arc;
 
@@ -30,13 +31,14 @@ pub struct Settings {
     pub allows_exceptions: bool,
 }
 
-/// Clock and random numbers, which tests replace.
+/// Clock, timers and random numbers, which tests replace.
 pub struct Environment {
     pub now: fn() -> jiff::Timestamp,
     /// Fills the array with random bytes; `false` if there are none.
     pub random: fn(&mut [u8; 32]) -> bool,
     /// After this time a reconciliation doesn't start to create another key.
     pub keys_for: std::time::Duration,
+    pub timing: Timing,
 }
 
 impl Environment {
@@ -46,6 +48,7 @@ impl Environment {
             now: jiff::Timestamp::now,
             random: |bytes| aws_lc_rs::rand::fill(bytes).is_ok(),
             keys_for: std::time::Duration::from_secs(1),
+            timing: Timing::REAL,
         }
     }
 }

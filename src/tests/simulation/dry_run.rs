@@ -36,6 +36,7 @@ impl Simulation {
             now: clock::now,
             random: clock::random,
             keys_for: clock::keys_for(),
+            ..Environment::real()
         };
         let connector = Arc::new(SimulatedNetwork(Arc::clone(&self.kafka)));
         let context = context(self.api.client(), settings, connector, world);

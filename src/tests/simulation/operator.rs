@@ -81,6 +81,7 @@ impl Operator {
                 now: clock::now,
                 random: clock::random,
                 keys_for: clock::keys_for(),
+                ..Environment::real()
             },
             kubernetes: Kubernetes {
                 client,

@@ -5,6 +5,7 @@ use super::pool::{BLOCK, Pool, Roles, is_collector};
 use super::settings::dynamic_config;
 use super::workload::{BrokerLimits, Workload};
 use super::{ClientListener, ClusterNames, ClusterState, KafkaVersion, NodeNames, NodeVolume};
+use crate::model::time::timing::Timing;
 use productionkafka_api::{
     AnonymousAccess, Audit, ExceptionStatus, ExceptionType, ExtraMetadata, Finalize, KeyAlgorithm, LogFormat, LogLevel,
     MaintenanceWindow, NetworkPeer, Profile, Quotas, RebalancePolicy, SingleReplicaPartitions, Team, Thresholds,
@@ -60,6 +61,7 @@ pub struct Cluster {
     pub protects_disks: bool,
     pub tiered_storage: Option<TieredStorage>,
     pub thresholds: Thresholds,
+    pub timing: Timing,
 }
 
 /// When pods may be restarted.

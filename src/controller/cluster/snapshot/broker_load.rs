@@ -12,8 +12,6 @@ use productionkafka_runtime::scrape::{ReadingQueue, by_topic, sum};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// Time between two readings of a broker. The first reading waits as long, so that it doesn't slow down a start.
-const INTERVAL: SignedDuration = SignedDuration::from_mins(2);
 /// Brokers that one reconciliation reads. Each answer may take 1 MiB.
 const MAX_READS: usize = 4;
 /// Time between such groups, so that exporters that don't answer delay few reconciliations.
@@ -74,7 +72,7 @@ impl LoadCache {
     pub async fn refresh(&mut self, context: &Context, input: &BaseInput<'_>) {
         let now = context.now();
         let mut due: Vec<_> = self.brokers.iter_mut().zip(self.consumers.values_mut()).collect();
-        due.retain(|((_, load), _)| !is_recent(load.tried_at, interval(load), now));
+        due.retain(|((_, load), _)| !is_recent(load.tried_at, interval(load, input.cluster.timing.load_interval), now));
         if due.is_empty() || is_recent(self.read_at, PAUSE, now) {
             return;
         }
@@ -124,11 +122,11 @@ impl LoadCache {
 }
 
 /// A rate needs two readings, and a rebalance waits for it. So the second follows sooner.
-fn interval(load: &BrokerLoad) -> SignedDuration {
+fn interval(load: &BrokerLoad, usual: SignedDuration) -> SignedDuration {
     if load.last.is_some() && load.previous.is_none() {
-        INTERVAL / 4
+        usual / 4
     } else {
-        INTERVAL
+        usual
     }
 }
 

@@ -131,6 +131,7 @@ pub async fn gather(
         may_delete_volumes: context.settings.may_delete_volumes,
         protects: context.settings.protects,
         allows_exceptions: context.settings.allows_exceptions,
+        timing: context.environment.timing,
         kubernetes: version.ok().and_then(|version| minor(&version.minor)),
         accepted: accepted.map(|accepted| AcceptedSpec {
             generation: accepted.metadata.generation.unwrap_or_default(),

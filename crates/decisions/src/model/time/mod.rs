@@ -1,5 +1,6 @@
-//! When something may happen: ages, waits after failures, and maintenance windows.
+//! When something may happen: ages, waits after failures, timers, and maintenance windows.
 
 pub mod age;
 pub mod backoff;
 pub mod maintenance_windows;
+pub mod timing;

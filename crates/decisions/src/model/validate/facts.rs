@@ -1,5 +1,6 @@
 //! What validation needs to know about Kubernetes and Kafka.
 
+use crate::model::time::timing::Timing;
 use crate::model::{ClusterState, Zones};
 use productionkafka_api::ProductionKafkaSpec;
 use std::collections::{BTreeMap, BTreeSet};
@@ -74,6 +75,7 @@ pub struct ValidationFacts {
     pub protects: bool,
     /// Resources may have security exceptions.
     pub allows_exceptions: bool,
+    pub timing: Timing,
     /// Minor version of Kubernetes 1; `None`: unknown.
     pub kubernetes: Option<u32>,
     /// The last spec that was accepted for this cluster.

@@ -168,6 +168,7 @@ fn cluster_from_parts(resource: &ProductionKafka, facts: &ValidationFacts, parts
         protects_disks: spec.capacity.protect_disks.unwrap_or(true),
         tiered_storage: spec.tiered_storage.clone(),
         thresholds: spec.monitoring.thresholds.clone(),
+        timing: facts.timing,
     }
 }
 

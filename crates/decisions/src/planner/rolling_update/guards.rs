@@ -13,8 +13,6 @@ use jiff::SignedDuration;
 
 /// Maximum age of Kafka's answer.
 pub const VIEW_BOUND: SignedDuration = SignedDuration::from_secs(30);
-/// How long a node whose process restarted must be ready before other nodes restart.
-pub const MIN_READY_AFTER_RESTART: SignedDuration = SignedDuration::from_mins(2);
 
 /// Pods to delete, and nodes of the same batch that are already down.
 #[derive(Clone, Debug)]
@@ -69,7 +67,7 @@ fn guard_scope(index: &Index<'_>, proposal: &Proposal<'_, '_>) -> GuardScope {
     // A broker that has only just started is catching up, and a restart would delay that.
     let has_just_started = matches!(
         node.phase(),
-        Some(Phase::Ready { since, .. }) if index.input.now.duration_since(*since) < MIN_READY_AFTER_RESTART
+        Some(Phase::Ready { since, .. }) if index.input.now.duration_since(*since) < index.input.policy.min_ready_after_restart
     );
 
     match (node.pod_request, index.health.get(&node.id)) {
@@ -156,7 +154,7 @@ fn check_other_pods(input: &PlannerInput<'_>, batch: &[i32], against: &mut Block
     for node in input.nodes.iter().filter(|node| !batch.contains(&node.id)) {
         match node.phase() {
             Some(Phase::Ready { since, restarts }) => {
-                if *restarts > 0 && input.now.duration_since(*since) < MIN_READY_AFTER_RESTART {
+                if *restarts > 0 && input.now.duration_since(*since) < input.policy.min_ready_after_restart {
                     against.push(BlockedReason::Unstable {
                         node: node.id,
                         restarts: *restarts,

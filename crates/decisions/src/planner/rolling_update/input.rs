@@ -38,6 +38,8 @@ pub struct Policy {
     pub canary_soak: SignedDuration,
     /// How long DNS caches may keep the former address of a pod.
     pub dns_cache_time: SignedDuration,
+    /// How long a pod whose container has restarted must be ready before it counts as stable.
+    pub min_ready_after_restart: SignedDuration,
 }
 
 /// What to do with brokers of partitions that can't stay writable during a restart, because they have no more

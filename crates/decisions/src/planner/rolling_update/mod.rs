@@ -37,7 +37,7 @@ mod state;
 
 pub use blocked::{BlockedReason, BlockedReasons, ShortList};
 pub use decision::{Decision, PodToRestart, Restart, node_list};
-pub use guards::{MIN_READY_AFTER_RESTART, VIEW_BOUND};
+pub use guards::VIEW_BOUND;
 pub use input::{
     Broker, Disks, KafkaView, LeaderVerdict, Node, Partition, Phase, PlannerInput, Pod, PodRequest, Policy,
     ProbeProblem, Quorum, Recovery, RemoteReadProblem, RestartReason, SingleReplica, Software, Voter,

@@ -9,7 +9,7 @@
 //! | new uid                              | the planner waits until it is ready, in sync, and a caught-up voter |
 
 use super::blocked::{BlockedReason, ShortList};
-use super::guards::{self, MIN_READY_AFTER_RESTART};
+use super::guards;
 use super::index::Index;
 use super::input::{Node, Phase, PlannerInput};
 use super::restart_reasons;
@@ -119,7 +119,7 @@ pub(crate) fn awaited(index: &Index<'_>, node: &Node) -> Vec<BlockedReason> {
     }
     // The clock of the pod's Kubernetes node may be ahead.
     let ready_for = input.now.duration_since(*since).max(jiff::SignedDuration::ZERO);
-    if *restarts > 0 && ready_for < MIN_READY_AFTER_RESTART {
+    if *restarts > 0 && ready_for < input.policy.min_ready_after_restart {
         reasons.push(BlockedReason::Unstable {
             node: node.id,
             restarts: *restarts,

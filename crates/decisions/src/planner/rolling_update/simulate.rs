@@ -7,7 +7,6 @@
 
 use super::blocked::BlockedReason;
 use super::decision::{Decision, PodToRestart, Restart};
-use super::guards::MIN_READY_AFTER_RESTART;
 use super::index::Index;
 use super::input::{
     Broker, Disks, KafkaView, Node, Partition, Phase, PlannerInput, Pod, Policy, Quorum, SingleReplica, Voter,
@@ -242,7 +241,7 @@ impl Simulation {
     /// A time so long ago that a pod that has been ready since then needs no further observation.
     fn long_ago(&self) -> Timestamp {
         self.now
-            .checked_sub(MIN_READY_AFTER_RESTART)
+            .checked_sub(self.policy.min_ready_after_restart)
             .unwrap_or(Timestamp::UNIX_EPOCH)
     }
 

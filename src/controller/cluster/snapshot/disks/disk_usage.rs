@@ -20,9 +20,7 @@ use productionkafka_kafka_client::{KafkaAdmin, KafkaError, LogDir};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// Minimum time between two requests: for each one, a broker goes through all its logs.
-const INTERVAL: SignedDuration = SignedDuration::from_secs(55);
-/// The same for a broker whose volume may soon be full.
+/// Minimum time between two requests to a broker whose volume may soon be full.
 const MIN_INTERVAL: SignedDuration = SignedDuration::from_secs(4);
 /// Older values aren't reported.
 const MAX_AGE: SignedDuration = SignedDuration::from_mins(5);
@@ -86,7 +84,8 @@ impl DiskUsage {
             return;
         };
         let Some(scope) = Scope::of(kafka) else { return };
-        let is_fresh = |(at, asked_scope): &(Timestamp, Scope)| *asked_scope == scope && is_recent(*at, INTERVAL, now);
+        let interval = input.cluster.timing.disk_interval;
+        let is_fresh = |(at, asked_scope): &(Timestamp, Scope)| *asked_scope == scope && is_recent(*at, interval, now);
         if scope.serving.is_empty() {
             return;
         }

@@ -8,7 +8,7 @@ use crate::controller::context::Context;
 use crate::controller::internal_acls;
 use crate::error::{ReconcileError, in_kafka};
 use futures::future::join_all;
-use jiff::{SignedDuration, Timestamp};
+use jiff::Timestamp;
 use productionkafka_decisions::model::principals::EVERYONE;
 use productionkafka_decisions::model::tiered_storage::METADATA_TOPIC;
 use productionkafka_decisions::model::time::age::is_recent;
@@ -24,7 +24,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use tiered_broker::BrokerCheck;
 
-const INTERVAL: SignedDuration = SignedDuration::from_secs(55);
 /// Brokers that one reconciliation checks. The metrics of each may take 1 MiB.
 const MAX_CONCURRENT_CHECKS: usize = 8;
 
@@ -52,7 +51,8 @@ impl TieredStorageCache {
     async fn refresh(&mut self, admin: &dyn KafkaAdmin, input: &BaseInput<'_>, view: &PartitionsView) {
         self.follow_pods(input);
         self.snapshot.metadata_topic = None;
-        let is_current = self.partitions == view.partitions.len() && is_recent(self.read_at, INTERVAL, input.now);
+        let interval = input.cluster.timing.tiering_interval;
+        let is_current = self.partitions == view.partitions.len() && is_recent(self.read_at, interval, input.now);
         if is_current && self.snapshot.topics.is_some() {
             return;
         }
@@ -101,8 +101,9 @@ impl TieredStorageCache {
         }
 
         let now = context.now();
+        let interval = input.cluster.timing.tiering_interval;
         let mut due: Vec<_> = self.snapshot.brokers.iter_mut().collect();
-        due.retain(|(_, checks)| checks.checked_at.is_none_or(|at| !is_recent(at, INTERVAL, now)));
+        due.retain(|(_, checks)| checks.checked_at.is_none_or(|at| !is_recent(at, interval, now)));
         due.sort_by_key(|(_, checks)| checks.checked_at);
 
         let queue = &ReadingQueue::default();

@@ -65,8 +65,11 @@ impl BrokerCheck<'_> {
 
         if let Some(metrics) = metrics {
             let now = self.context.now();
-            checks.pending.record(due_work(self.topics, &replicas, &metrics), now);
-            checks.record_uploads(metrics.uploads, self.topics, now);
+            let stall_timeout = self.input.cluster.timing.tiering_stall_timeout;
+            checks
+                .pending
+                .record(due_work(self.topics, &replicas, &metrics), now, stall_timeout);
+            checks.record_uploads(metrics.uploads, self.topics, now, stall_timeout);
             checks.record_fetch_errors(metrics.fetch_errors);
         }
 

@@ -216,6 +216,7 @@ pub fn policy(input: &ClusterInput) -> Policy {
             teams: input.cluster.teams.clone(),
             accepted_without_spare: input.snapshot.team_topics_without_spare.clone(),
         },
+        min_ready_after_restart: input.cluster.timing.min_ready_after_restart,
         canary_soak: maintenance.canary_soak.try_into().unwrap_or(SignedDuration::MAX),
     }
 }

@@ -7,8 +7,6 @@ use crate::model::text::short_list;
 use jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeMap;
 
-/// A transaction keeps its segments local, and may be open for as long (`transaction.max.timeout.ms`).
-pub(super) const STALL_TIMEOUT: SignedDuration = SignedDuration::from_mins(15);
 const LISTED_NAMES: usize = 3;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -58,7 +56,7 @@ enum State {
 pub struct PendingWork(Option<BTreeMap<Work, Progress>>);
 
 impl PendingWork {
-    pub fn record(&mut self, due: BTreeMap<Work, WorkSample>, now: Timestamp) {
+    pub fn record(&mut self, due: BTreeMap<Work, WorkSample>, now: Timestamp, stall_timeout: SignedDuration) {
         let before = self.0.take();
         let state = if before.is_none() {
             State::Undecided
@@ -68,7 +66,7 @@ impl PendingWork {
 
         let pending = due.into_iter().map(|(work, sample)| {
             let progress = match before.as_ref().and_then(|before| before.get(&work)) {
-                Some(old) if sample.position <= old.best.position => old.standing_still(sample, now),
+                Some(old) if sample.position <= old.best.position => old.standing_still(sample, now, stall_timeout),
                 _ => Progress {
                     best: sample,
                     advanced_at: now,
@@ -95,7 +93,7 @@ impl PendingWork {
     }
 
     /// Each is the rest of a sentence that begins with the broker.
-    pub fn problems(&self) -> Vec<String> {
+    pub fn problems(&self, stall_timeout: SignedDuration) -> Vec<String> {
         let mut groups: BTreeMap<_, Vec<String>> = BTreeMap::new();
         for (work, progress) in self.reported() {
             groups
@@ -106,7 +104,7 @@ impl PendingWork {
 
         let problems = groups.into_iter().map(|((operation, state), names)| match state {
             State::Failing => operation.failing(names),
-            _ => operation.stalled(names),
+            _ => operation.stalled(names, stall_timeout),
         });
         problems.collect()
     }
@@ -120,10 +118,10 @@ impl PendingWork {
 }
 
 impl Progress {
-    pub fn standing_still(self, sample: WorkSample, now: Timestamp) -> Self {
+    pub fn standing_still(self, sample: WorkSample, now: Timestamp, stall_timeout: SignedDuration) -> Self {
         let state = if sample.errors > self.best.errors {
             State::Failing
-        } else if now.duration_since(self.advanced_at) >= STALL_TIMEOUT {
+        } else if now.duration_since(self.advanced_at) >= stall_timeout {
             State::Stalled
         } else {
             self.state
@@ -142,14 +140,14 @@ impl Operation {
         }
     }
 
-    pub(super) fn stalled(self, names: Vec<String>) -> String {
+    pub(super) fn stalled(self, names: Vec<String>, stall_timeout: SignedDuration) -> String {
         let names = listed(names);
         let what = match self {
             Self::Upload => format!("has uploaded nothing of {names}"),
             Self::Delete => format!("has had expired segments of {names} to delete"),
             Self::LoadState => format!("has waited for the state of its new replica of {names}"),
         };
-        format!("{what} for {} minutes, without an error", STALL_TIMEOUT.as_mins())
+        format!("{what} for {} minutes, without an error", stall_timeout.as_mins())
     }
 }
 
@@ -160,6 +158,9 @@ pub(super) fn listed(names: Vec<String>) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::model::time::timing::Timing;
+
+    const STALL_TIMEOUT: SignedDuration = Timing::REAL.tiering_stall_timeout;
 
     /// Samples of position and errors, five minutes apart. `None` if nothing is due.
     fn after(samples: &[Option<[i64; 2]>]) -> PendingWork {
@@ -171,7 +172,8 @@ mod tests {
         let mut pending = PendingWork::default();
         for (index, sample) in (0..).zip(samples) {
             let due = sample.map(|[position, errors]| (work.clone(), WorkSample { position, errors }));
-            pending.record(due.into_iter().collect(), Timestamp::from_second(index * 300).unwrap());
+            let now = Timestamp::from_second(index * 300).unwrap();
+            pending.record(due.into_iter().collect(), now, STALL_TIMEOUT);
         }
         pending
     }
@@ -189,7 +191,7 @@ mod tests {
             (&[Some([5, 0]), Some([5, 1]), Some([6, 2])], ""),
             (&[Some([5, 0]), Some([5, 1]), None], ""),
         ] {
-            assert_eq!(after(samples).problems().concat(), expected, "{samples:?}");
+            assert_eq!(after(samples).problems(STALL_TIMEOUT).concat(), expected, "{samples:?}");
         }
     }
 

@@ -1,9 +1,9 @@
 //! What is known of uploads to the bucket, and of reads from it.
 
 use super::remote_read_turns::ReadTurns;
-use super::tiered_operations::{Operation, PendingWork, STALL_TIMEOUT, listed};
+use super::tiered_operations::{Operation, PendingWork, listed};
 use crate::model::state::observed_state::UploadedSegments;
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use productionkafka_kafka_client::tiered_storage::tiered_topics::{RemoteRead, TieredTopics, Uploads};
 use productionkafka_kafka_client::{AclBinding, ConfigEntry};
 use std::collections::{BTreeMap, BTreeSet};
@@ -91,10 +91,11 @@ impl TieredStorageSnapshot {
     }
 
     /// What fails or hangs on any broker.
-    pub(crate) fn problems(&self) -> Vec<String> {
+    pub(crate) fn problems(&self, stall_timeout: SignedDuration) -> Vec<String> {
         let mut all = Vec::new();
         for (id, checks) in &self.brokers {
-            all.extend(checks.problems().iter().map(|problem| format!("broker {id} {problem}")));
+            let problems = checks.problems(stall_timeout);
+            all.extend(problems.iter().map(|problem| format!("broker {id} {problem}")));
         }
         all
     }
@@ -143,11 +144,17 @@ impl BrokerTiering {
         self.read = Some(read);
     }
 
-    pub fn record_uploads(&mut self, samples: BTreeMap<String, UploadSample>, topics: &TieredTopics, now: Timestamp) {
+    pub fn record_uploads(
+        &mut self,
+        samples: BTreeMap<String, UploadSample>,
+        topics: &TieredTopics,
+        now: Timestamp,
+        stall_timeout: SignedDuration,
+    ) {
         let before = std::mem::take(&mut self.uploads);
         for (topic, sample) in samples {
             if let Some(uploads) = topics.get(&topic) {
-                let next = TopicUploads::after_sample(before.get(&topic), sample, *uploads, now);
+                let next = TopicUploads::after_sample(before.get(&topic), sample, *uploads, now, stall_timeout);
                 self.uploads.insert(topic, next);
             }
         }
@@ -179,16 +186,17 @@ impl BrokerTiering {
     }
 
     /// Each is the rest of a sentence that begins with the broker.
-    pub fn problems(&self) -> Vec<String> {
+    pub fn problems(&self, stall_timeout: SignedDuration) -> Vec<String> {
         let other_topics = |state| {
             let mut topics = self.topics_in(state);
             topics.retain(|topic| !self.pending.reports_uploads_of(topic));
             (!topics.is_empty()).then_some(topics)
         };
 
-        let mut problems = self.pending.problems();
+        let mut problems = self.pending.problems(stall_timeout);
         problems.extend(other_topics(UploadState::Failing).map(|topics| Operation::Upload.failing(topics)));
-        problems.extend(other_topics(UploadState::Stalled).map(|topics| Operation::Upload.stalled(topics)));
+        problems
+            .extend(other_topics(UploadState::Stalled).map(|topics| Operation::Upload.stalled(topics, stall_timeout)));
         problems.extend(self.read_problem());
         problems.extend(self.fetch_problem());
         problems
@@ -233,7 +241,13 @@ impl BrokerTiering {
 }
 
 impl TopicUploads {
-    fn after_sample(before: Option<&Self>, last: UploadSample, uploads: Uploads, now: Timestamp) -> Self {
+    fn after_sample(
+        before: Option<&Self>,
+        last: UploadSample,
+        uploads: Uploads,
+        now: Timestamp,
+        stall_timeout: SignedDuration,
+    ) -> Self {
         let fresh = |state| Self {
             last,
             state,
@@ -257,7 +271,7 @@ impl TopicUploads {
         // A plugin may take minutes for each failure, so a sample without one doesn't end it.
         let state = if has_failed || before.state == UploadState::Failing {
             UploadState::Failing
-        } else if now.duration_since(before.kept_up_at) >= STALL_TIMEOUT {
+        } else if now.duration_since(before.kept_up_at) >= stall_timeout {
             UploadState::Stalled
         } else {
             UploadState::Working
@@ -269,7 +283,10 @@ impl TopicUploads {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::model::time::timing::Timing;
     use productionkafka_kafka_client::TopicPartition;
+
+    const STALL_TIMEOUT: SignedDuration = Timing::REAL.tiering_stall_timeout;
 
     /// The problems after samples of bytes, errors and due segments, five minutes apart.
     fn problems(uploads: Uploads, samples: &[[u8; 3]]) -> String {
@@ -283,9 +300,9 @@ mod tests {
                 due_segments,
             };
             let now = Timestamp::from_second(index * 300).unwrap();
-            broker.record_uploads([("clicks".to_owned(), sample)].into(), &topics, now);
+            broker.record_uploads([("clicks".to_owned(), sample)].into(), &topics, now, STALL_TIMEOUT);
         }
-        broker.problems().concat()
+        broker.problems(STALL_TIMEOUT).concat()
     }
 
     #[test]
@@ -326,7 +343,7 @@ mod tests {
             }
 
             assert_eq!(
-                broker.problems().concat().contains("can't read clicks"),
+                broker.problems(STALL_TIMEOUT).concat().contains("can't read clicks"),
                 is_reported,
                 "{counts:?}"
             );

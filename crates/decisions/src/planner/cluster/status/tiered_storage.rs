@@ -26,7 +26,7 @@ pub fn set(input: &ClusterInput, status: &mut ProductionKafkaStatus) -> Option<N
         ..TieredStorageStatus::default()
     };
 
-    let problems = snapshot.problems();
+    let problems = snapshot.problems(input.cluster.timing.tiering_stall_timeout);
     let silent = snapshot.brokers.iter().find(|(_, checks)| checks.unanswered > 1);
     let verdict = if topics.is_none() {
         Verdict::not_observed("Kafka doesn't say which topics are tiered")

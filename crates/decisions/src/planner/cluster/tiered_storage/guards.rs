@@ -108,7 +108,8 @@ pub fn known_problem(input: &ClusterInput) -> Option<String> {
     // The status keeps the problems while a new process of the operator repeats its checks.
     let reported = || input.status()?.tiered_storage.as_ref()?.problems.first().cloned();
     let tiered = input.snapshot.tiered_storage.as_ref();
-    let observed = tiered.and_then(|tiered| tiered.problems().into_iter().next());
+    let stall_timeout = input.cluster.timing.tiering_stall_timeout;
+    let observed = tiered.and_then(|tiered| tiered.problems(stall_timeout).into_iter().next());
     observed.or_else(reported)
 }
 

@@ -44,6 +44,7 @@ pub fn policy() -> Policy {
         single_replica: SingleReplica::Block,
         canary_soak: SignedDuration::ZERO,
         dns_cache_time: SignedDuration::ZERO,
+        min_ready_after_restart: crate::model::time::timing::Timing::REAL.min_ready_after_restart,
     }
 }
 
