@@ -48,8 +48,11 @@ unit: ## run the unit tests beside the code, unoptimised; of one crate: CRATE=de
 test: runner ## run all checks (format, lints, unit tests, charts), and a short tour on real Kafka
 	cargo e2e test tour --quick --check
 
-test-all: runner ## run deeper checks and every test of all end-to-end suites, shard by shard; skips what has a current result
-	cargo e2e test --check --resume
+# Most suites wait more than they compute.
+LANES = 2
+
+test-all: runner ## run deeper checks and every test of all end-to-end suites, LANES at a time; skips what has a current result
+	cargo e2e test --check --resume --side-by-side $(LANES)
 
 lint: ## check the format, the lints, and the terms in documentation and messages
 	cargo fmt --all --check && cargo clippy --workspace --all-targets -- --deny warnings && cargo e2e check --part prose

@@ -21,8 +21,13 @@ pub const ACCOUNT: &str = "system:serviceaccount:productionkafka-system:producti
 /// Installs or upgrades the charts. `values` is YAML for the operator's chart.
 pub fn operator(context: &Context, values: &str) -> Result<()> {
     context.restricted_namespace(NAMESPACE)?;
+    let timers = if context.has_short_timers {
+        "extraArgs: [--short-timers]\n"
+    } else {
+        ""
+    };
     context
-        .install_operator(NAMESPACE, &format!("{}{values}", image(context)))
+        .install_operator(NAMESPACE, &format!("{}{timers}{values}", image(context)))
         .context("install the charts")?;
 
     // Helm waits until the new pods are ready, but not until the old ones are being terminated.

@@ -2,6 +2,7 @@
 
 use clap::{Args, Parser, Subcommand};
 use local_cluster::args::{Target, UpArgs};
+use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::str::FromStr;
 
@@ -115,6 +116,9 @@ pub struct TestArgs {
     /// Run all suites one after the other on one cluster, instead of each shard on a new one.
     #[arg(long, env = "E2E_ONE_CLUSTER")]
     pub one_cluster: bool,
+    /// Run this many suites at a time, each on a new cluster. Those that need the computer for themselves follow.
+    #[arg(long, value_name = "COUNT", conflicts_with_all = ["only", "quick", "keep", "one_cluster", "image_loaded"])]
+    pub side_by_side: Option<NonZeroUsize>,
     /// Use the operator image that the running cluster has, instead of building it again.
     #[arg(long)]
     pub image_loaded: bool,

@@ -57,6 +57,8 @@ pub struct Context {
     pub(crate) extent: Extent,
     /// Whether to leave out the tests that don't fit into `make test`.
     pub quick: bool,
+    /// Whether the operator gets timers of seconds where it has minutes for users.
+    pub has_short_timers: bool,
     /// Run only tests whose name contains one of these texts.
     pub only: Vec<String>,
     /// `None` on the caller's own cluster.
@@ -81,6 +83,7 @@ impl Context {
             target,
             extent: Extent::Usual,
             quick: false,
+            has_short_timers: false,
             only: Vec::new(),
             audit,
             permissions_by_suite: BTreeMap::new(),

@@ -33,6 +33,7 @@ pub fn on_cluster_with<T>(context: &Context, flags: &str, tests: impl FnOnce(&Co
     let target = context.target().for_own_cluster();
     let tested = start(&target, flags).and_then(|mut own| {
         own.quick = context.quick;
+        own.has_short_timers = context.has_short_timers;
         own.extent = context.extent;
         let result = tests(&own)?;
         permissions::keep(context, &own)?;

@@ -80,8 +80,10 @@ pub const UNOPTIMISED: [(&str, &str); 3] = [
 pub fn image_for(purpose: Purpose) -> Result<PathBuf> {
     let folder = paths::repository().join("target/e2e");
     let layer = folder.join("operator-image");
-    fill_shared(&layer, &paths::repository(), purpose)?;
+    // If the build is interrupted, no archive of other files may stay.
     let archive = archive();
+    remove(&archive)?;
+    fill_shared(&layer, &paths::repository(), purpose)?;
     docker_archive(&image_named(&image_name()), &[layer], &archive)?;
     Ok(archive)
 }

@@ -38,6 +38,11 @@ pub fn add_releases(folder: &Path) -> Result<()> {
 /// Copies the folder's releases into this computer's cache, where the suites find them.
 pub fn cache_releases(folder: &Path) -> Result<()> {
     let releases = folder.join(RELEASED_FOLDER);
+    // A build for this computer has none.
+    if !releases.exists() {
+        return Ok(());
+    }
+
     for entry in fs::read_dir(&releases).with_context(|| format!("list {}", releases.display()))? {
         let entry = entry?;
         cached(&entry.file_name().to_string_lossy(), |scratch| {
@@ -55,9 +60,16 @@ pub fn image_for(folder: &Path, purpose: Purpose) -> Result<PathBuf> {
     // Suites also run the binary outside of the cluster.
     let binary = operator::binary();
     let layer = binary.parent().context("the binary has a folder")?;
-    replace_with_copy(&built, layer)?;
-
     let archive = operator::archive();
+
+    // A suite that runs side by side may be using both.
+    let _lock = super::lock("operator-image")?;
+    if archive.exists() && exec::succeeds(Command::new("diff").arg("-rq").arg(&built).arg(layer)) {
+        return Ok(archive);
+    }
+
+    remove(&archive)?;
+    replace_with_copy(&built, layer)?;
     let image = operator::image_named(&operator::image_name());
     docker_archive(&image, &[layer.to_owned()], &archive)?;
     Ok(archive)

@@ -27,6 +27,9 @@ pub struct Row {
     /// Whether `minutes` is an estimate instead of a measurement.
     #[serde(default)]
     pub estimated: bool,
+    /// Whether the suite needs the computer for itself.
+    #[serde(default)]
+    pub alone: bool,
     code: Vec<String>,
     #[serde(default)]
     harness: Vec<String>,

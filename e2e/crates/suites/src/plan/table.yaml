@@ -3,6 +3,7 @@
 #
 # minutes    on two cores, without `--full`, rounded up. `cargo e2e results` prints the last times.
 # estimated  set if the minutes weren't measured
+# alone      set if no other suite may run beside it: it compiles, keeps both cores busy, or judges by latencies
 # code       the suite's files and folders in ../suites, and the tests of other suites that it repeats
 # harness    the setups and tools in e2e/crates/harness/src that it shares with some other suites
 # sources    files and folders from the root of the checkout, including the pages of the manual that the suite reads
@@ -40,6 +41,7 @@ suites:
   backup:
     minutes: 16
     estimated: true
+    alone: true
     code: [copies/backup.rs]
     harness: [setups/mirror_program.rs]
     sources: [src/agent/backup.rs, crates/transfer/src/backup, src/cli/backup.rs, crates/kafka-client/src,
@@ -51,6 +53,7 @@ suites:
     # The test takes 19 seconds, after its program is compiled.
     minutes: 2
     estimated: true
+    alone: true
     code: [operations/balance.rs]
     sources: [crates/decisions/src/planner/reassignment, e2e/crates/balance]
 
@@ -110,6 +113,7 @@ suites:
 
   commands:
     minutes: 10
+    alone: true
     code: [monitoring/commands]
     harness: [setups/six_nodes/mod.rs]
     sources: [src/cli/cluster/topic, crates/kafka-client/src/log, crates/kafka-client/src/records,
@@ -146,6 +150,7 @@ suites:
 
   install:
     minutes: 23
+    alone: true
     code: [installation/install.rs]
     harness: [setups/readme.rs, setups/stand_ins.rs]
     sources: [Cargo.toml, Cargo.lock, README.md, images/operator, e2e/crates/local-cluster/src/build/buildah.rs,
@@ -188,6 +193,7 @@ suites:
 
   grey-failures:
     minutes: 25
+    alone: true
     code: [operations/grey_failures]
     harness: [setups/sick_broker, setups/three_nodes.rs, witness]
     sources: [crates/decisions/src/planner/cluster/probe, crates/decisions/src/planner/topics/probe_topic.rs,
@@ -267,6 +273,7 @@ suites:
 
   local-cluster:
     minutes: 1
+    alone: true
     code: [basics/local_cluster.rs, mod.rs, basics/mod.rs, installation/mod.rs, protection/mod.rs,
       operations/mod.rs, copies/mod.rs, migration/mod.rs, monitoring/mod.rs, environments/mod.rs]
     sources: [images/kafka, e2e/crates/tasks/Cargo.toml, e2e/programs/go/kubernetes, e2e/programs/go/programs,
@@ -300,6 +307,7 @@ suites:
   mirror-faults:
     minutes: 30
     estimated: true
+    alone: true
     code: [copies/mirror_faults.rs]
     harness: [setups/mirror_program.rs]
     sources: [src/agent/mirror_copy.rs, crates/kafka-client/src, crates/transfer/src/mirror, e2e/programs/mirror,
@@ -339,11 +347,13 @@ suites:
 
   operator-rbac:
     minutes: 1
+    alone: true
     code: [protection/operator_rbac.rs, mod.rs]
     sources: [charts/productionkafka/templates, e2e/crates/harness/src/permissions.rs, docs/security.md]
 
   out-of-service:
     minutes: 17
+    alone: true
     code: [operations/out_of_service]
     harness: [setups/sick_broker, setups/three_nodes.rs, tools/machine.rs, witness]
     sources: [crates/decisions/src/planner/out_of_service, crates/decisions/src/planner/cluster/out_of_service,
@@ -395,6 +405,7 @@ suites:
 
   readme:
     minutes: 5
+    alone: true
     code: [installation/readme.rs]
     harness: [setups/readme.rs, setups/stand_ins.rs]
     sources: [README.md, charts/productionkafka, charts/productionkafka-crds, examples/client-pod.yaml, examples/dev.yaml,
@@ -404,6 +415,7 @@ suites:
     # Most of it is the compilation of two unoptimised binaries for the release, and of one for arm64.
     minutes: 29
     estimated: true
+    alone: true
     code: [installation/release.rs]
     harness: [setups/readme.rs, setups/stand_ins.rs]
     sources: [images/operator, e2e/crates/local-cluster/src/build/oci.rs, e2e/crates/local-cluster/src/build/operator.rs,
@@ -461,6 +473,7 @@ suites:
     # The tests take seven minutes. The rest is the compilation of an optimised operator.
     minutes: 20
     estimated: true
+    alone: true
     code: [environments/scale.rs]
     sources: [src/controller/memory, src/controller/queue, src/controller/watch, e2e/crates/scale]
 
@@ -468,6 +481,7 @@ suites:
     # `mod.rs` gives it the optimised operator.
     minutes: 17
     estimated: true
+    alone: true
     code: [protection/security, mod.rs]
     harness: [setups/certificates]
     sources: [crates/api/src/cluster/security.rs, src/cli/verify, src/cli/verify.rs,
@@ -540,6 +554,7 @@ suites:
 
   traffic:
     minutes: 3
+    alone: true
     code: [monitoring/traffic]
     sources: [images/operator/metrics-agent, crates/decisions/src/render/settings/jmx_exporter.rs,
       e2e/programs/ledger/UsedTopics.java]

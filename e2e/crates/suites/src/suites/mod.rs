@@ -134,6 +134,19 @@ pub const ALL: &[Suite] = &[
 /// The suites that check how much memory the operator needs. They get an optimised build.
 pub const MEASURING: &[&str] = &[security::SUITE.name];
 
+/// The suites whose operator keeps its real timers. They test the defaults, count what an idle operator does, or race with
+/// a volume that fills. Benchmarks keep them, too.
+pub const WITH_REAL_TIMERS: &[&str] = &[
+    defaults::SUITE.name,
+    tour::SUITE.name,
+    tour::rollback::SUITE.name,
+    smoke::SUITE.name,
+    security::SUITE.name,
+    grey_failures::SUITE.name,
+    capacity::SUITE.name,
+    capacity::protection::SUITE.name,
+];
+
 /// The suite that reads what all others have done, and so runs after them.
 pub const LAST: &str = "operator-rbac";
 

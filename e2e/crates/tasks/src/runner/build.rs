@@ -55,25 +55,30 @@ pub fn everything(folder: &Path) -> Result<()> {
     Ok(())
 }
 
-/// The folder with the compiled operators for these batches. `None` for a single batch without `--built`, which
+/// The folder with the compiled operators for these suites. `None` for a single batch without `--built`, which
 /// compiles its operator while its cluster starts.
-pub fn for_batches(arguments: &TestArgs, batches: &[Batch]) -> Result<Option<PathBuf>> {
+pub fn for_batches(arguments: &TestArgs, in_lanes: &[&'static Suite], batches: &[Batch]) -> Result<Option<PathBuf>> {
     if let Some(folder) = &arguments.built {
         ensure_built_from(folder, &digest_of_checkout()?)?;
         prebuilt::cache_releases(folder)?;
         return Ok(Some(folder.clone()));
     }
-    if batches.len() <= 1 {
+    if batches.len() <= 1 && in_lanes.is_empty() {
         return Ok(None);
     }
 
+    let source = digest_of_checkout()?;
     let folder = paths::repository().join("target/e2e/shards");
+    remove(&folder)?;
+    fs::create_dir_all(&folder).with_context(|| format!("create {}", folder.display()))?;
+
     for needed in PURPOSES {
-        let needs_it = |batch: &Batch| cluster::needs_operator(batch) && purpose(batch, arguments) == needed;
-        if batches.iter().any(needs_it) {
+        let needs_it = |suites: &[&Suite]| cluster::needs_operator(suites) && purpose(suites, arguments) == needed;
+        if batches.iter().map(Vec::as_slice).chain([in_lanes]).any(needs_it) {
             prebuilt::add_operator(&folder, needed)?;
         }
     }
+    fs::write(folder.join(SOURCE_FILE), source).with_context(|| format!("write into {}", folder.display()))?;
     Ok(Some(folder))
 }
 

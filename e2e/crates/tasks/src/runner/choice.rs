@@ -8,6 +8,7 @@ use e2e_suites::plan::inputs::CHECKS;
 use e2e_suites::plan::{Table, changes, shards};
 use e2e_suites::{checkout, suites};
 use local_cluster::paths;
+use std::cmp::Reverse;
 
 /// Number of changed files that are printed as the reason for a suite.
 const SHOWN_FILES: usize = 3;
@@ -57,6 +58,16 @@ impl Choice {
         if !names.is_empty() {
             println!("left out, because they have a current result: {}", names.join(", "));
         }
+    }
+
+    /// Takes out the suites that can run beside others. The longest are first, so that the short ones fill the end.
+    pub fn take_those_for_lanes(&mut self, table: &Table) -> Vec<&'static Suite> {
+        let row = |suite: &Suite| table.suites.get(suite.name);
+        let can_share = |suite: &mut &Suite| row(suite).is_some_and(|row| !row.alone);
+
+        let mut taken: Vec<_> = self.suites.extract_if(.., can_share).collect();
+        taken.sort_by_key(|suite| Reverse(row(suite).map(|row| row.minutes)));
+        taken
     }
 
     /// A run of all suites has a batch for each shard, if it `may_start_several` clusters. Other runs have one batch.
@@ -180,6 +191,19 @@ mod tests {
 
         assert_eq!(batches(&choice(""), false), [all]);
         assert_eq!(batches(&choice("scale tour"), true), [["scale", "tour"]]);
+    }
+
+    #[test]
+    fn suites_that_replace_the_operators_image_or_need_all_results_stay_out_of_the_lanes() {
+        let mut all = choice("");
+        let in_lanes = all.take_those_for_lanes(&Table::read().unwrap());
+        let alone = batches(&all, true).concat();
+
+        assert_eq!(in_lanes.len() + alone.len(), suites::ALL.len());
+        assert_eq!(alone.last(), Some(&suites::LAST));
+        for name in ["readme", "install", "release"].iter().chain(suites::MEASURING) {
+            assert!(alone.contains(name), "{name}");
+        }
     }
 
     #[test]

@@ -3,6 +3,7 @@
 use super::choice::Batch;
 use crate::checks::background::Depth;
 use anyhow::Result;
+use e2e_harness::suite::Suite;
 use e2e_suites::plan::inputs::{CHECKS, Inputs};
 use e2e_suites::plan::{self, Table};
 use e2e_suites::results::{History, Snapshot, store};
@@ -70,15 +71,18 @@ fn describe_results(history: &History, digests: &[(&str, String)]) -> Vec<String
     lines
 }
 
-pub(super) fn batches(batches: &[Batch], slow_checks: Option<Depth>) {
+pub(super) fn batches(in_lanes: &[&Suite], batches: &[Batch], slow_checks: Option<Depth>) {
     match slow_checks {
         Some(Depth::Usual) => println!("would run the slow checks"),
         Some(Depth::Nightly) => println!("would run the slow checks of `make test-all`"),
         None => {}
     }
 
-    if batches.is_empty() {
+    if batches.is_empty() && in_lanes.is_empty() {
         println!("would run no suite");
+    }
+    for suite in in_lanes {
+        println!("would run side by side: {}", suite.name);
     }
     for batch in batches {
         let names: Vec<&str> = batch.iter().map(|suite| suite.name).collect();

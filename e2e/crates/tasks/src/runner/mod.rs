@@ -5,6 +5,7 @@ mod choice;
 mod cluster;
 mod cpu_time;
 mod journal;
+mod lanes;
 pub mod listing;
 mod run;
 mod stopwatch;
@@ -19,6 +20,7 @@ use crate::checks::background::Depth;
 use crate::cli::{CheckArgs, Part, TestArgs};
 use anyhow::{Context as _, Result, ensure};
 use e2e_harness::Extent;
+use e2e_suites::plan::Table;
 use e2e_suites::suites;
 use local_cluster::args::Target;
 use local_cluster::build::operator::Purpose;
@@ -37,9 +39,14 @@ pub fn test(target: &Target, arguments: &TestArgs) -> Result<ExitCode> {
 
     // Only one cluster can be kept, and one that is already running is used for all suites.
     let is_temporary = !choice.suites.is_empty() && cluster::is_temporary(target)?;
+    let in_lanes = if is_temporary && arguments.side_by_side.is_some() {
+        choice.take_those_for_lanes(&Table::read()?)
+    } else {
+        Vec::new()
+    };
     let batches = choice.batches(is_temporary && !arguments.one_cluster && !arguments.keep)?;
     if arguments.dry_run {
-        listing::batches(&batches, choice.slow_checks);
+        listing::batches(&in_lanes, &batches, choice.slow_checks);
         return Ok(ExitCode::SUCCESS);
     }
 
@@ -51,7 +58,7 @@ pub fn test(target: &Target, arguments: &TestArgs) -> Result<ExitCode> {
     }
 
     let mut run = Run::new(target, arguments, journal, choice.follows_all_suites);
-    let built = build::for_batches(arguments, &batches)?;
+    let built = build::for_batches(arguments, &in_lanes, &batches)?;
 
     // The nightly checks have a result of their own. The usual ones use the time in which the suites wait.
     let mut beside = choice.slow_checks;
@@ -59,7 +66,10 @@ pub fn test(target: &Target, arguments: &TestArgs) -> Result<ExitCode> {
         run.slow_checks(depth)?;
     }
 
-    if batches.is_empty() {
+    if let Some((count, built)) = arguments.side_by_side.zip(built.as_deref()) {
+        run.in_lanes(&in_lanes, count, built)?;
+    }
+    if batches.is_empty() && in_lanes.is_empty() {
         println!("there is no suite to run");
     }
     for batch in &batches {
@@ -72,8 +82,8 @@ pub fn test(target: &Target, arguments: &TestArgs) -> Result<ExitCode> {
 pub fn bench(target: &Target, arguments: &TestArgs) -> Result<ExitCode> {
     let is_for_tests = arguments.shard.is_some() || arguments.changed.is_some() || arguments.built.is_some();
     ensure!(
-        !is_for_tests && !arguments.resume && !arguments.dry_run,
-        "--shard, --changed, --built, --resume and --dry-run are for `cargo e2e test` only"
+        !is_for_tests && !arguments.resume && !arguments.dry_run && arguments.side_by_side.is_none(),
+        "--shard, --changed, --built, --resume, --dry-run and --side-by-side are for `cargo e2e test` only"
     );
 
     let suites = choice::named(&arguments.suites)?;

@@ -3,6 +3,7 @@
 use super::build;
 use super::cluster::{self, Image};
 use super::journal::Journal;
+use super::lanes;
 use super::stopwatch::Stopwatch;
 use super::summary::{self, Summary};
 use crate::checks::background::{Beside, Depth};
@@ -17,6 +18,7 @@ use e2e_suites::suites;
 use local_cluster::args::Target;
 use local_cluster::progress;
 use std::collections::{BTreeMap, BTreeSet};
+use std::num::NonZeroUsize;
 use std::path::Path;
 use std::process::ExitCode;
 use std::sync::mpsc;
@@ -45,6 +47,25 @@ impl<'a> Run<'a> {
             summary: Summary::default(),
             begun: Instant::now(),
         }
+    }
+
+    /// Runs each suite in a process of its own, with the operator in the folder `built`, and `count` of them at a time.
+    pub fn in_lanes(&mut self, suites: &[&'static Suite], count: NonZeroUsize, built: &Path) -> Result<()> {
+        for end in lanes::run(suites, count, built, self.arguments.full) {
+            let name = end.suite;
+            let word = if end.result.is_ok() { "passed" } else { "failed" };
+            self.summary
+                .lines
+                .push(format!("{name}: {word} side by side ({} s)", end.took.as_secs()));
+            if let Err(error) = end.result {
+                self.summary.failures.push(format!("suite {name}: {error:#}"));
+            }
+        }
+
+        // The processes have kept their results, which the last suite needs.
+        self.journal = Journal::open(self.target, self.arguments)?;
+        self.permissions_by_suite = self.journal.permissions_by_suite();
+        Ok(())
     }
 
     /// Runs the slow checks, and waits for them.
@@ -147,6 +168,7 @@ impl<'a> Run<'a> {
             }
 
             context.permissions_by_suite.clone_from(&self.permissions_by_suite);
+            context.has_short_timers = !suites::WITH_REAL_TIMERS.contains(&suite.name);
             let has_failed = self.suite(suite, context)? == Some(Outcome::Failed);
             left_behind = if has_failed { suite.namespaces } else { &[] };
         }

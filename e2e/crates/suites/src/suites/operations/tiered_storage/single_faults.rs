@@ -1,4 +1,4 @@
-//! Each operation of the plugin fails, and hangs, for one partition. A hang is reported after 15 minutes, so the faults
+//! Each operation of the plugin fails, and hangs, for one partition. A hang is only reported after minutes, so the faults
 //! overlap in time, but each has a topic of its own.
 
 use super::fixture::{HEALTH, TieredCluster};
@@ -108,7 +108,7 @@ const FAULTS: [Fault; 8] = [
         100,
         "has had expired segments of delete-hang to delete",
     ),
-    Fault::new("state", "hang", 102, "state-hang-1 for 15 minutes"),
+    Fault::new("state", "hang", 102, "state-hang-1 for 3 minutes"),
 ];
 
 pub fn are_named(cluster: &TieredCluster<'_>) -> Result<()> {
