@@ -1,6 +1,7 @@
 //! Collects and rounds the measurements of a benchmark.
 
 use super::Measurement;
+use anyhow::{Context as _, Result};
 
 /// Measurements in the order in which they were taken.
 #[derive(Default)]
@@ -11,6 +12,19 @@ impl Figures {
     pub fn add(&mut self, name: &str, value: f64, unit: &'static str) {
         let rounded = (value * 1000.0).round() / 1000.0;
         self.0.push(Measurement::new(name, rounded, unit));
+    }
+
+    /// Adds the ratio of two medians that were added before.
+    pub fn add_ratio(&mut self, name: &str, of: &str, to: &str) -> Result<()> {
+        let median = |name: &str| {
+            let name = format!("{name}_median");
+            let figure = self.0.iter().find(|figure| figure.name == name);
+            figure
+                .map(|figure| figure.value)
+                .with_context(|| format!("{name} wasn't measured"))
+        };
+        self.add(name, median(of)? / median(to)?, "ratio");
+        Ok(())
     }
 
     /// Adds minimum, median and maximum of several values.

@@ -90,7 +90,11 @@ fn named_paths(file: &str, code: &str) -> Vec<String> {
     let resolve = |text: &str| {
         let rest = text.trim_start_matches("../");
         let levels = text.matches("../").count();
-        let start = Path::new(file).ancestors().nth(levels + 1).filter(|_| levels > 0);
+        let start = if levels > 0 {
+            Path::new(file).ancestors().nth(levels + 1)
+        } else {
+            None
+        };
         start.unwrap_or(Path::new("")).join(rest).display().to_string()
     };
 

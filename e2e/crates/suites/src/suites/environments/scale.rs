@@ -91,7 +91,8 @@ fn bench(context: &Context) -> Result<Vec<Measurement>> {
         None => build::operator::binary_for_release(&[])?,
     };
     let programs = Programs::with(operator)?;
-    for (name, arguments) in TENTH.iter().chain(LARGE.iter().filter(|_| context.is_full_benchmark())) {
+    let large: &[_] = if context.is_full_benchmark() { &LARGE } else { &[] };
+    for (name, arguments) in TENTH.iter().chain(large) {
         if context.measures(name) {
             measure(context, &programs, name, arguments)?;
         }

@@ -13,41 +13,39 @@ use std::collections::BTreeMap;
 const CHANGES: usize = 5;
 const BROKERS: usize = 3;
 
-/// The name, unit and value of each figure.
-type Change = [(&'static str, &'static str, f64); 3];
+/// The name and unit of what each change measures.
+const FIGURES: [(&str, &str); 3] = [
+    ("first_eviction_after", "s"),
+    ("done_after", "s"),
+    ("produce_p99", "ms"),
+];
 
 pub fn compare_with_release(context: &Context, figures: &mut Figures) -> Result<()> {
     let mut resource = six_nodes::resource_to_apply();
     // Both would wait equally long.
     resources::merge(&mut resource, &json!({"spec": {"maintenance": {"canarySoak": "1s"}}}));
 
-    let of_release = measure(context, "released", figures, || {
+    measure(context, "released", figures, || {
         ensure!(
             operator_upgrade::start(context, LAST_RELEASE, &resource)?,
             "the repository has no history"
         );
         Ok(())
     })?;
-    let ours = measure(context, "ours", figures, || six_nodes::start_as(context, &resource))?;
+    measure(context, "ours", figures, || six_nodes::start_as(context, &resource))?;
 
-    for (name, median) in ours {
-        let of_release = of_release.get(name).context("the same figure of the release")?;
-        figures.add(
-            &format!("static_setting_{name}_to_released"),
-            median / of_release,
-            "ratio",
-        );
+    for (name, _) in FIGURES {
+        let name = format!("static_setting_{name}");
+        figures.add_ratio(
+            &format!("{name}_to_released"),
+            &format!("ours_{name}"),
+            &format!("released_{name}"),
+        )?;
     }
     resources::clean(context, NAMESPACE)
 }
 
-/// Returns the medians.
-fn measure(
-    context: &Context,
-    subject: &str,
-    figures: &mut Figures,
-    start: impl FnOnce() -> Result<()>,
-) -> Result<BTreeMap<&'static str, f64>> {
+fn measure(context: &Context, subject: &str, figures: &mut Figures, start: impl FnOnce() -> Result<()>) -> Result<()> {
     resources::clean(context, NAMESPACE)?;
     let since = Timestamp::now();
     start()?;
@@ -55,18 +53,15 @@ fn measure(
 
     let mut values: BTreeMap<_, Vec<f64>> = BTreeMap::new();
     for number in 0..CHANGES {
-        for (name, unit, value) in change_setting(context, number)? {
-            values.entry((name, unit)).or_default().push(value);
+        for (figure, value) in FIGURES.into_iter().zip(change_setting(context, number)?) {
+            values.entry(figure).or_default().push(value);
         }
     }
 
-    let mut medians = BTreeMap::new();
-    for ((name, unit), mut values) in values {
-        values.sort_by(f64::total_cmp);
-        medians.extend(values.get(CHANGES / 2).map(|median| (name, *median)));
+    for ((name, unit), values) in values {
         figures.add_spread(&format!("{subject}_static_setting_{name}"), values, unit);
     }
-    Ok(medians)
+    Ok(())
 }
 
 fn count_writes(context: &Context, since: Timestamp, subject: &str, figures: &mut Figures) -> Result<()> {
@@ -89,7 +84,8 @@ fn count_writes(context: &Context, since: Timestamp, subject: &str, figures: &mu
     Ok(())
 }
 
-fn change_setting(context: &Context, number: usize) -> Result<Change> {
+/// Returns the values of [`FIGURES`].
+fn change_setting(context: &Context, number: usize) -> Result<[f64; 3]> {
     let cluster = test_cluster(context);
     let ledger = warm_load(context, &format!("setting-{number}"))?;
     let before = cluster.pod_uids()?;
@@ -108,8 +104,8 @@ fn change_setting(context: &Context, number: usize) -> Result<Change> {
     let evictions = cluster.evictions(edited)?;
     let (_, first) = evictions.first().context("an eviction")?;
     Ok([
-        ("first_eviction_after", "s", first.duration_since(edited).as_secs_f64()),
-        ("done_after", "s", done.duration_since(edited).as_secs_f64()),
-        ("produce_p99", "ms", f64::from(report.latency.p99) / 1000.0),
+        first.duration_since(edited).as_secs_f64(),
+        done.duration_since(edited).as_secs_f64(),
+        f64::from(report.latency.p99) / 1000.0,
     ])
 }

@@ -3,19 +3,22 @@
 //! topics. `--only few`, `--only topics` or `--only users` runs one part.
 
 use super::deletion_baseline;
-use super::fixture::{BROKER, CLUSTER, NAMESPACE, start, test_cluster, user};
+use super::fixture::{BROKER, CLUSTER, NAMESPACE, READY, resource, test_cluster, user};
 use anyhow::{Context as _, Result, ensure};
 use e2e_harness::audit::Entry;
 use e2e_harness::tools::operator_process;
 use e2e_harness::{Context, Figures, Measurement, diagnosis, install, resources, say};
 use jiff::{SignedDuration, Timestamp};
 use local_cluster::build::test_programs::ledger as client;
+use local_cluster::build::{operator::Purpose, released};
 use local_cluster::paths;
+use local_cluster::versions::LAST_RELEASE;
 use serde_json::json;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
+use tempfile::NamedTempFile;
 
 /// Resources per file. `kubectl` creates about 50 resources per second, so several processes run at once.
 const CHUNK: usize = 250;
@@ -59,7 +62,9 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
 }
 
 fn measure(context: &Context, size: &Size, figures: &mut Figures) -> Result<()> {
-    start(context)?;
+    let release = released::operator(LAST_RELEASE, Purpose::Measurement)?.context("the repository has no history")?;
+    install::released(context, &release)?;
+    test_cluster(context).create(&resource().to_string(), READY)?;
     user(context, "first", &json!({}))?;
     few(context, figures).context("a few users at once")?;
     if context.only == ["few"] {
@@ -78,36 +83,60 @@ fn measure(context: &Context, size: &Size, figures: &mut Figures) -> Result<()> 
     calm(context, figures)
 }
 
-/// Creates users and deletes them again with kubectl: first one, which shows the time of an ACL Job, and then several.
+/// Compares the operator of the last release, which is running, with this one.
 fn few(context: &Context, figures: &mut Figures) -> Result<()> {
-    for count in [1, FEW] {
-        let file = tempfile::NamedTempFile::new()?;
-        std::fs::write(&file, (0..count).map(user_of).collect::<String>())?;
-        let path = file.path().display().to_string();
-        let create = ["create", "--validate=false", "-f", &path];
-        let delete = ["delete", "--wait=false", "-f", &path];
-        let mut created = Vec::new();
-        let mut deleted = Vec::new();
-        for _ in 0..REPEATS {
-            created.push(times_of_users(context, &create, count + 1)?);
-            deleted.push(times_of_users(context, &delete, 1)?);
-        }
-        let mut add = |name: &str, seconds| figures.add_spread(&format!("{count}_users_{name}"), seconds, "s");
-        add("sent_in", created.iter().map(|times| times.sent).collect());
-        add(
-            "last_acl_job_in",
-            created.iter().filter_map(|times| times.job).collect(),
-        );
-        add("ready_in", created.iter().map(|times| times.done).collect());
-        add("deletion_sent_in", deleted.iter().map(|times| times.sent).collect());
-        add("deleted_in", deleted.iter().map(|times| times.done).collect());
+    let name = format!("{FEW}_users");
+    let file = manifests_of_users(FEW)?;
+    let path = file.path().display().to_string();
+    create_and_delete(context, &format!("released_{name}"), &path, FEW, figures)?;
 
-        if count == FEW {
-            let with_operator: Vec<f64> = deleted.iter().map(|times| times.done).collect();
-            deletion_baseline::compare(context, &path, count, &with_operator, figures)?;
-        }
+    install::operator(context, "")?;
+    let deletions = create_and_delete(context, &name, &path, FEW, figures)?;
+    for time in [format!("{name}_ready_in"), format!("{name}_deleted_in")] {
+        figures.add_ratio(&format!("{time}_to_released"), &time, &format!("released_{time}"))?;
     }
-    Ok(())
+
+    // One user shows the time of an ACL Job.
+    let one = manifests_of_users(1)?;
+    create_and_delete(context, "1_users", &one.path().display().to_string(), 1, figures)?;
+    deletion_baseline::compare(context, &path, FEW, &deletions, figures)
+}
+
+fn manifests_of_users(count: usize) -> Result<NamedTempFile> {
+    let file = NamedTempFile::new()?;
+    std::fs::write(&file, (0..count).map(user_of).collect::<String>())?;
+    Ok(file)
+}
+
+/// Creates the `count` users of a file and deletes them again with kubectl. Returns the seconds of each deletion.
+fn create_and_delete(
+    context: &Context,
+    name: &str,
+    file: &str,
+    count: usize,
+    figures: &mut Figures,
+) -> Result<Vec<f64>> {
+    let round = || {
+        let created = times_of_users(context, &["create", "--validate=false", "-f", file], count + 1)?;
+        let deleted = times_of_users(context, &["delete", "--wait=false", "-f", file], 1)?;
+        anyhow::Ok((created, deleted))
+    };
+
+    // The first round warms the brokers up.
+    round()?;
+    let (created, deleted): (Vec<Times>, Vec<Times>) = (0..REPEATS).map(|_| round()).collect::<Result<_>>()?;
+    let deletions: Vec<f64> = deleted.iter().map(|times| times.done).collect();
+
+    let mut add = |figure: &str, seconds| figures.add_spread(&format!("{name}_{figure}"), seconds, "s");
+    add("sent_in", created.iter().map(|times| times.sent).collect());
+    add(
+        "last_acl_job_in",
+        created.iter().filter_map(|times| times.job).collect(),
+    );
+    add("ready_in", created.iter().map(|times| times.done).collect());
+    add("deletion_sent_in", deleted.iter().map(|times| times.sent).collect());
+    add("deleted_in", deletions.clone());
+    Ok(deletions)
 }
 
 /// Seconds since kubectl's first write, from the audit log. `kubectl wait` would add a tenth of a second for each user.

@@ -85,3 +85,11 @@ pub fn with_open_namespaces(context: &Context, namespaces: &[&str], work: impl F
     }
     result
 }
+
+/// Changes the cluster with one operation of a JSON patch.
+pub fn patch_cluster(context: &Context, operation: &Value) -> Result<()> {
+    let patch = json!([operation]).to_string();
+    context
+        .kubectl(&["-n", "kafka", "patch", "pk", "dev", "--type=json", "-p", &patch])
+        .map(drop)
+}

@@ -12,7 +12,7 @@ use e2e_harness::plugin::Plugin;
 use e2e_harness::setups::own_cluster;
 use e2e_harness::suite::Suite;
 use e2e_harness::{Context, Report, resources};
-use fixture::{LOGIN, READY, apply, start};
+use fixture::{LOGIN, READY, apply, patch_cluster, start};
 use serde_json::{Value, json};
 
 pub const SUITE: Suite = Suite {
@@ -115,16 +115,7 @@ fn tests(context: &Context, report: &mut Report) -> Result<()> {
     report.test(
         "a removed team loses its password, its ACLs and the network, and no topic",
         || {
-            context.kubectl(&[
-                "-n",
-                "kafka",
-                "patch",
-                "pk",
-                "dev",
-                "--type=json",
-                "-p",
-                r#"[{"op":"remove","path":"/spec/teams/0"}]"#,
-            ])?;
+            patch_cluster(context, &json!({"op": "remove", "path": "/spec/teams/0"}))?;
             context.kubectl(&["-n", "shop", "delete", "pkt", "shop.carts", "--timeout=90s"])?;
 
             resources::wait_message(context, "shop", "pku/shop-app", &["NotAllowed"])?;

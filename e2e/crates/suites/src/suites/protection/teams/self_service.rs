@@ -1,6 +1,6 @@
 //! Budgets, and what a team finds out with the permissions of its own namespace alone.
 
-use super::fixture::{LOGIN, READY, apply, with_open_namespaces};
+use super::fixture::{LOGIN, READY, apply, patch_cluster, with_open_namespaces};
 use anyhow::{Context as _, Result, ensure};
 use e2e_harness::client_pod::{BIN, Client};
 use e2e_harness::plugin::Plugin;
@@ -29,9 +29,15 @@ pub fn tests(context: &Context, plugin: &Plugin<'_>, shop: &Client<'_>, report: 
     });
 }
 
+fn set_budget(context: &Context, budget: &Value) -> Result<()> {
+    patch_cluster(
+        context,
+        &json!({"op": "add", "path": "/spec/teams/0/budget", "value": budget}),
+    )
+}
+
 fn budget(context: &Context, plugin: &Plugin<'_>) -> Result<()> {
-    let patch = r#"[{"op":"add","path":"/spec/teams/0/budget","value":{"partitions":4,"producerByteRate":"1Mi"}}]"#;
-    context.kubectl(&["-n", "kafka", "patch", "pk", "dev", "--type=json", "-p", patch])?;
+    set_budget(context, &json!({"partitions": 4, "producerByteRate": "1Mi"}))?;
     plugin.eventually("usage dev", 0, &["partitions 25 %"])?;
 
     let spec = json!({"cluster": "dev", "clusterNamespace": "kafka", "partitions": 4});
@@ -126,19 +132,6 @@ fn diagnosis(context: &Context, plugin: &Plugin<'_>, shop: &Client<'_>) -> Resul
 
 /// The team's producer is still writing.
 fn dashboard(context: &Context) -> Result<()> {
-    let set_budget = |budget: &Value| {
-        let patch = json!([{"op": "replace", "path": "/spec/teams/0/budget", "value": budget}]);
-        context.kubectl(&[
-            "-n",
-            "kafka",
-            "patch",
-            "pk",
-            "dev",
-            "--type=json",
-            "-p",
-            &patch.to_string(),
-        ])
-    };
     let former = context.kubectl(&[
         "-n",
         "kafka",
@@ -149,13 +142,14 @@ fn dashboard(context: &Context) -> Result<()> {
         "jsonpath={.spec.teams[0].budget}",
     ])?;
     set_budget(
+        context,
         &json!({"partitions": 4, "retainedBytes": "1Ti", "producerByteRate": "1Mi", "consumerByteRate": "1Mi"}),
     )?;
 
     let checked = with_open_namespaces(context, &["kafka", install::NAMESPACE], || {
         dashboard_queries::check_with(context, &Prometheus::start_packaged(context, "kafka")?, "Kafka: teams")
     });
-    set_budget(&serde_json::from_str(&former)?)?;
+    set_budget(context, &serde_json::from_str(&former)?)?;
     checked
 }
 
