@@ -14,4 +14,5 @@ mod targets;
 #[cfg(test)]
 mod tests;
 mod topic;
+mod wake_ups;
 mod writes;

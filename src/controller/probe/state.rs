@@ -12,13 +12,15 @@ use productionkafka_runtime::mutex::lock;
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
-use tokio::sync::Notify;
+use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 
 pub struct Shared {
     state: Mutex<State>,
     /// Asks for the partitions to be read again.
     pub refresh: Notify,
+    /// Whether the operator restarts pods, or gives partitions back to their leaders after that.
+    pub is_restarting: watch::Sender<bool>,
     started: Instant,
     clock: fn() -> Timestamp,
 }
@@ -55,6 +57,7 @@ impl Shared {
         Self {
             state: Mutex::new(state),
             refresh: Notify::new(),
+            is_restarting: watch::Sender::new(false),
             started: Instant::now(),
             clock,
         }

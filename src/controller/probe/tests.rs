@@ -118,6 +118,22 @@ async fn a_leader_that_moves_is_followed_and_the_series_end_with_their_broker() 
 }
 
 #[tokio::test]
+async fn more_records_are_written_than_measured_only_while_pods_are_restarted() {
+    let (probe, brokers) = start(true).await;
+    // Each measured write is followed by a read, and only one write is on its way at a time.
+    let unread = || {
+        let written = brokers[1].asked::<ProduceRequest>().len();
+        written.saturating_sub(brokers[1].asked::<FetchRequest>().len())
+    };
+
+    until(|| brokers[1].asked::<FetchRequest>().len() >= 2).await;
+    assert!(unread() <= 1);
+
+    probe.shared.is_restarting.send_replace(true);
+    until(|| unread() >= 5).await;
+}
+
+#[tokio::test]
 async fn a_probe_that_is_off_deletes_its_topic_and_writes_nothing() {
     let (_probe, brokers) = start(false).await;
 

@@ -2,6 +2,7 @@
 
 use super::counters::{Attempts, Span};
 use super::state::{Moment, Shared, State, failure_of};
+use super::wake_ups;
 use productionkafka_decisions::planner::cluster::probe::results::{Failure, SLOW, Write};
 use productionkafka_kafka_client::PartitionState;
 use productionkafka_kafka_client::probe::client::WriteAttempt;
@@ -54,9 +55,12 @@ pub async fn run(shared: Arc<Shared>, broker: i32) {
         if took.is_none() || partition.leader != Some(broker) {
             shared.refresh.notify_one();
         }
-        // Brokers log each write that they reject, so retries get rarer.
-        let retry = (waited / 4).clamp(FIRST_RETRY, INTERVAL);
-        tokio::time::sleep(if took.is_some() { INTERVAL } else { retry }).await;
+        if took.is_some() {
+            wake_ups::during_pause(&shared, &partition, INTERVAL).await;
+        } else {
+            // Brokers log each write that they reject, so retries get rarer.
+            tokio::time::sleep((waited / 4).clamp(FIRST_RETRY, INTERVAL)).await;
+        }
     }
 }
 

@@ -21,8 +21,8 @@ use k8s_openapi::api::discovery::v1::EndpointSlice;
 use kube::ResourceExt;
 use kube::runtime::watcher::Event;
 use productionkafka_api::{
-    KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore, KafkaTopic, KafkaUser, ProductionKafka, Team,
-    TeamResource,
+    KafkaBackup, KafkaConnect, KafkaConnector, KafkaMirror, KafkaRestore, KafkaTopic, KafkaUser, ProductionKafka,
+    RolloutPhase, Team, TeamResource,
 };
 use productionkafka_decisions::model::Cluster;
 use productionkafka_decisions::model::names::{ClusterKey, cluster_key};
@@ -261,6 +261,13 @@ impl WatchCache {
     pub fn is_hibernated(&self, cluster: &ClusterKey) -> bool {
         let resource = self.clusters.get(&cluster.namespace, &cluster.name);
         resource.is_some_and(|resource| resource.spec.maintenance.hibernated)
+    }
+
+    /// Whether the operator restarts the cluster's pods, or gives partitions back to their leaders after that.
+    pub fn is_restarting(&self, cluster: &ClusterKey) -> bool {
+        let resource = self.clusters.get(&cluster.namespace, &cluster.name);
+        let phase = resource.and_then(|resource| Some(resource.status.as_ref()?.rollout.as_ref()?.phase));
+        matches!(phase, Some(RolloutPhase::Rolling | RolloutPhase::RestoringLeaders))
     }
 
     /// Whether the namespace is watched, and the current version of each of its KafkaUsers is known.

@@ -53,6 +53,17 @@ pub struct WriteAttempt {
     pub is_leader_late: bool,
 }
 
+fn log_of(partition: &PartitionState, leader: i32) -> Log {
+    Log {
+        partition: partition.id(),
+        topic: partition.topic_id,
+        leader: Leader {
+            id: leader,
+            epoch: None,
+        },
+    }
+}
+
 impl ProbeClient {
     /// `limit`: how long a write may take. A leader that waits for its followers says so before that.
     pub fn new(transport: Transport, limit: Duration) -> Self {
@@ -129,22 +140,20 @@ impl ProbeClient {
         Ok(AdvertisedListener::all(&value(ADVERTISED), &value(PROTOCOLS)))
     }
 
+    /// Writes one record, and returns its offset.
+    pub async fn append(&self, partition: &PartitionState, leader: i32) -> Result<i64, KafkaError> {
+        let batch = Batch::of_value(b"probe", Timestamp::now().as_millisecond()).encode(None);
+        self.writer.produce_once(&log_of(partition, leader), batch).await
+    }
+
     /// If the write takes longer than `slow`, the replicas are asked whom it waits for.
     pub async fn write(&self, partition: &PartitionState, leader: i32, slow: Duration) -> WriteAttempt {
-        let log = Log {
-            partition: partition.id(),
-            topic: partition.topic_id,
-            leader: Leader {
-                id: leader,
-                epoch: None,
-            },
-        };
+        let log = log_of(partition, leader);
         let (running, ended) = oneshot::channel::<()>();
 
         let writing = async {
             let began = Instant::now();
-            let batch = Batch::of_value(b"probe", Timestamp::now().as_millisecond()).encode(None);
-            let offset = self.writer.produce_once(&log, batch).await;
+            let offset = self.append(partition, leader).await;
             drop(running);
 
             let offset = offset.map_err(|error| Fault::of_request("a write", &error))?;

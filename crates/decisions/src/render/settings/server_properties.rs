@@ -46,13 +46,10 @@ const CONTROLLERS: [(&str, &str); 1] = [
 ];
 
 /// Settings of every node with the role broker.
-const BROKERS: [(&str, &str); 8] = [
+const BROKERS: [(&str, &str); 7] = [
     // A follower often asks a new leader before that one knows that it leads. Writes with `acks=all` wait for its next
     // attempt, which comes after 1 s by default.
     ("replica.fetch.backoff.ms", "100"),
-    // A follower asks for a moved partition only after its open request to the new leader has ended. That takes the
-    // whole wait, 500 ms by default, because the write to this partition holds up the producer's others.
-    ("replica.fetch.wait.max.ms", "100"),
     // A misspelled topic name in a client must not create a topic.
     ("auto.create.topics.enable", "false"),
     // Limits for the load by one client or by all clients. The replication listener is exempt from the totals.
