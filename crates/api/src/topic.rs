@@ -110,7 +110,7 @@ pub struct KafkaTopicStatus {
     /// Number of replicas in Kafka.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replication_factor: Option<i32>,
-    /// Partitions with fewer in-sync replicas than assigned.
+    /// Partitions with fewer in-sync replicas than assigned. During a rolling restart, one missing replica doesn't count.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub under_replicated: Option<i32>,
     /// Conditions: `Ready` and others.

@@ -105,6 +105,8 @@ async fn run_steps(reconciliation: &mut Reconciliation<'_>) -> Result<(), Reconc
         managed: &managed[..],
         prefixes: &budget::counted_prefixes(&handle.cluster),
         pending: reconciliation.cache.pending || is_deleting,
+        // Otherwise the restart of each broker would rewrite the status of nearly every topic twice.
+        planned_missing: reconciliation.context.stores.is_restarting(&handle.key).into(),
     };
     let kafka = Some(handle.kafka.as_ref());
     let learnt = reconciliation

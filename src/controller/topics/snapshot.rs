@@ -30,6 +30,8 @@ pub struct Interest<'a> {
     pub prefixes: &'a [String],
     /// Whether a change is on its way to the brokers.
     pub pending: bool,
+    /// How many replicas a partition may miss without counting as under-replicated.
+    pub planned_missing: usize,
 }
 
 /// How long an observation is valid if no change is pending.
@@ -57,6 +59,7 @@ impl TopicsSnapshot {
             managed,
             prefixes,
             pending,
+            planned_missing,
         }: Interest<'_>,
         now: Timestamp,
     ) -> Result<bool, ReconcileError> {
@@ -66,7 +69,7 @@ impl TopicsSnapshot {
         if let Some(kafka) = newer
             && let Some(view) = kafka.partitions.as_ref()
         {
-            self.take_in(&view.partitions, kafka.at);
+            self.take_in(&view.partitions, planned_missing, kafka.at);
             learnt = true;
         }
 
@@ -76,7 +79,7 @@ impl TopicsSnapshot {
                 .partitions_without_copies()
                 .await
                 .map_err(in_kafka("read the topics"))?;
-            self.take_in(&view.partitions, now);
+            self.take_in(&view.partitions, planned_missing, now);
             learnt = true;
         }
 
@@ -142,7 +145,12 @@ impl TopicsSnapshot {
     }
 
     /// Replaces everything except the known configurations.
-    pub fn take_in<'a>(&mut self, partitions: impl IntoIterator<Item = &'a PartitionState>, at: Timestamp) {
+    pub fn take_in<'a>(
+        &mut self,
+        partitions: impl IntoIterator<Item = &'a PartitionState>,
+        planned_missing: usize,
+        at: Timestamp,
+    ) {
         let mut before = std::mem::take(&mut self.topics);
         for partition in partitions {
             let replicas = i32::try_from(partition.replicas.len()).unwrap_or(i32::MAX);
@@ -161,7 +169,7 @@ impl TopicsSnapshot {
 
             found.partitions = found.partitions.saturating_add(1);
             found.replicas = (found.replicas.0.min(replicas), found.replicas.1.max(replicas));
-            if partition.isr.len() < partition.replicas.len() {
+            if partition.isr.len() + planned_missing < partition.replicas.len() {
                 found.under_replicated += 1;
             }
         }
@@ -211,7 +219,7 @@ pub fn changed_replication_factors(
 
     let owners = topics::owners(&topics);
     let mut snapshot = TopicsSnapshot::default();
-    snapshot.take_in(kafka.partitions.iter().flat_map(|view| &view.partitions), kafka.at);
+    snapshot.take_in(kafka.partitions.iter().flat_map(|view| &view.partitions), 0, kafka.at);
 
     let wanted = topics
         .iter()

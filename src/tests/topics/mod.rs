@@ -44,6 +44,25 @@ fn the_operator_waits_until_brokers_know_a_new_topic() {
     });
 }
 
+#[test]
+fn a_rolling_restart_writes_no_status_of_a_topic() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        let pods = simulation.pod_uids();
+        let before = simulation.trace().len();
+
+        simulation.edit("productionkafkas", "orders", |cluster| {
+            cluster["spec"]["tuning"]["config"]["group.initial.rebalance.delay.ms"] = json!("3001");
+        });
+        simulation.settle().await.unwrap();
+
+        assert_ne!(simulation.pod_uids(), pods);
+        let mut writes = simulation.trace().split_off(before);
+        writes.retain(|call| call.contains("kafkatopics"));
+        assert_eq!(writes, [] as [String; 0]);
+    });
+}
+
 /// All topics use the cluster's observation of Kafka. Kafka isn't asked for all its partitions once per topic.
 #[test]
 fn topics_share_one_observation_of_kafka() {
