@@ -140,7 +140,9 @@ async fn measure(args: &Args, name: &str) -> Result<(Cluster, Workload), Capacit
 
     let facts = offline::facts(&args.source.cluster_domain, args.source.zones.clone());
     let cluster = offline::validated(&selected.resource, &facts).map_err(OfflineError::Refused)?;
-    let partitions = measurement::of_partitions(&selected.kafka().await?).await?;
+    let kafka = selected.kafka().await?;
+    kafka.connect_to_brokers_ahead();
+    let partitions = measurement::of_partitions(&kafka).await?;
 
     let workload = growth::measured_workload(&partitions, &Supply::of(&cluster));
     Ok((

@@ -134,7 +134,8 @@ impl SelectedCluster {
         }
 
         let identity = client_identity(&self.objects().get(&self.names().operator_tls()).await?);
-        Ok(PortForward::new(&self.clients.watches, &self.key).client(&identity, endpoints)?)
+        let tunnel = PortForward::new(&self.clients.watches, &self.key).with_pods(&self.pods);
+        Ok(tunnel.client(&identity, endpoints)?)
     }
 
     fn endpoints(&self, role: &str, port: i32) -> Vec<Endpoint> {

@@ -75,6 +75,7 @@ impl Session {
             Some(user) => as_user(&args.cluster, user).await?,
             None => SelectedCluster::open(&args.cluster).await?.kafka().await?,
         };
+        kafka.connect_to_brokers_ahead();
         Ok(Self {
             kafka,
             user: args.user.clone(),

@@ -73,6 +73,15 @@ impl PortForward {
         }
     }
 
+    /// Saves the list of the pods before the first connection.
+    pub fn with_pods(self, pods: &[Pod]) -> Self {
+        let pods = pods.iter().map(KafkaPod::of).collect();
+        Self {
+            pods: Arc::new(OnceCell::new_with(Some(pods))),
+            ..self
+        }
+    }
+
     pub fn client(&self, identity: &ClientIdentity, endpoints: Endpoints) -> Result<KafkaClient, TlsError> {
         Ok(KafkaClient::new(
             Transport::Tunnel(identity.client_config()?, Arc::new(self.clone())),
@@ -151,7 +160,9 @@ impl Dialer for PortForward {
 
 impl Connections for PortForward {
     fn open(&self, identity: &ClientIdentity, endpoints: Endpoints) -> Result<Arc<dyn KafkaAdmin>, TlsError> {
-        Ok(Arc::new(self.client(identity, endpoints)?))
+        let client = self.client(identity, endpoints)?;
+        client.connect_to_brokers_ahead();
+        Ok(Arc::new(client))
     }
 
     fn certificate(&self, address: String, limit: Duration) -> BoxFuture<'_, Option<String>> {

@@ -137,13 +137,11 @@ async fn observe_kafka(
         .map_err(|_| timed_out(FIRST_REQUEST_TIMEOUT))?
         .map_err(|error| error.to_string())?;
 
-    let read = async {
-        let kafka = observer.observe(context, base, certs).await;
-        (
-            kafka,
-            served::observe(context, base, certs, &ServedCertificates::new()).await,
-        )
-    };
+    let unchecked = ServedCertificates::new();
+    let read = futures::future::join(
+        observer.observe(context, base, certs),
+        served::observe(context, base, certs, &unchecked),
+    );
     let answers = tokio::time::timeout(OBSERVATION_TIMEOUT, read).await;
     let (kafka, mut served) = answers.map_err(|_| timed_out(OBSERVATION_TIMEOUT))?;
     if let Some(incomplete) = kafka.current.as_ref().filter(|kafka| kafka.partitions.is_none()) {

@@ -104,7 +104,7 @@ pub(crate) struct Limits {
 
 /// Sends requests to the nodes of one cluster, with retries and deadlines.
 pub(crate) struct Caller {
-    pool: Pool,
+    pool: Arc<Pool>,
     limits: Limits,
     endpoints: Arc<RwLock<Endpoints>>,
     observer: Option<Arc<dyn Observer>>,
@@ -120,7 +120,7 @@ pub(crate) struct Caller {
 impl Caller {
     pub(crate) fn new(pool: Pool, limits: Limits, endpoints: Endpoints) -> Self {
         Self {
-            pool,
+            pool: Arc::new(pool),
             limits,
             endpoints: Arc::new(RwLock::new(endpoints)),
             observer: None,
@@ -164,6 +164,15 @@ impl Caller {
 
     pub(crate) fn transport(&self) -> Transport {
         self.pool.transport()
+    }
+
+    /// Begins to connect to the first `count` brokers. A call that needs one of them meanwhile gets the same result.
+    pub(crate) fn connect_ahead(&self, count: usize) {
+        let brokers = self.candidates(Target::Brokers).into_iter().map(|(_, broker)| broker);
+        for broker in brokers.filter(|broker| broker.node_id.is_some()).take(count) {
+            let pool = Arc::clone(&self.pool);
+            tokio::spawn(async move { pool.connection(&broker).await.map(drop) });
+        }
     }
 
     /// Sends a request to `target` and, where that is safe, repeats it until the deadline.

@@ -37,6 +37,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+/// More would delay the first answer.
+const MAX_EARLY_CONNECTIONS: usize = 12;
+
 /// Limits of a client. The defaults suit the operator; probes should use shorter ones.
 #[derive(Debug, Clone)]
 pub struct ClientOptions {
@@ -145,6 +148,12 @@ impl KafkaClient {
     /// Uses the brokers of this layout from now on, and the bootstrap addresses if none of them answers.
     pub fn use_brokers(&self, layout: &ClusterMetadata) {
         self.caller.set_brokers(layout.brokers.clone());
+    }
+
+    /// For a command that will ask every broker, but only after a first answer. Through a forwarded port, a new connection
+    /// takes seven round trips, and this lets the connections take them at the same time.
+    pub fn connect_to_brokers_ahead(&self) {
+        self.caller.connect_ahead(MAX_EARLY_CONNECTIONS);
     }
 
     fn ask<'a, A: Api + 'a>(&'a self, target: Target, api: A) -> AdminFuture<'a, A::Output> {

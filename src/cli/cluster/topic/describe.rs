@@ -67,15 +67,16 @@ pub async fn run(mut args: Args) -> CommandResult {
     let session = Session::open(&args.session).await?;
     let (partitions, leaders) = describe_partitions(&session, &topic).await?;
     let has_all_leaders = partitions.iter().all(|partition| partition.leader.is_some());
-    let (settings, used) = futures::join!(
-        describe_settings(&session, &topic, &args),
-        users::read(&session, &topic, &leaders, has_all_leaders)
-    );
-
-    let ids = partitions
+    let ids: Vec<TopicPartition> = partitions
         .iter()
-        .map(|partition| TopicPartition::new(&topic, partition.index));
-    let open = transactions::open_in(&session.kafka, &ids.collect::<Vec<_>>()).await?;
+        .map(|partition| TopicPartition::new(&topic, partition.index))
+        .collect();
+    let (settings, used, open) = futures::join!(
+        describe_settings(&session, &topic, &args),
+        users::read(&session, &topic, &leaders, has_all_leaders),
+        transactions::open_in(&session.kafka, &ids)
+    );
+    let open = open?;
 
     if args.session.cluster.output.is_json() {
         output::json(&serde_json::json!({
