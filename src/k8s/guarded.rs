@@ -30,7 +30,12 @@ impl<K: DeserializeOwned> Guarded<K> {
 
 impl<'de, K: DeserializeOwned> Deserialize<'de> for Guarded<K> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        Self::read(&Value::deserialize(deserializer)?).map_err(D::Error::custom)
+        let mut object = Value::deserialize(deserializer)?;
+        // No reader needs them, and they are half of a resource.
+        if let Some(metadata) = object.get_mut("metadata").and_then(Value::as_object_mut) {
+            metadata.remove("managedFields");
+        }
+        Self::read(&object).map_err(D::Error::custom)
     }
 }
 

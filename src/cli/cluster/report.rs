@@ -7,7 +7,7 @@ use crate::cli::manifests::yaml;
 use crate::cli::output::terminal::Progress;
 use crate::cli::{output, quorum};
 use flate2::write::GzEncoder;
-use futures::AsyncReadExt as _;
+use futures::{AsyncReadExt as _, StreamExt as _, stream};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt as _;
 use kube::api::{Api, ListParams, LogParams};
@@ -19,6 +19,7 @@ use std::collections::BTreeSet;
 use std::fs::File;
 use std::io;
 use std::path::PathBuf;
+use tokio::task::JoinHandle;
 
 const OWN_KINDS: [&str; 7] = [
     "KafkaTopic",
@@ -40,6 +41,7 @@ const CHILDREN: [[&str; 2]; 7] = [
     ["networking.k8s.io", "NetworkPolicy"],
 ];
 const REDACTED: &str = "(redacted)";
+const MAX_CONCURRENT_LOGS: usize = 6;
 
 #[derive(Debug, clap::Args)]
 #[command(
@@ -65,6 +67,20 @@ struct Report {
     progress: Progress,
 }
 
+/// A list of objects that is being read.
+struct Listing {
+    kind: &'static str,
+    objects: JoinHandle<Result<Vec<DynamicObject>, CommandError>>,
+}
+
+/// The log of one run of a container.
+struct Log {
+    namespace: String,
+    pod: String,
+    container: String,
+    is_previous: bool,
+}
+
 pub async fn run(args: Args) -> CommandResult {
     let cluster = SelectedCluster::open(&args.cluster).await?;
     let path = args.file.unwrap_or_else(|| {
@@ -79,7 +95,7 @@ pub async fn run(args: Args) -> CommandResult {
     let failed = |error| CommandError::Io(format!("write {}", path.display()), error);
     let archive = tar::Builder::new(GzEncoder::new(
         File::create_new(&path).map_err(failed)?,
-        flate2::Compression::default(),
+        flate2::Compression::fast(),
     ));
 
     let report = Report {
@@ -110,23 +126,27 @@ impl Report {
     async fn write_archive(mut self) -> io::Result<Vec<String>> {
         let status = self.cluster.resource.status.clone().unwrap_or_default();
         self.add("quorum.txt", quorum::report(&self.cluster.key, &status).as_bytes())?;
-        self.add_cluster_resources().await?;
 
-        let pods = Objects::<Pod>::of(Api::all(self.cluster.clients.calls.clone()));
-        let selector = ListParams::default().labels_from(&operator_selector().into_iter().collect());
-        let operators = self.or_missing(pods.list_as("the pods of", "productionkafka", &selector).await);
-        for pod in self.cluster.pods.clone().into_iter().chain(operators) {
-            self.add_pod_logs(&pod).await?;
-        }
+        // The lists are read while the logs are written.
+        let cluster = &self.cluster;
+        let of_cluster = ListParams::default().labels(&format!("{CLUSTER}={}", cluster.key.name));
+        // The API server answers from its cache three times as fast.
+        let own =
+            OWN_KINDS.map(|kind| Listing::start(cluster, [GROUP, VERSION, kind], ListParams::default().match_any()));
+        let children = CHILDREN.map(|[group, kind]| Listing::start(cluster, [group, "v1", kind], of_cluster.clone()));
+        let events = Listing::start(cluster, ["", "v1", "Event"], ListParams::default());
+
+        self.add_logs().await?;
+        self.progress.show("reading resources");
+        self.add_resources(own, children, events).await?;
 
         self.add("missing.txt", self.missing.join("\n").as_bytes())?;
         self.archive.into_inner()?.finish()?;
         Ok(self.missing)
     }
 
-    async fn add_cluster_resources(&mut self) -> io::Result<()> {
+    async fn add_resources(&mut self, own: [Listing; 7], children: [Listing; 7], events: Listing) -> io::Result<()> {
         let name = self.cluster.key.name.clone();
-        let all = ListParams::default();
         self.add_objects("ProductionKafka", json!([self.cluster.resource]))?;
 
         let mut names = BTreeSet::from([name.clone()]);
@@ -140,8 +160,8 @@ impl Report {
                 .to_owned()
         };
 
-        for kind in OWN_KINDS {
-            let mut objects = self.list([GROUP, VERSION, kind], &all).await;
+        for Listing { kind, objects } in own {
+            let mut objects = self.or_missing(objects.await?);
             objects.retain(|object| {
                 text(object, "/spec/cluster") == name || connects.contains(&text(object, "/spec/connect"))
             });
@@ -152,23 +172,15 @@ impl Report {
             self.add_objects(kind, json!(objects))?;
         }
 
-        for [group, kind] in CHILDREN {
-            let objects = self
-                .list([group, "v1", kind], &all.clone().labels(&format!("{CLUSTER}={name}")))
-                .await;
+        for Listing { kind, objects } in children {
+            let objects = self.or_missing(objects.await?);
             names.extend(objects.iter().map(DynamicObject::name_any));
             self.add_objects(kind, json!(objects))?;
         }
 
-        let mut events = self.list(["", "v1", "Event"], &all).await;
+        let mut events = self.or_missing(events.objects.await?);
         events.retain(|event| names.contains(&text(event, "/involvedObject/name")));
         self.add_objects("Event", json!(events))
-    }
-
-    async fn list(&mut self, [group, version, kind]: [&'static str; 3], params: &ListParams) -> Vec<DynamicObject> {
-        let resource = ApiResource::from_gvk(&GroupVersionKind::gvk(group, version, kind));
-        let api = Api::default_namespaced_with(self.cluster.clients.calls.clone(), &resource);
-        self.or_missing(Objects { api, kind }.list_as(kind, "*", params).await)
     }
 
     /// Notes why a part is missing, and leaves it empty.
@@ -177,51 +189,27 @@ impl Report {
             .unwrap_or_default()
     }
 
-    async fn add_pod_logs(&mut self, pod: &Pod) -> io::Result<()> {
-        let namespace = pod.namespace().unwrap_or_default();
-        let name = pod.name_any();
-        self.progress.show(&format!("reading the logs of {name}"));
-        let pods = Objects::<Pod>::in_namespace(&self.cluster.clients.calls, &namespace);
-
-        for container in pod
-            .status
+    /// Those of the cluster's pods and of the operator's.
+    async fn add_logs(&mut self) -> io::Result<()> {
+        let client = self.cluster.clients.calls.clone();
+        let selector = ListParams::default().labels_from(&operator_selector().into_iter().collect());
+        let pods = Objects::<Pod>::of(Api::all(client.clone()));
+        let operators = self.or_missing(pods.list_as("the pods of", "productionkafka", &selector).await);
+        let logs: Vec<Log> = self
+            .cluster
+            .pods
             .iter()
-            .flat_map(|status| [&status.init_container_statuses, &status.container_statuses])
-            .flatten()
-            .flatten()
-        {
-            let runs: &[bool] = if container.restart_count > 0 {
-                &[false, true]
-            } else {
-                &[false]
-            };
-            for &previous in runs {
-                let params = LogParams {
-                    container: Some(container.name.clone()),
-                    previous,
-                    timestamps: true,
-                    tail_lines: Some(self.tail.into()),
-                    ..LogParams::default()
-                };
+            .chain(&operators)
+            .flat_map(Log::all_of)
+            .collect();
 
-                let mut log = Vec::new();
-                let read = async {
-                    Box::pin(pods.api.log_stream(&name, &params).await?)
-                        .read_to_end(&mut log)
-                        .await
-                        .map_err(kube::Error::ReadEvents)
-                };
-                self.or_missing(pods.call("read the log of", &name, read).await);
-
-                self.add(
-                    &format!(
-                        "logs/{name}/{}{}.log",
-                        container.name,
-                        if previous { "-previous" } else { "" }
-                    ),
-                    &log,
-                )?;
-            }
+        let tail = self.tail;
+        let reads = stream::iter(logs).map(async |log| (log.read(&client, tail).await, log));
+        let mut reads = reads.buffered(MAX_CONCURRENT_LOGS);
+        while let Some(((text, result), log)) = reads.next().await {
+            self.progress.show(&format!("reading the logs of {}", log.pod));
+            self.or_missing(result);
+            self.add(&log.path(), &text)?;
         }
         Ok(())
     }
@@ -241,6 +229,65 @@ impl Report {
         header.set_mtime(jiff::Timestamp::now().as_second().unsigned_abs());
         self.archive
             .append_data(&mut header, format!("{}/{path}", self.cluster.key.name), content)
+    }
+}
+
+impl Listing {
+    fn start(cluster: &SelectedCluster, [group, version, kind]: [&'static str; 3], params: ListParams) -> Self {
+        let resource = ApiResource::from_gvk(&GroupVersionKind::gvk(group, version, kind));
+        let api = Api::default_namespaced_with(cluster.clients.calls.clone(), &resource);
+        Self {
+            kind,
+            objects: tokio::spawn(async move { Objects { api, kind }.list_as(kind, "*", &params).await }),
+        }
+    }
+}
+
+impl Log {
+    fn all_of(pod: &Pod) -> Vec<Self> {
+        let statuses = pod.status.iter();
+        let containers = statuses.flat_map(|status| [&status.init_container_statuses, &status.container_statuses]);
+
+        let mut all = Vec::new();
+        for container in containers.flatten().flatten() {
+            let log = |is_previous| Self {
+                namespace: pod.namespace().unwrap_or_default(),
+                pod: pod.name_any(),
+                container: container.name.clone(),
+                is_previous,
+            };
+            all.push(log(false));
+            if container.restart_count > 0 {
+                all.push(log(true));
+            }
+        }
+        all
+    }
+
+    /// In the archive.
+    fn path(&self) -> String {
+        let suffix = if self.is_previous { "-previous" } else { "" };
+        format!("logs/{}/{}{suffix}.log", self.pod, self.container)
+    }
+
+    /// Also returns what has arrived before an error.
+    async fn read(&self, client: &kube::Client, tail: u32) -> (Vec<u8>, Result<usize, CommandError>) {
+        let pods = Objects::<Pod>::in_namespace(client, &self.namespace);
+        let params = LogParams {
+            container: Some(self.container.clone()),
+            previous: self.is_previous,
+            timestamps: true,
+            tail_lines: Some(tail.into()),
+            ..LogParams::default()
+        };
+
+        let mut text = Vec::new();
+        let read = async {
+            let mut stream = Box::pin(pods.api.log_stream(&self.pod, &params).await?);
+            stream.read_to_end(&mut text).await.map_err(kube::Error::ReadEvents)
+        };
+        let result = pods.call("read the log of", &self.pod, read).await;
+        (text, result)
     }
 }
 
