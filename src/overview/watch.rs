@@ -135,7 +135,9 @@ impl Source {
     fn selection(self) -> watcher::Config {
         let all = watcher::Config::default();
         match self {
-            Self::Resources(_) | Self::Dependents(_) => all,
+            Self::Resources(_) => all,
+            // There may be thousands, which the API server lists from its cache three times as fast.
+            Self::Dependents(_) => all.any_semantic(),
             Self::Events => all.fields(&format!(
                 "involvedObject.apiVersion={GROUP}/{VERSION},involvedObject.kind!=KafkaTopic,\
                  involvedObject.kind!=KafkaUser"

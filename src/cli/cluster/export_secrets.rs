@@ -6,6 +6,7 @@ use crate::cli::error::{CommandError, CommandResult};
 use crate::cli::kubernetes::objects::{Namespaced, Objects};
 use crate::cli::output;
 use crate::cli::output::terminal::plain;
+use crate::k8s::bulk;
 use crate::k8s::guarded::Guarded;
 use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim, Secret};
 use kube::api::{ListParams, ObjectMeta};
@@ -117,11 +118,16 @@ pub async fn run(args: Args) -> CommandResult {
         domain: String::new(),
     };
 
+    let wanted = wanted_secrets(&client, &names).await?.0;
+    let reads = wanted
+        .keys()
+        .map(|key| read::<Secret>(&client, &key.namespace, &key.name));
+    let found = bulk::send(reads.collect()).await;
+
     let mut secrets = Vec::new();
     let mut missing = Vec::new();
-    for (key, needed_by) in wanted_secrets(&client, &names).await?.0 {
-        let SecretKey { namespace, name } = &key;
-        match (read::<Secret>(&client, namespace, name).await?, needed_by) {
+    for ((SecretKey { namespace, name }, needed_by), secret) in wanted.iter().zip(found) {
+        match (secret?, needed_by) {
             (Some(secret), _) => secrets.push(secret),
             // The mistake of one team must not stop the export of the whole cluster.
             (None, Some(resource)) if *namespace != names.namespace => output::note(format_args!(
