@@ -136,8 +136,11 @@ impl Source {
         let all = watcher::Config::default();
         match self {
             Self::Resources(_) => all,
-            // There may be thousands, which the API server lists from its cache three times as fast.
-            Self::Dependents(_) => all.any_semantic(),
+            // There may be thousands, which the API server lists from its cache three times as fast, but not in pages.
+            Self::Dependents(_) => watcher::Config {
+                page_size: None,
+                ..all.any_semantic()
+            },
             Self::Events => all.fields(&format!(
                 "involvedObject.apiVersion={GROUP}/{VERSION},involvedObject.kind!=KafkaTopic,\
                  involvedObject.kind!=KafkaUser"

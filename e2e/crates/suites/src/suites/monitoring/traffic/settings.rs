@@ -33,7 +33,7 @@ pub fn variants() -> Vec<Variant> {
         variant("defaults", json!({})),
         distant("distant", json!({})),
         distant("distant_kernel_buffers", json!({"profile": "Throughput"})),
-        variant("fetch_wait_500", json!({"config": {"replica.fetch.wait.max.ms": 500}})),
+        variant("fetch_wait_100", json!({"config": {"replica.fetch.wait.max.ms": 100}})),
         variant("heap_1g", json!({"jvm": {"heap": "1g"}})),
         variant(
             "zgc",
