@@ -174,7 +174,7 @@ impl Comparison {
         }
     }
 
-    /// A renamed resource is new, but changes what the former one has made in Kafka.
+    /// A renamed resource is new, but changes what the former one has made in Kafka. Also warns of a deletion.
     fn with_takeover<K: KafkaResource>(&mut self, live: &K, wanted: &K, mut change: ResourceChange) -> ResourceChange {
         if live.name_any() != wanted.name_any() {
             change.is_new = true;
@@ -182,6 +182,12 @@ impl Comparison {
                 "{} {} has the same name in Kafka as {}, so it reports NameTaken until that resource is deleted",
                 K::KIND,
                 wanted.name_any(),
+                live.name_any()
+            ));
+        } else if live.meta().deletion_timestamp.is_some() {
+            self.warnings.push(format!(
+                "{} {} is being deleted, which applying it doesn't stop: apply it again once it is gone",
+                K::KIND,
                 live.name_any()
             ));
         }
@@ -248,5 +254,26 @@ impl Comparison {
             ));
         }
         all
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_resource_that_is_being_deleted_gets_a_warning() {
+        let topic = |deleted: Option<&str>| -> KafkaTopic {
+            let metadata = json!({"name": "payments", "deletionTimestamp": deleted});
+            serde_json::from_value(json!({"metadata": metadata, "spec": {"cluster": "orders"}})).unwrap()
+        };
+        let warnings = |live: KafkaTopic| {
+            let mut comparison = Comparison::default();
+            comparison.with_takeover(&live, &topic(None), ResourceChange::default());
+            comparison.warnings.concat()
+        };
+
+        assert_eq!(warnings(topic(None)), "");
+        assert!(warnings(topic(Some("2027-01-01T00:00:00Z"))).starts_with("KafkaTopic payments is being deleted"));
     }
 }

@@ -11,6 +11,7 @@ use crate::cli::output;
 use input::{Input, MAX_CHUNKS};
 use productionkafka_kafka_client::log::log_client::Log;
 use productionkafka_kafka_client::records::Fields;
+use productionkafka_runtime::shutdown;
 use std::process::ExitCode;
 use std::time::Instant;
 use writer::{BATCH_BYTES, Place, Writer};
@@ -71,17 +72,26 @@ pub async fn run(mut args: Args) -> CommandResult {
     }
 
     let mut writer = Writer::new(leaders, logs.into_iter().map(|log| log.partition).collect()).await?;
+    let signal = shutdown::on_signals().map_err(|error| CommandError::Io("listen for signals".into(), error))?;
     let mut input = Input::start(output::activity::stdin());
     let unreadable = |error| CommandError::Io("read standard input".into(), error);
     let mut lines_written = 0;
 
     let mut chunks = RequestSize::between(1, MAX_CHUNKS);
-    while let Some(text) = input.next_text(chunks.present).await.map_err(unreadable)? {
+    loop {
+        let Some(read) = signal.run_until_cancelled(input.next_text(chunks.present)).await else {
+            output::note(progress(&[], lines_written));
+            return Err(writer::interrupted());
+        };
+        let Some(text) = read.map_err(unreadable)? else {
+            return Ok(ExitCode::SUCCESS);
+        };
+
         let begun = Instant::now();
         let mut records = input::lines(&text).map(|line| args.record(line)).peekable();
         while records.peek().is_some() {
             let round = take_round(&mut records);
-            let (places, result) = writer.write(&round).await;
+            let (places, result) = writer.write(&round, &signal).await;
             print_places(&places, lines_written, args.session.cluster.output.is_json());
 
             result.inspect_err(|_| output::note(progress(&places, lines_written)))?;
@@ -94,7 +104,6 @@ pub async fn run(mut args: Args) -> CommandResult {
             chunks.reset();
         }
     }
-    Ok(ExitCode::SUCCESS)
 }
 
 impl Args {

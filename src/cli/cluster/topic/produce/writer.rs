@@ -13,9 +13,13 @@ use productionkafka_kafka_client::records::{Batch, Fields, Origin};
 use productionkafka_kafka_client::{AclOperation, ErrorCode, KafkaError, Producer, TopicPartition};
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
+use tokio_util::sync::CancellationToken;
 
 /// A little below what brokers accept by default.
 pub const BATCH_BYTES: usize = 1_000_000;
+
+/// How long an interrupted command waits for the answers to its last requests.
+const LAST_ANSWER_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Where Kafka has put a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -68,8 +72,12 @@ impl<'a> Writer<'a> {
         !self.pause.is_zero()
     }
 
-    /// Returns the place of each record that Kafka has confirmed, also after an error.
-    pub async fn write(&mut self, records: &[Fields<'_>]) -> (Vec<Option<Place>>, Result<(), CommandError>) {
+    /// Returns the place of each record that Kafka has confirmed, also after an error or a signal.
+    pub async fn write(
+        &mut self,
+        records: &[Fields<'_>],
+        signal: &CancellationToken,
+    ) -> (Vec<Option<Place>>, Result<(), CommandError>) {
         for (index, id) in (0..records.len()).zip(self.turns.iter().cycle()) {
             let queue = self.queues.entry(id.clone()).or_insert_with(Queue::new);
             queue.waiting.push_back(index);
@@ -82,7 +90,7 @@ impl<'a> Writer<'a> {
             time: Timestamp::now().as_millisecond(),
             places: vec![None; records.len()],
         };
-        let result = self.empty_queues(&mut round).await;
+        let result = self.empty_queues(&mut round, signal).await;
 
         for (id, _) in self.queues.iter().filter(|(_, queue)| queue.is_in_doubt) {
             output::note(format_args!(
@@ -92,19 +100,37 @@ impl<'a> Writer<'a> {
         (round.places, result)
     }
 
-    async fn empty_queues(&mut self, round: &mut Round<'_>) -> Result<(), CommandError> {
+    async fn empty_queues(&mut self, round: &mut Round<'_>, signal: &CancellationToken) -> Result<(), CommandError> {
         while self.queues.values().any(|queue| !queue.waiting.is_empty()) {
             // Within a request, a long pause would count as a timeout.
-            tokio::time::sleep(self.pause).await;
+            signal
+                .run_until_cancelled(tokio::time::sleep(self.pause))
+                .await
+                .ok_or_else(interrupted)?;
 
             let step = async |session: &Session, logs: &[Log]| {
                 send_first_batches(session, logs, self.producer, &mut self.queues, round).await?;
                 Ok(session.kafka.take_throttle_time())
             };
-            self.pause = self.leaders.with_retries(step).await?;
+            let gives_up = async {
+                signal.cancelled().await;
+                tokio::time::sleep(LAST_ANSWER_TIMEOUT).await;
+            };
+            tokio::select! {
+                pause = self.leaders.with_retries(step) => self.pause = pause?,
+                () = gives_up => {
+                    for queue in self.queues.values_mut() {
+                        queue.is_in_doubt |= !queue.waiting.is_empty();
+                    }
+                }
+            }
         }
         Ok(())
     }
+}
+
+pub fn interrupted() -> CommandError {
+    CommandError::Failed("a signal has interrupted the command".to_owned())
 }
 
 /// `None` if Kafka refuses an id. It does so for a user who may write nowhere, and the first record names the ACL.
@@ -153,7 +179,14 @@ async fn send_first_batches(
             continue;
         };
 
-        let error = session.explain(error, Needs::on_topic(AclOperation::Write, &id.topic));
+        let error = if error.code() == Some(ErrorCode::MESSAGE_TOO_LARGE) {
+            CommandError::Failed(format!(
+                "a line is too long for topic {}: shorten it, or raise the topic's max.message.bytes ({error})",
+                id.topic
+            ))
+        } else {
+            session.explain(error, Needs::on_topic(AclOperation::Write, &id.topic))
+        };
         let could_repeat_records = queue.is_in_doubt && producer.is_none();
         failures.push(if could_repeat_records {
             Failure::Final(error)

@@ -46,6 +46,9 @@ fn run(context: &Context) -> Result<Report> {
             "a slow command shows its progress on a terminal, and only there",
             || records::show_progress(plugin),
         );
+        report.test("an interrupted command reports each record that it has written", || {
+            records::report_after_a_signal(plugin)
+        });
         report.test("both commands keep to quotas and to the topic's largest batch", || {
             records::keep_to_limits(plugin)
         });

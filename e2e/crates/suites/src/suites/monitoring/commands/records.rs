@@ -54,12 +54,35 @@ pub fn keep_to_limits(plugin: &Plugin<'_>) -> Result<()> {
     let errors = plugin.sh(&format!("! {} < all 2>&1 > places", command("produce", "limited")))?;
     say(&errors);
     ensure!(
-        errors.contains("no line from line 12001 on") && errors.contains("MessageTooLarge"),
+        errors.contains("no line from line 12001 on") && errors.contains("raise the topic's max.message.bytes"),
         "{errors}"
     );
 
     plugin.sh(&format!("{} | cut -f5 | cmp - fitting", command("consume", "limited")))?;
     delete_topic_and_user(plugin.context, "limited")
+}
+
+/// Small batches make each round long, so the signal comes in the middle of one.
+pub fn report_after_a_signal(plugin: &Plugin<'_>) -> Result<()> {
+    let spec = json!({"partitions": 3, "config": {"max.message.bytes": 2000}});
+    create_topic_and_user(plugin.context, "stopped", &spec, &Value::Null)?;
+
+    let produce = command("produce", "stopped");
+    let errors = plugin.sh(&format!(
+        "seq 100000000 | timeout -s INT 6 {produce} 2>&1 > places; true"
+    ))?;
+    ensure!(
+        errors.contains("confirmed") && errors.contains("interrupted"),
+        "{errors}"
+    );
+
+    let reported = plugin.sh("wc -l < places")?;
+    let stored = plugin.sh(&format!("{} | wc -l", command("consume", "stopped")))?;
+    ensure!(
+        reported == stored && stored.trim() != "0",
+        "{reported} reported, {stored} stored"
+    );
+    delete_topic_and_user(plugin.context, "stopped")
 }
 
 /// `script` gives the command a terminal.
