@@ -19,7 +19,7 @@ use tokio_util::sync::CancellationToken;
 
 /// Triggers of a cluster within this time cause one reconciliation.
 const DEBOUNCE: Duration = Duration::from_millis(40);
-/// The longest such time for users and topics, whose triggers may come by the thousand.
+/// The same for users and topics, whose triggers may come by the thousand.
 const BULK_DEBOUNCE: Duration = Duration::from_millis(200);
 /// Reconciliations that run at the same time.
 const CONCURRENCY: usize = 8;
@@ -70,8 +70,6 @@ struct Slot {
     /// It was triggered while running.
     again: bool,
     failures: u32,
-    /// The time of its last reconciliation.
-    took: Duration,
 }
 
 /// Runs reconciliations until the process is asked to stop or loses leadership, then waits for those that still run.
@@ -102,12 +100,10 @@ pub async fn run(
     while running.join_next().await.is_some() {}
 }
 
-/// `took`: the time of the item's last reconciliation. Waiting for more triggers is only worth it if that is long.
-fn debounce(item: &WorkItem, took: Duration) -> Duration {
+fn debounce(item: &WorkItem) -> Duration {
     match item {
         WorkItem::Cluster(_) | WorkItem::Mirrors(_) | WorkItem::Backups(_) => DEBOUNCE,
-        WorkItem::Users(_) | WorkItem::Topics(_) => took.saturating_mul(2).clamp(DEBOUNCE, BULK_DEBOUNCE),
-        WorkItem::Connect(_) => BULK_DEBOUNCE,
+        WorkItem::Users(_) | WorkItem::Topics(_) | WorkItem::Connect(_) => BULK_DEBOUNCE,
     }
 }
 
@@ -115,12 +111,10 @@ fn debounce(item: &WorkItem, took: Duration) -> Duration {
 struct NextReconciliation {
     after: Duration,
     failed: bool,
-    /// The time of the one that has ended.
-    took: Duration,
 }
 
 fn schedule(slots: &mut HashMap<WorkItem, Slot>, key: WorkItem) {
-    let debounce = debounce(&key, slots.get(&key).map_or_default(|slot| slot.took));
+    let debounce = debounce(&key);
     let slot = slots.entry(key).or_default();
     if slot.running {
         slot.again = true;
@@ -195,6 +189,7 @@ fn next_due(slots: &HashMap<WorkItem, Slot>, now: Instant) -> Option<Instant> {
 }
 
 fn finish_item(slots: &mut HashMap<WorkItem, Slot>, key: WorkItem, next: Option<NextReconciliation>) {
+    let debounce = debounce(&key);
     let Some(next) = next else {
         // The resource may have been created again while this reconciliation found none.
         if slots.remove(&key).is_some_and(|slot| slot.again) {
@@ -203,10 +198,8 @@ fn finish_item(slots: &mut HashMap<WorkItem, Slot>, key: WorkItem, next: Option<
         return;
     };
 
-    let debounce = debounce(&key, next.took);
     let slot = slots.entry(key).or_default();
     slot.running = false;
-    slot.took = next.took;
     slot.failures = if next.failed {
         slot.failures.saturating_add(1)
     } else {
@@ -244,9 +237,8 @@ async fn reconcile_once(reconcilers: &Reconcilers, key: &WorkItem, failures: u32
     };
 
     let metrics = &reconcilers.context.metrics;
-    let took = started.elapsed();
-    metrics.reconciled(kind, outcome, took);
-    Some(NextReconciliation { after, failed, took })
+    metrics.reconciled(kind, outcome, started.elapsed());
+    Some(NextReconciliation { after, failed })
 }
 
 /// Adds up to a tenth to the wait, depending on the cluster's namespace and name, so that clusters created together
@@ -285,17 +277,6 @@ mod tests {
         tokio::task::yield_now().await;
         queue.send(item("audit"));
         assert_eq!(waiting.await.unwrap(), HashSet::from([item("audit")]));
-    }
-
-    #[test]
-    fn users_wait_for_more_triggers_only_if_their_reconciliation_is_slow() {
-        let users = WorkItem::Users(ClusterKey {
-            namespace: "kafka".into(),
-            name: "orders".into(),
-        });
-        for (took, expected) in [(1, 40), (50, 100), (5_000, 200)] {
-            assert_eq!(debounce(&users, Duration::from_millis(took)).as_millis(), expected);
-        }
     }
 
     #[test]
