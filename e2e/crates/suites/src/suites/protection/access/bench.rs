@@ -3,7 +3,7 @@
 //! topics. `--only few`, `--only topics` or `--only users` runs one part.
 
 use super::deletion_baseline;
-use super::fixture::{BROKER, CLUSTER, NAMESPACE, READY, resource, test_cluster, user};
+use super::fixture::{BROKER, CLUSTER, NAMESPACE, READY, resource, start, test_cluster, user};
 use anyhow::{Context as _, Result, ensure};
 use e2e_harness::audit::Entry;
 use e2e_harness::tools::operator_process;
@@ -62,10 +62,6 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
 }
 
 fn measure(context: &Context, size: &Size, figures: &mut Figures) -> Result<()> {
-    let release = released::operator(LAST_RELEASE, Purpose::Measurement)?.context("the repository has no history")?;
-    install::released(context, &release)?;
-    test_cluster(context).create(&resource().to_string(), READY)?;
-    user(context, "first", &json!({}))?;
     few(context, figures).context("a few users at once")?;
     if context.only == ["few"] {
         return Ok(());
@@ -83,14 +79,21 @@ fn measure(context: &Context, size: &Size, figures: &mut Figures) -> Result<()> 
     calm(context, figures)
 }
 
-/// Compares the operator of the last release, which is running, with this one.
+/// Compares the operator of the last release with this one. Each gets a new cluster, and that of this one stays.
 fn few(context: &Context, figures: &mut Figures) -> Result<()> {
     let name = format!("{FEW}_users");
     let file = manifests_of_users(FEW)?;
     let path = file.path().display().to_string();
-    create_and_delete(context, &format!("released_{name}"), &path, FEW, figures)?;
 
-    install::operator(context, "")?;
+    let release = released::operator(LAST_RELEASE, Purpose::Measurement)?.context("the repository has no history")?;
+    install::released(context, &release)?;
+    test_cluster(context).create(&resource().to_string(), READY)?;
+    user(context, "first", &json!({}))?;
+    create_and_delete(context, &format!("released_{name}"), &path, FEW, figures)?;
+    resources::clean(context, NAMESPACE)?;
+
+    start(context)?;
+    user(context, "first", &json!({}))?;
     let deletions = create_and_delete(context, &name, &path, FEW, figures)?;
     for time in [format!("{name}_ready_in"), format!("{name}_deleted_in")] {
         figures.add_ratio(&format!("{time}_to_released"), &time, &format!("released_{time}"))?;
