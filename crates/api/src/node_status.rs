@@ -17,7 +17,7 @@ pub struct NodeStatus {
     pub rack: Option<String>,
     /// Name of the pod.
     pub pod: String,
-    /// `Missing`, `Pending`, `Starting`, `Running`, `Fenced`, `Failing` or `Stopped`.
+    /// `Missing`, `Pending`, `Starting`, `Running`, `Fenced`, `Failing`, `Stopped` or `Hibernated`.
     #[schemars(with = "String")]
     pub phase: NodePhase,
     /// Why the phase isn't `Running`.
