@@ -4053,7 +4053,7 @@ spec:
                         type: string
                       type: array
                     phase:
-                      description: "`Missing`, `Pending`, `Starting`, `Running`, `Fenced`, `Failing` or `Stopped`."
+                      description: "`Missing`, `Pending`, `Starting`, `Running`, `Fenced`, `Failing`, `Stopped` or `Hibernated`."
                       type: string
                     pod:
                       description: Name of the pod.

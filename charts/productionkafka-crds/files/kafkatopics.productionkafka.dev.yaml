@@ -186,7 +186,9 @@ spec:
                 nullable: true
                 type: string
               underReplicated:
-                description: Partitions with fewer in-sync replicas than assigned.
+                description: >-
+                  Partitions with fewer in-sync replicas than assigned. During a rolling restart,
+                  one missing replica doesn't count.
                 format: int32
                 nullable: true
                 type: integer
