@@ -117,7 +117,8 @@ pub struct TestArgs {
     #[arg(long, env = "E2E_ONE_CLUSTER")]
     pub one_cluster: bool,
     /// Run this many suites at a time, each on a new cluster. Those that need the computer for themselves follow.
-    #[arg(long, value_name = "COUNT", conflicts_with_all = ["only", "quick", "keep", "one_cluster", "image_loaded"])]
+    /// With `--one-cluster` or `--keep`, the suites run one after the other.
+    #[arg(long, value_name = "COUNT", conflicts_with_all = ["only", "quick", "image_loaded"])]
     pub side_by_side: Option<NonZeroUsize>,
     /// Use the operator image that the running cluster has, instead of building it again.
     #[arg(long)]
@@ -269,6 +270,11 @@ mod tests {
     #[test]
     fn the_interface_is_consistent() {
         Cli::command().debug_assert();
+    }
+
+    #[test]
+    fn the_flags_of_make_test_all_can_be_combined_with_one_cluster() {
+        assert!(TestArgs::parse("--check --resume --side-by-side 2 --one-cluster").one_cluster);
     }
 
     #[test]

@@ -39,12 +39,13 @@ pub fn test(target: &Target, arguments: &TestArgs) -> Result<ExitCode> {
 
     // Only one cluster can be kept, and one that is already running is used for all suites.
     let is_temporary = !choice.suites.is_empty() && cluster::is_temporary(target)?;
-    let in_lanes = if is_temporary && arguments.side_by_side.is_some() {
+    let may_start_several = is_temporary && !arguments.one_cluster && !arguments.keep;
+    let in_lanes = if may_start_several && arguments.side_by_side.is_some() {
         choice.take_those_for_lanes(&Table::read()?)
     } else {
         Vec::new()
     };
-    let batches = choice.batches(is_temporary && !arguments.one_cluster && !arguments.keep)?;
+    let batches = choice.batches(may_start_several)?;
     if arguments.dry_run {
         listing::batches(&in_lanes, &batches, choice.slow_checks);
         return Ok(ExitCode::SUCCESS);
