@@ -97,7 +97,9 @@ fn write_archive(image: &Image, layers: &[(String, PathBuf)], to: &Path) -> Resu
     let names: Vec<String> = layers.iter().map(|(digest, _)| format!("{digest}/layer.tar")).collect();
     let manifest = json!([{"Config": config_name, "RepoTags": [image.name], "Layers": names}]);
 
-    let mut archive = Builder::new(BufWriter::new(File::create(to)?));
+    // An archive that exists is used again, so it must not exist before it is complete.
+    let unfinished = to.with_added_extension("unfinished");
+    let mut archive = Builder::new(BufWriter::new(File::create(&unfinished)?));
     append(&mut archive, &config_name, config.len() as u64, config.as_slice())?;
     for (name, (_, file)) in names.iter().zip(layers) {
         append(&mut archive, name, fs::metadata(file)?.len(), File::open(file)?)?;
@@ -111,7 +113,7 @@ fn write_archive(image: &Image, layers: &[(String, PathBuf)], to: &Path) -> Resu
         manifest.as_slice(),
     )?;
     archive.into_inner()?.flush()?;
-    Ok(())
+    Ok(fs::rename(unfinished, to)?)
 }
 
 /// The image's configuration file, with the digests of its layers, lowest first.
