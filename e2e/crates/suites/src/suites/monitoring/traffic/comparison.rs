@@ -57,13 +57,13 @@ fn compare(bare: &Cluster<'_>, ours: &Cluster<'_>, samples: &mut Samples) -> Res
             tools.measure_latency(LATENCY_SECONDS, subject, samples)?;
         }
         for figure in ["produced", "cpu_per_produced", "consumed", "p99"] {
-            samples.add_ratio("ours", "bare", figure)?;
+            samples.add_ratio_of_turn("ours", "bare", figure)?;
         }
     }
 
     for _ in 0..TURNS {
         cpu::measure_idle(&[("bare", bare), ("ours", ours)], SCRAPE_INTERVAL, samples)?;
-        samples.add_ratio("ours", "bare", "idle_cpu")?;
+        samples.add_ratio_of_turn("ours", "bare", "idle_cpu")?;
     }
 
     let mut of_ours = sides.iter().filter(|(subject, _)| *subject == "ours");
@@ -92,12 +92,12 @@ fn measure_profiles(tools: &Tools<'_>, samples: &mut Samples) -> Result<()> {
     for profile in ["Balanced", "Throughput"] {
         tools.use_profile(profile)?;
         tools.measure_producer(2 * RECORDS, profile, samples)?;
-        samples.add_ratio(profile, "bare", "produced")?;
+        samples.add_ratio_of_turn(profile, "bare", "produced")?;
     }
 
     tools.use_profile("Latency")?;
     tools.measure_latency(LATENCY_SECONDS, "Latency", samples)?;
-    samples.add_ratio("Latency", "bare", "p50")
+    samples.add_ratio_of_turn("Latency", "bare", "p50")
 }
 
 fn while_scraping(cluster: &Cluster<'_>, measure: impl FnOnce() -> Result<()>) -> Result<()> {

@@ -46,7 +46,7 @@ pub fn bench(context: &Context, samples: &mut Samples) -> Result<()> {
             for _ in 0..3 {
                 samples.add("agent", &figure, cost(&cluster, broker, METRICS_PORT, query)?, "ms");
                 samples.add("exporter", &figure, cost(&cluster, broker, EXPORTER_PORT, query)?, "ms");
-                samples.add_ratio("agent", "exporter", &figure)?;
+                samples.add_ratio_of_turn("agent", "exporter", &figure)?;
             }
         }
     }

@@ -29,7 +29,7 @@ impl Samples {
     }
 
     /// Adds the ratio of the last values of two subjects.
-    pub fn add_ratio(&mut self, subject: &str, baseline: &str, figure: &str) -> Result<()> {
+    pub fn add_ratio_of_turn(&mut self, subject: &str, baseline: &str, figure: &str) -> Result<()> {
         let last = |subject: &str| {
             let name = format!("{subject}_{figure}");
             let value = self.0.get(&name).and_then(|figure| figure.values.last().copied());
