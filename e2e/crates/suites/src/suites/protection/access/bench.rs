@@ -2,23 +2,19 @@
 //! its own admin client, and what they cost afterwards. `--full` uses 10 000 users with three ACLs each and 5 000
 //! topics. `--only few`, `--only topics` or `--only users` runs one part.
 
-use super::deletion_baseline;
-use super::fixture::{BROKER, CLUSTER, NAMESPACE, READY, resource, start, test_cluster, user};
+use super::few_users;
+use super::fixture::{BROKER, CLUSTER, NAMESPACE, test_cluster};
 use anyhow::{Context as _, Result, ensure};
 use e2e_harness::audit::Entry;
 use e2e_harness::tools::operator_process;
 use e2e_harness::{Context, Figures, Measurement, diagnosis, install, resources, say};
 use jiff::{SignedDuration, Timestamp};
 use local_cluster::build::test_programs::ledger as client;
-use local_cluster::build::{operator::Purpose, released};
 use local_cluster::paths;
-use local_cluster::versions::LAST_RELEASE;
-use serde_json::json;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
-use tempfile::NamedTempFile;
 
 /// Resources per file. `kubectl` creates about 50 resources per second, so several processes run at once.
 const CHUNK: usize = 250;
@@ -27,8 +23,6 @@ const MAX_CONCURRENT_COMMANDS: usize = 6;
 const QUIET: SignedDuration = SignedDuration::from_secs(10);
 /// Long enough for one check of Kafka's users and ACLs.
 const CALM: Duration = Duration::from_mins(2);
-const FEW: usize = 50;
-const REPEATS: usize = 5;
 
 struct Size {
     users: usize,
@@ -62,7 +56,7 @@ pub fn run(context: &Context) -> Result<Vec<Measurement>> {
 }
 
 fn measure(context: &Context, size: &Size, figures: &mut Figures) -> Result<()> {
-    few(context, figures).context("a few users at once")?;
+    few_users::compare(context, figures).context("a few users at once")?;
     if context.only == ["few"] {
         return Ok(());
     }
@@ -79,113 +73,7 @@ fn measure(context: &Context, size: &Size, figures: &mut Figures) -> Result<()> 
     calm(context, figures)
 }
 
-/// Compares the operator of the last release with this one. Each gets a new cluster, and that of this one stays.
-fn few(context: &Context, figures: &mut Figures) -> Result<()> {
-    let name = format!("{FEW}_users");
-    let file = manifests_of_users(FEW)?;
-    let path = file.path().display().to_string();
-
-    let release = released::operator(LAST_RELEASE, Purpose::Measurement)?.context("the repository has no history")?;
-    install::released(context, &release)?;
-    test_cluster(context).create(&resource().to_string(), READY)?;
-    user(context, "first", &json!({}))?;
-    create_and_delete(context, &format!("released_{name}"), &path, FEW, figures)?;
-    resources::clean(context, NAMESPACE)?;
-
-    start(context)?;
-    user(context, "first", &json!({}))?;
-    let deletions = create_and_delete(context, &name, &path, FEW, figures)?;
-    for time in [format!("{name}_ready_in"), format!("{name}_deleted_in")] {
-        figures.add_ratio(&format!("{time}_to_released"), &time, &format!("released_{time}"))?;
-    }
-
-    // One user shows the time of an ACL Job.
-    let one = manifests_of_users(1)?;
-    create_and_delete(context, "1_users", &one.path().display().to_string(), 1, figures)?;
-    deletion_baseline::compare(context, &path, FEW, &deletions, figures)
-}
-
-fn manifests_of_users(count: usize) -> Result<NamedTempFile> {
-    let file = NamedTempFile::new()?;
-    std::fs::write(&file, (0..count).map(user_of).collect::<String>())?;
-    Ok(file)
-}
-
-/// Creates the `count` users of a file and deletes them again with kubectl. Returns the seconds of each deletion.
-fn create_and_delete(
-    context: &Context,
-    name: &str,
-    file: &str,
-    count: usize,
-    figures: &mut Figures,
-) -> Result<Vec<f64>> {
-    let round = || {
-        let created = times_of_users(context, &["create", "--validate=false", "-f", file], count + 1)?;
-        let deleted = times_of_users(context, &["delete", "--wait=false", "-f", file], 1)?;
-        anyhow::Ok((created, deleted))
-    };
-
-    // The first round warms the brokers up.
-    round()?;
-    let (created, deleted): (Vec<Times>, Vec<Times>) = (0..REPEATS).map(|_| round()).collect::<Result<_>>()?;
-    let deletions: Vec<f64> = deleted.iter().map(|times| times.done).collect();
-
-    let mut add = |figure: &str, seconds| figures.add_spread(&format!("{name}_{figure}"), seconds, "s");
-    add("sent_in", created.iter().map(|times| times.sent).collect());
-    add(
-        "last_acl_job_in",
-        created.iter().filter_map(|times| times.job).collect(),
-    );
-    add("ready_in", created.iter().map(|times| times.done).collect());
-    add("deletion_sent_in", deleted.iter().map(|times| times.sent).collect());
-    add("deleted_in", deletions.clone());
-    Ok(deletions)
-}
-
-/// Seconds since kubectl's first write, from the audit log. `kubectl wait` would add a tenth of a second for each user.
-struct Times {
-    /// kubectl's last write.
-    sent: f64,
-    /// The creation of the last ACL Job.
-    job: Option<f64>,
-    /// The operator's last write to a user.
-    done: f64,
-}
-
-/// Runs kubectl, and waits until there are `count` users and all are ready.
-fn times_of_users(context: &Context, words: &[&str], count: usize) -> Result<Times> {
-    let audit = context.audit.as_ref().context("the cluster has an audit log")?;
-
-    let since = Timestamp::now();
-    context.kubectl(words)?;
-    // Asking earlier would take CPU time from what is measured.
-    sleep(Duration::from_secs(6));
-    context.wait_until("the users are as asked", Duration::from_mins(2), || {
-        let all = context
-            .kubectl(&["-n", NAMESPACE, "get", "pku", "-o", "name"])?
-            .lines()
-            .count();
-        Ok((all == count && ready(context, "pku")? == count).then_some(()))
-    })?;
-
-    let is_of_user = |entry: &Entry| entry.is_write() && entry.resource().starts_with("kafkausers");
-    let kubectl = audit.since(since, "admin")?;
-    let operator = audit.since(since, install::ACCOUNT)?;
-    let first = kubectl.iter().find(|entry| is_of_user(entry));
-    let begun = first.context("kubectl's request")?.request_received_timestamp;
-    let last = |entries: &[Entry], is: &dyn Fn(&Entry) -> bool| {
-        let entry = entries.iter().rfind(|entry| is(entry))?;
-        Some(entry.stage_timestamp.duration_since(begun).as_secs_f64())
-    };
-
-    Ok(Times {
-        sent: last(&kubectl, &is_of_user).context("kubectl's request")?,
-        job: last(&operator, &|entry| entry.is_created() && entry.resource() == "jobs"),
-        done: last(&operator, &is_of_user).context("the operator's request")?,
-    })
-}
-
-fn user_of(number: usize) -> String {
+pub fn user_of(number: usize) -> String {
     format!(
         "---\napiVersion: productionkafka.dev/v1alpha1\nkind: KafkaUser\nmetadata: {{name: many-{number}, namespace: {NAMESPACE}}}\n\
          spec:\n  cluster: {CLUSTER}\n  authentication: {{type: ScramSha512}}\n  acls:\n  \
@@ -325,7 +213,7 @@ impl Told {
     }
 }
 
-fn ready(context: &Context, kind: &str) -> Result<usize> {
+pub fn ready(context: &Context, kind: &str) -> Result<usize> {
     let path = "jsonpath={range .items[*]}{.status.conditions[?(@.type==\"Ready\")].status}{\"\\n\"}{end}";
     let text = context.kubectl(&["-n", NAMESPACE, "get", kind, "-o", path])?;
     Ok(text.lines().filter(|line| *line == "True").count())

@@ -11,6 +11,7 @@ mod drift;
 mod existing;
 mod external_clients;
 mod external_listeners;
+mod few_users;
 mod fixture;
 mod gateway;
 mod import;
