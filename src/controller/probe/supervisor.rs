@@ -109,6 +109,7 @@ impl Supervised {
         let pods = context.stores.pods_of(&self.handle.key);
         self.probe.set_targets(&Targets::of(&self.handle, &pods));
         let is_restarting = context.stores.is_restarting(&self.handle.key);
-        self.probe.shared.is_restarting.send_replace(is_restarting);
+        let replace = |known: &mut bool| std::mem::replace(known, is_restarting) != is_restarting;
+        self.probe.shared.is_restarting.send_if_modified(replace);
     }
 }
