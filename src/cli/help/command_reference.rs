@@ -40,6 +40,7 @@ fn command_section(command: &Command, parent: &Command, path: &str) -> String {
         .any(|argument| argument.get_id() == "kubeconfig");
     let own_arguments = command
         .get_arguments()
+        .filter(|argument| !argument.is_hide_set())
         .filter(|argument| !connects_to_kubernetes || !KUBECTL_ARGUMENTS.contains(&argument.get_id().as_str()));
     let rows: String = own_arguments.map(argument_row).collect();
 

@@ -39,6 +39,7 @@ pub fn for_kubectl(root: &Command, words: &[String]) -> String {
             .collect(),
         None if start.starts_with('-') => command
             .get_arguments()
+            .filter(|flag| !flag.is_hide_set())
             .filter_map(|flag| Some(format!("--{}", flag.get_long()?)))
             .collect(),
         None => command
