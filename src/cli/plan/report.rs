@@ -238,6 +238,7 @@ fn summary_line(plan: &Preview) -> String {
 
     let pods = plan.restarts.iter().map(|step| step.pods.len()).sum::<usize>() + plan.left.len();
     let other_pods = plan.other_restarts.iter().map(|restart| restart.pods.len()).sum();
+    let is_idle_rebalance = !plan.loads.is_empty() && plan.moves.is_empty() && plan.volume_moves.is_empty();
     let parts = [
         (!plan.exists).then(|| "a new cluster".to_owned()),
         counted(plan.objects.len(), "object", "objects"),
@@ -248,6 +249,7 @@ fn summary_line(plan: &Preview) -> String {
             "nodes are added, removed or change their vote",
         ),
         counted(plan.moves.len(), "partition moves", "partitions move"),
+        is_idle_rebalance.then(|| "no partition moves".to_owned()),
         counted(
             plan.volume_moves.len(),
             "replica changes its volume",

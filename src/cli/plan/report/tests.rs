@@ -216,3 +216,19 @@ fn long_values_are_shown_where_they_differ() {
     let [old, new] = [9094, 9096].map(|port| format!("{},SCRAM://dev-node-0-0.kafka.svc:{port}", "x".repeat(100)));
     assert_eq!(super::shortened_beside(&new, &old), "…de-0-0.kafka.svc:9096");
 }
+
+#[test]
+fn a_rebalance_without_moves_says_so_in_its_first_line() {
+    let plan = Preview {
+        objects: vec![object_of(ObjectAction::Change, "ConfigMap", "orders-state", &[])],
+        loads: vec![LoadChange {
+            broker: 100,
+            load: "disk",
+            before: 100,
+            after: 100,
+        }],
+        ..empty()
+    };
+
+    assert_eq!(summary_line(&plan), "1 object, no partition moves, no restart");
+}
