@@ -179,13 +179,17 @@ async fn send_first_batches(
             continue;
         };
 
-        let error = if error.code() == Some(ErrorCode::MESSAGE_TOO_LARGE) {
-            CommandError::Failed(format!(
+        let lacks_keys = round.records.iter().any(|record| record.key.is_none());
+        let error = match error.code() {
+            Some(ErrorCode::MESSAGE_TOO_LARGE) => CommandError::Failed(format!(
                 "a line is too long for topic {}: shorten it, or raise the topic's max.message.bytes ({error})",
                 id.topic
-            ))
-        } else {
-            session.explain(error, Needs::on_topic(AclOperation::Write, &id.topic))
+            )),
+            Some(ErrorCode::INVALID_RECORD) if lacks_keys => CommandError::Failed(format!(
+                "topic {} has rejected a record without a key: pass --key, which a compacted topic needs ({error})",
+                id.topic
+            )),
+            _ => session.explain(error, Needs::on_topic(AclOperation::Write, &id.topic)),
         };
         let could_repeat_records = queue.is_in_doubt && producer.is_none();
         failures.push(if could_repeat_records {

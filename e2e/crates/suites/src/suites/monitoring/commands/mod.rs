@@ -52,6 +52,9 @@ fn run(context: &Context) -> Result<Report> {
         report.test("both commands keep to quotas and to the topic's largest batch", || {
             records::keep_to_limits(plugin)
         });
+        report.test("a record without a key for a compacted topic gets advice", || {
+            records::ask_for_a_key(plugin)
+        });
     }
     resources::end(context, NAMESPACE, report)
 }

@@ -45,6 +45,20 @@ pub fn outlive_a_leader(plugin: &Plugin<'_>) -> Result<()> {
     delete_topic_and_user(plugin.context, "lines")
 }
 
+pub fn ask_for_a_key(plugin: &Plugin<'_>) -> Result<()> {
+    let spec = json!({"partitions": 1, "config": {"cleanup.policy": "compact"}});
+    create_topic_and_user(plugin.context, "compacted", &spec, &Value::Null)?;
+
+    let produce = command("produce", "compacted");
+    let errors = plugin.sh(&format!("! echo keyless | {produce} 2>&1"))?;
+    say(&errors);
+    ensure!(errors.contains("pass --key"), "{errors}");
+
+    let places = plugin.sh(&format!("echo keyed | {produce} --key a"))?;
+    ensure!(places.contains("at offset 0"), "{places}");
+    delete_topic_and_user(plugin.context, "compacted")
+}
+
 pub fn keep_to_limits(plugin: &Plugin<'_>) -> Result<()> {
     let spec = json!({"partitions": 1, "config": {"max.message.bytes": 100_000}});
     let quotas = json!({"producerByteRate": 500_000, "consumerByteRate": 500_000});
