@@ -278,6 +278,9 @@ fn nodes_by_zone(entry: &Entry, overview: &Overview) -> Markup {
                 }
             }
         }
+        @if all.iter().any(|node| node.status.load.is_some()) {
+            p.note { "Data, in and out are in percent of a broker's fair share, which fills half of a bar." }
+        }
         @for (id, message) in messages.take(MAX_NODE_MESSAGES) {
             p.note { b { "Node " (id) ": " } (shortened(message, 2 * MAX_MESSAGE_CHARS)) }
         }
@@ -293,7 +296,7 @@ fn load_bars(load: LoadPercent) -> Markup {
     html! {
         @for (name, percent) in bars {
             @if let Some(percent) = percent {
-                label title="of a fair share" { progress max="200" value=(percent) {} (name) " " (percent) " %" }
+                label { progress max="200" value=(percent) {} (name) " " (percent) " %" }
             }
         }
     }
