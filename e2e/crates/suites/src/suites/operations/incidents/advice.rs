@@ -77,7 +77,10 @@ pub fn of_failed_nodes(cluster: &mut BoundedCluster<'_>) -> Result<()> {
     let _hanging = cluster.freeze(100)?;
     follow(cluster, "topics --under-replicated", "witness")?;
     follow(cluster, "logs --node", "INFO")?;
-    follow(cluster, "restart", "requested")?;
+
+    // Kafka can't spare this broker for long, so only a restart is left.
+    follow(cluster, &format!("stop {CLUSTER}"), "no spare replica of single-0")?;
+    cluster.plugin.expect("restart orders --node 100", 0, &["requested"])?;
     cluster.wait_replaced(100, &uid)?;
     cluster.wait_nothing_to_do()?;
 
