@@ -52,7 +52,9 @@ fn formed(context: &Context) -> Result<()> {
         identity_of.remove(field);
     }
     identity_of.insert("staticVoters".into(), json!([0, 1, 2]));
-    let patch = json!({"data": {"identity.json": identity.to_string()}}).to_string();
+
+    // The observed state has the `metadata.version` of an earlier upgrade, so the first version would be a downgrade.
+    let patch = json!({"data": {"identity.json": identity.to_string(), "observed.json": null}}).to_string();
     cluster.kubectl(&["patch", "cm", &map, "--type=merge", "-p", &patch])?;
 
     start(context)?;
