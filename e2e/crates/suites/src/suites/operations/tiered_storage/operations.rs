@@ -184,9 +184,10 @@ pub fn drain(cluster: &TieredCluster<'_>) -> Result<()> {
     let partition = |number| json!({"topic": HISTORY, "partition": number, "replicas": [103, 100, 101]});
     let moves = json!({"version": 1, "partitions": ([0, 1, 2].map(partition))});
     kafka.admin.write("/tmp/moves.json", &moves.to_string())?;
+    // The probe moves its own partitions when a broker comes.
     kafka.admin.tool(
         "kafka-reassign-partitions.sh",
-        "--execute --reassignment-json-file /tmp/moves.json",
+        "--execute --additional --reassignment-json-file /tmp/moves.json",
     )?;
 
     cluster.context.wait_until("broker 102 has no history", TIMEOUT, || {
