@@ -14,6 +14,8 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+const ALLOW_DELETION: &str = "productionkafka.dev/allow-deletion";
+
 pub fn run(context: &Context, report: &mut Report) {
     report.test("a protected cluster and what it needs can't be deleted", || {
         protected(context)
@@ -94,16 +96,20 @@ pub fn protect(context: &Context, on: bool) -> Result<()> {
 /// The objects that a protected cluster needs can't be deleted until the protection is removed.
 pub fn protected(context: &Context) -> Result<()> {
     let resource = format!("pk/{CLUSTER}");
+    let claim = format!("pvc/data-0-{CLUSTER}-brokers-100-0");
     let needed = [
-        format!("pvc/data-0-{CLUSTER}-brokers-100-0"),
+        claim.clone(),
         format!("secret/{CLUSTER}-cluster-ca"),
         format!("secret/{CLUSTER}-clients-ca"),
         format!("configmap/{CLUSTER}-identity"),
     ];
     let delete = |what: &str| ["-n", NAMESPACE, "delete", what, "--dry-run=server"].map(str::to_owned);
 
-    // A PVC in use is protected in any case.
-    for what in needed.iter().skip(1).chain([&resource]) {
+    // Without this consent, a second policy rejects the deletion of the PVC, and the API server names either of the two.
+    let consent = format!("{ALLOW_DELETION}={CLUSTER}");
+    context.kubectl(&["-n", NAMESPACE, "annotate", "--overwrite", &claim, &consent])?;
+
+    for what in needed.iter().chain([&resource]) {
         context
             .kubectl(&delete(what).each_ref().map(String::as_str))
             .context("unprotected")?;
@@ -147,6 +153,7 @@ pub fn protected(context: &Context) -> Result<()> {
 
     protect(context, false)?;
     holds(context, false)?;
+    context.kubectl(&["-n", NAMESPACE, "annotate", &claim, &format!("{ALLOW_DELETION}-")])?;
     context
         .kubectl(&delete(&resource).each_ref().map(String::as_str))
         .map(drop)
