@@ -101,6 +101,13 @@ fn replacements(value: &Value) -> Vec<Value> {
 
 fn edited(examples: &[Value], seed: usize) -> Option<Value> {
     let mut resource = choose(&format!("resource {seed}"), examples)?.clone();
+
+    // `validate` rejects mirrors that overlap, but the operator only gets some of them, and would accept the oldest.
+    if kind_of(&resource) == "KafkaMirror" {
+        let topic = json!({"name": format!("edit-{seed}."), "patternType": "Prefixed"});
+        resources::merge(&mut resource, &json!({"spec": {"topics": [topic]}}));
+    }
+
     let mut fields = Vec::new();
     pointers(resource.get("spec")?, "/spec".to_owned(), &mut fields);
 
