@@ -16,6 +16,8 @@ const TIME_LIMIT: Duration = Duration::from_mins(1);
 const CONTROLLER: &str = "orders-controllers-0-0";
 /// Time to wait after the last change. From then on, the operator checks twice a minute.
 const CALM: Duration = Duration::from_secs(40);
+/// At this age, a lagging group's oldest unread record gets into the status.
+const LISTED_AGE: Duration = Duration::from_mins(10);
 
 /// Seconds from killing the broker's process to each report.
 pub struct Detected {
@@ -152,13 +154,30 @@ fn silent(context: &Context, prometheus: &Prometheus<'_>) -> Result<()> {
     })
 }
 
+/// An earlier test has left a group behind. If its age could get into the status during the window, waits for that write.
+fn wait_for_age_of_lag(context: &Context, window: Duration) -> Result<()> {
+    let series = format!(r#"consumer_group_lag_seconds{{namespace="{NAMESPACE}",name="{CLUSTER}",group="readers"}}"#);
+    let age = Duration::from_secs(install::metric(context, &series)?.unwrap_or(0));
+    if age + window + Duration::from_mins(1) < LISTED_AGE {
+        return Ok(());
+    }
+
+    context.wait_until("the status has the age of the lag", LISTED_AGE, || {
+        let path = "jsonpath={.status.laggingGroups[*].oldestUnreadAt}";
+        let oldest = context.kubectl(&["-n", NAMESPACE, "get", "pk", CLUSTER, "-o", path])?;
+        Ok((!oldest.trim().is_empty()).then_some(()))
+    })
+}
+
 fn steady(context: &Context) -> Result<()> {
     let Some(audit) = &context.audit else {
         return Ok(());
     };
+    let window = Duration::from_mins(context.size::<1, 5>().into());
+    wait_for_age_of_lag(context, window)?;
+
     std::thread::sleep(Duration::from_secs(20));
     let since = Timestamp::now();
-    let window = Duration::from_mins(context.size::<1, 5>().into());
     std::thread::sleep(window);
     let entries = audit.since(since, install::ACCOUNT)?;
     let writes: Vec<String> = entries
