@@ -262,7 +262,9 @@ fn refusals(obstacles: &[StopObstacle], is_broker: bool) -> Vec<String> {
     let advice = match obstacles.first() {
         None => return Vec::new(),
         Some(StopObstacle::NoMajority { .. }) => "Bring back, repair or add other controllers first.",
-        Some(StopObstacle::NoSpareReplica(_)) => "Add replicas first, or accept the outage with --force.",
+        Some(StopObstacle::NoSpareReplica(_)) => {
+            "Add replicas first, or accept the outage with --force. If the node hangs, use `restart --node`."
+        }
         Some(_) => "Repair the other brokers or the way to them first, or accept the outage with --force.",
     };
     let demotion = if is_broker { " `demote` is always safe." } else { "" };

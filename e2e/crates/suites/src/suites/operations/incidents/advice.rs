@@ -79,7 +79,7 @@ pub fn of_failed_nodes(cluster: &mut BoundedCluster<'_>) -> Result<()> {
     follow(cluster, "logs --node", "INFO")?;
 
     // Kafka can't spare this broker for long, so only a restart is left.
-    follow(cluster, &format!("stop {CLUSTER}"), "no spare replica of single-0")?;
+    follow(cluster, &format!("stop {CLUSTER}"), "use `restart --node`")?;
     cluster.plugin.expect("restart orders --node 100", 0, &["requested"])?;
     cluster.wait_replaced(100, &uid)?;
     cluster.wait_nothing_to_do()?;
