@@ -145,6 +145,7 @@ pub const WITH_REAL_TIMERS: &[&str] = &[
     grey_failures::SUITE.name,
     capacity::SUITE.name,
     capacity::protection::SUITE.name,
+    safe_defaults::SUITE.name,
 ];
 
 /// The suite that reads what all others have done, and so runs after them.
