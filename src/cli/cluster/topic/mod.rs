@@ -6,7 +6,6 @@ mod empty;
 mod leaders;
 pub mod list;
 mod produce;
-mod record_format;
 mod request_size;
 mod users;
 

@@ -1,29 +1,29 @@
 //! `topic consume`: prints records, one partition after the other.
 
+mod printer;
+mod record_format;
+
 use super::leaders::{Leaders, log_of};
-use super::record_format::{as_json, as_text};
 use super::request_size::RequestSize;
 use crate::cli::cluster::offsets::{self, Place};
 use crate::cli::cluster::retry::Failure;
 use crate::cli::cluster::session::{Needs, Session, SessionArgs};
 use crate::cli::error::{CommandError, CommandResult};
-use crate::cli::output;
+use printer::{Part, Printer, unreadable};
 use productionkafka_kafka_client::log::log_client::{Edge, Log, by_leader};
-use productionkafka_kafka_client::records::{CommittedBatches, Record, Unreadable};
+use productionkafka_kafka_client::records::CommittedBatches;
 use productionkafka_kafka_client::{AclOperation, FetchedPartition, KafkaError, LogPosition, TopicPartition};
 use std::collections::BTreeMap;
-use std::ops::ControlFlow;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
+use tokio::sync::mpsc;
 
 /// Small, because often only the first records are wanted.
 const FIRST_FETCH_BYTES: usize = 256 << 10;
 const MAX_FETCH_BYTES: usize = 4 << 20;
 const PARTITIONS_PER_FETCH: usize = 200;
-/// Lines are printed together, because a system call for each takes longer than reading it.
-const OUTPUT_BYTES: usize = 64 << 10;
-/// Of a record after it's decompressed.
-const MAX_RECORD_BYTES: usize = 100 << 20;
+/// Parts that are fetched, but not yet printed. Each has at most one answer.
+const PARTS_AHEAD: usize = 2;
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 #[derive(Debug, clap::Args)]
@@ -55,11 +55,8 @@ pub struct Args {
 
 struct Consumer<'a> {
     leaders: Leaders<'a>,
-    is_json: bool,
-    /// Records that may still be printed. It is 0 once nobody reads the output.
-    remaining: u64,
     fetch_bytes: RequestSize,
-    unprinted: String,
+    printer: mpsc::Sender<Part>,
 }
 
 /// The offsets of a partition that are still to be printed.
@@ -73,40 +70,30 @@ type Fetched = BTreeMap<TopicPartition, FetchedPartition>;
 
 pub async fn run(mut args: Args) -> CommandResult {
     let topic = args.session.cluster.name.take_last_argument(args.topic.take());
-    let mut leaders = Leaders::connect(&args.session, &topic, &args.partitions).await?;
-    let mut positions = leaders
-        .with_retries(async |session, logs| {
-            offsets::resolve(&session.kafka, logs, args.offset)
-                .await
-                .map_err(Failure::from)
-        })
-        .await?;
-    let mut consumer = Consumer {
+    let leaders = Leaders::connect(&args.session, &topic, &args.partitions).await?;
+
+    let (sender, parts) = mpsc::channel(PARTS_AHEAD);
+    let printer = Printer::new(args.session.cluster.output.is_json(), args.num);
+    let printing = tokio::task::spawn_blocking(move || printer.print_all(parts));
+
+    let consumer = Consumer {
         leaders,
-        is_json: args.session.cluster.output.is_json(),
-        remaining: args.num.unwrap_or(u64::MAX),
         fetch_bytes: RequestSize::between(FIRST_FETCH_BYTES, MAX_FETCH_BYTES),
-        unprinted: String::new(),
+        printer: sender.clone(),
     };
+    let read = tokio::select! {
+        read = consumer.read(&args) => read,
+        () = sender.closed() => Ok(()),
+    };
+    drop(sender);
 
-    loop {
-        let ends = consumer
-            .leaders
-            .with_retries(async |session, logs| stable_ends(session, logs).await)
-            .await?;
-        let behind = |(id, end)| {
-            let position = *positions.get(&id)?;
-            (position < end).then_some(Unread { id, position, end })
-        };
-        let mut unread: Vec<Unread> = ends.into_iter().filter_map(behind).collect();
-        consumer.print_all(&mut unread).await?;
-        positions.extend(unread.into_iter().map(|read| (read.id, read.position)));
-
-        if !args.follow || consumer.remaining == 0 {
-            return Ok(ExitCode::SUCCESS);
-        }
-        tokio::time::sleep(POLL_INTERVAL).await;
+    let joined = printing.await;
+    let output = joined.map_err(|error| CommandError::Io("print the records".into(), error.into()))??;
+    // An error behind the last record that was wanted doesn't matter.
+    if output.is_continue() {
+        read?;
     }
+    Ok(ExitCode::SUCCESS)
 }
 
 /// In the order of `--partitions`.
@@ -173,12 +160,35 @@ fn no_records(id: &TopicPartition, offset: i64) -> CommandError {
 }
 
 impl Consumer<'_> {
-    /// Prints one partition after the other, and moves their positions.
-    async fn print_all(&mut self, mut unread: &mut [Unread]) -> Result<(), CommandError> {
+    /// Reads to the end of the partitions, and with `--follow` beyond it.
+    async fn read(mut self, args: &Args) -> Result<(), CommandError> {
+        let resolve = async |session: &Session, logs: &[Log]| {
+            let positions = offsets::resolve(&session.kafka, logs, args.offset).await;
+            positions.map_err(Failure::from)
+        };
+        let mut positions = self.leaders.with_retries(resolve).await?;
+
+        loop {
+            let ends = self.leaders.with_retries(stable_ends).await?;
+            let behind = |(id, end)| {
+                let position = *positions.get(&id)?;
+                (position < end).then_some(Unread { id, position, end })
+            };
+            let mut unread: Vec<Unread> = ends.into_iter().filter_map(behind).collect();
+            self.read_to_ends(&mut unread).await?;
+            positions.extend(unread.into_iter().map(|read| (read.id, read.position)));
+
+            if !args.follow {
+                return Ok(());
+            }
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    /// Reads one partition after the other, and moves their positions.
+    async fn read_to_ends(&mut self, mut unread: &mut [Unread]) -> Result<(), CommandError> {
         let mut fetched = Fetched::new();
-        while let Some(first) = unread.first()
-            && self.remaining > 0
-        {
+        while let Some(first) = unread.first() {
             if first.position >= first.end {
                 unread.split_off_first_mut();
                 continue;
@@ -198,9 +208,9 @@ impl Consumer<'_> {
                 && let Some(part) = fetched.remove(&first.id)
             {
                 let before = first.position;
-                self.print_part(first, &part)?;
+                self.hand_to_printer(first, &part).await?;
                 // Only the first partition of an answer is sure to have a whole batch.
-                if is_first_of_answer && first.position == before && self.remaining > 0 {
+                if is_first_of_answer && first.position == before {
                     return Err(no_records(&first.id, before));
                 }
             }
@@ -208,55 +218,22 @@ impl Consumer<'_> {
         Ok(())
     }
 
-    fn print_part(&mut self, unread: &mut Unread, part: &FetchedPartition) -> Result<(), CommandError> {
-        let Unread { id, position, .. } = unread;
-        let unreadable = |error: Unreadable| CommandError::Failed(format!("can't read {id}: {error}"));
-
-        let read = CommittedBatches::of(part).try_for_each(|batch| {
+    /// Hands over the batches before the first one that can't be read, and moves the position behind them.
+    async fn hand_to_printer(&self, unread: &mut Unread, fetched: &FetchedPartition) -> Result<(), CommandError> {
+        let mut part = Part {
+            id: unread.id.clone(),
+            first_offset: unread.position,
+            batches: Vec::new(),
+        };
+        let read = CommittedBatches::of(fetched).try_for_each(|batch| {
             let batch = batch?;
-            if batch.is_visible && self.remaining > 0 {
-                let _ = batch.each_record(*position, MAX_RECORD_BYTES, |record| self.print_one(id, &record))?;
-            }
-            *position = batch.end().offset.max(*position);
+            unread.position = batch.end().offset.max(unread.position);
+            part.batches.push(batch);
             Ok(())
         });
-        self.flush();
-        read.map_err(unreadable)
-    }
 
-    fn print_one(&mut self, id: &TopicPartition, record: &Record<'_>) -> ControlFlow<()> {
-        let Some(fields) = record.fields() else {
-            output::note(format_args!(
-                "the record at offset {} of {id} is damaged",
-                record.offset
-            ));
-            return ControlFlow::Continue(());
-        };
-
-        let line = if self.is_json {
-            as_json(id, record, &fields)
-        } else {
-            as_text(id, record, &fields)
-        };
-        self.unprinted.push_str(&line);
-        self.unprinted.push('\n');
-        self.remaining -= 1;
-        if self.unprinted.len() >= OUTPUT_BYTES {
-            self.flush();
-        }
-
-        if self.remaining == 0 {
-            ControlFlow::Break(())
-        } else {
-            ControlFlow::Continue(())
-        }
-    }
-
-    fn flush(&mut self) {
-        let lines = self.unprinted.strip_suffix('\n');
-        if lines.is_some_and(|lines| !output::stream(lines)) {
-            self.remaining = 0;
-        }
-        self.unprinted.clear();
+        let sent = self.printer.send(part).await;
+        sent.map_err(|_| CommandError::Failed("the output has ended".to_owned()))?;
+        read.map_err(|error| unreadable(&unread.id, &error))
     }
 }
