@@ -42,7 +42,8 @@ pub struct Resources {
     pub missing: Vec<String>,
 }
 
-pub async fn read(client: kube::Client, cluster: ProductionKafka) -> io::Result<Resources> {
+pub async fn read(client: kube::Client, mut cluster: ProductionKafka) -> io::Result<Resources> {
+    cluster.metadata.managed_fields = None;
     let name = cluster.name_any();
     let all = ListParams::default();
     // The API server answers from its cache three times as fast.
@@ -88,7 +89,13 @@ async fn list(
 ) -> Result<Vec<DynamicObject>, CommandError> {
     let resource = ApiResource::from_gvk(&GroupVersionKind::gvk(group, version, kind));
     let api = Api::default_namespaced_with(client.clone(), &resource);
-    Objects { api, kind }.list_as(kind, "*", params).await
+    let mut objects: Vec<DynamicObject> = Objects { api, kind }.list_as(kind, "*", params).await?;
+
+    // They are half of a small object, and of no use to support.
+    for object in &mut objects {
+        object.metadata.managed_fields = None;
+    }
+    Ok(objects)
 }
 
 fn text<'a>(object: &'a DynamicObject, path: &str) -> &'a str {
@@ -122,7 +129,6 @@ fn redact_credentials(value: &mut Value, is_connect: bool) {
         Value::Array(items) => items.iter_mut().for_each(|item| redact_credentials(item, is_connect)),
         Value::String(option) if option.starts_with('-') && is_credential(option) => *option = REDACTED.into(),
         Value::Object(fields) => {
-            fields.remove("managedFields");
             for (name, field) in fields {
                 let hidden: Vec<&mut Value> = match (name.as_str(), &mut *field) {
                     ("env", Value::Array(all)) => all
