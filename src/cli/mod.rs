@@ -2,7 +2,6 @@
 
 mod kubernetes;
 
-use crate::agent::probe::node::Args;
 use crate::agent::{self, acl_sync, mirror_copy, node_init, node_tuning, plugin, probe, worker_probe};
 use clap::{Parser, Subcommand};
 use cluster::edit::{self, EditArgs, out_of_service, request::Request};
@@ -139,7 +138,7 @@ enum Command {
     NodeTuning(node_tuning::Args),
     /// Answer the kubelet's probes of a Kafka node (run beside Kafka, in its container).
     #[command(hide = true)]
-    Probe(Args),
+    Probe(probe::server::ServerArgs),
     /// Check the health of a Connect worker (run by the kubelet as probe of its pod).
     #[command(hide = true)]
     WorkerProbe(worker_probe::Args),

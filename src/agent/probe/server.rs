@@ -11,6 +11,7 @@ use axum::http::StatusCode;
 use axum::routing::get;
 use productionkafka_decisions::model::listeners::ports;
 use productionkafka_runtime::server::{AdminServer, ServerError};
+use productionkafka_runtime::telemetry::{self, LogFormat, TelemetryError};
 use std::net::Ipv6Addr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,10 +22,31 @@ use tokio_util::sync::CancellationToken;
 /// For this long, a verdict also answers further requests. It's shorter than the period of any probe.
 const VERDICT_AGE: Duration = Duration::from_secs(1);
 
+/// The client's own warnings would repeat the reason with each check.
+const LOG_FILTER: &str = concat!(module_path!(), "=warn");
+
+#[derive(Debug, clap::Args)]
+pub struct ServerArgs {
+    #[command(flatten)]
+    node: Args,
+    /// Format of the log, which Kafka writes to as well.
+    #[arg(long, default_value = "text")]
+    log_format: LogFormat,
+}
+
+#[derive(Debug, thiserror::Error)]
+pub enum StartError {
+    #[error(transparent)]
+    Telemetry(#[from] TelemetryError),
+    #[error(transparent)]
+    Server(#[from] ServerError),
+}
+
 /// Runs until the container ends.
-pub async fn run(args: Args) -> Result<(), ServerError> {
+pub async fn run(args: ServerArgs) -> Result<(), StartError> {
+    telemetry::install(args.log_format, LOG_FILTER)?;
     let server = AdminServer::bind((Ipv6Addr::UNSPECIFIED, ports::PROBES).into()).await?;
-    server.serve_routes(routes(&args), CancellationToken::new()).await;
+    server.serve_routes(routes(&args.node), CancellationToken::new()).await;
     Ok(())
 }
 
@@ -73,7 +95,7 @@ impl Probe {
         if let Verdict::No(why) = &verdict
             && former.is_none_or(|(_, former)| former != verdict)
         {
-            eprintln!("the kubelet's probe /{} fails: {why}", self.kind);
+            tracing::warn!("the kubelet's probe /{} fails: {why}", self.kind);
         }
         verdict
     }

@@ -14,7 +14,7 @@ use k8s_openapi::api::core::v1::{
     Container, ContainerPort, Lifecycle, LifecycleHandler, ResourceRequirements, SleepAction,
 };
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
-use productionkafka_api::Resources;
+use productionkafka_api::{LogFormat, Resources};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
@@ -120,9 +120,14 @@ fn start_script(input: &Input<'_>, node: &Node<'_>, export: &str) -> String {
 
     let start = with_address(input, node, format!("{export} && {START} {config}"));
 
+    let probe = match input.cluster.log_format {
+        LogFormat::Text => "probe",
+        LogFormat::Json => "probe --log-format=json",
+    };
+
     // `configure` waits for as long as the broker must not start. Meanwhile the shell is process 1, which ignores
     // SIGTERM without a trap, and a shell runs a trap only between commands or in `wait`.
-    format!("trap 'exit 143' TERM; {TOOL} probe & {configure} & wait $! && {start}")
+    format!("trap 'exit 143' TERM; {TOOL} {probe} & {configure} & wait $! && {start}")
 }
 
 /// With node ports, a broker advertises the address of the Kubernetes node that its pod runs on. If only the operator

@@ -131,6 +131,10 @@ fn the_format_of_logs_restarts_a_node_and_keeps_the_termination_message_as_text(
     let pattern = |appender: &str| file["Configuration"]["Appenders"][appender]["PatternLayout"]["pattern"].to_string();
     assert!(pattern("Console").contains("{JSON}"));
     assert!(!pattern("File").contains("{JSON}"));
+
+    // The server of the kubelet's probes writes to the same log.
+    let has_flag = |body: &Value| body.to_string().contains(" probe --log-format=json & ");
+    assert!(children.iter().any(|child| has_flag(&child.body)));
 }
 
 #[test]

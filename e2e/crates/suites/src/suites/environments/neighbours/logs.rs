@@ -19,6 +19,8 @@ struct Event {
     timestamp: Option<jiff::Timestamp>,
     level: Option<String>,
     message: Option<String>,
+    /// The server of the kubelet's probes calls it `target`, and names no thread.
+    #[serde(alias = "target")]
     logger: Option<String>,
     thread: Option<String>,
     exception: Option<String>,
@@ -29,9 +31,12 @@ pub fn each_line_is_an_event(plugin: &Plugin<'_>) -> Result<()> {
 
     ensure!(events.len() > 50, "the log has only {} lines", events.len());
     for event in &events {
-        let texts = [&event.level, &event.message, &event.logger, &event.thread];
+        let texts = [&event.level, &event.message, &event.logger];
         let has_texts = texts.into_iter().all(Option::is_some);
         ensure!(has_texts && event.timestamp.is_some(), "{event:?}");
+
+        let is_of_probes = event.logger.as_deref() == Some("productionkafka::agent::probe::server");
+        ensure!(is_of_probes || event.thread.is_some(), "{event:?}");
     }
     Ok(())
 }
