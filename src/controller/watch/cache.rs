@@ -186,12 +186,12 @@ impl WatchCache {
         own.map(|(_, slice)| slice.ready).reduce(|total, ready| total + ready)
     }
 
-    /// The cluster's Kafka pods, sorted by name.
+    /// The pods of the cluster's nodes, sorted by name. Those of ACL Jobs have the cluster's label, too.
     pub fn pods_of(&self, cluster: &ClusterKey) -> Vec<KafkaPod> {
         let pods = lock(&self.pods);
         let mut found: Vec<KafkaPod> = rows_of(&pods, &cluster.namespace)
             .map(|(_, watched)| &watched.pod)
-            .filter(|pod| pod.cluster.as_ref() == Some(&cluster.name))
+            .filter(|pod| pod.cluster.as_ref() == Some(&cluster.name) && pod.node_id.is_some())
             .cloned()
             .collect();
         found.sort_by(|left, right| left.name.cmp(&right.name));
@@ -333,5 +333,30 @@ impl WatchCache {
             .objects
             .retain(|topic| teams::topic_rejection(topic, &cluster.teams).is_none());
         topics
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn the_pod_of_an_acl_job_is_none_of_the_clusters_pods() {
+        let cache = WatchCache::default();
+        let of_node = json!({"productionkafka.dev/cluster": "orders", "productionkafka.dev/node-id": "100"});
+        let of_job = json!({"productionkafka.dev/cluster": "orders"});
+        for (name, labels) in [("orders-brokers-100-0", of_node), ("orders-acl-1a2b", of_job)] {
+            let pod = json!({"metadata": {"namespace": "kafka", "name": name, "labels": labels}});
+            cache.pod_event(&None, Event::Apply(serde_json::from_value(pod).unwrap()));
+        }
+
+        let pods = cache.pods_of(&ClusterKey {
+            namespace: "kafka".into(),
+            name: "orders".into(),
+        });
+
+        let names: Vec<&str> = pods.iter().map(|pod| pod.name.as_str()).collect();
+        assert_eq!(names, ["orders-brokers-100-0"]);
     }
 }
