@@ -91,7 +91,7 @@ async fn list(
     let api = Api::default_namespaced_with(client.clone(), &resource);
     let mut objects: Vec<DynamicObject> = Objects { api, kind }.list_as(kind, "*", params).await?;
 
-    // They are half of a small object, and of no use to support.
+    // They are large, and of no use to support.
     for object in &mut objects {
         object.metadata.managed_fields = None;
     }
