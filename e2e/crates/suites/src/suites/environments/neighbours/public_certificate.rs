@@ -16,9 +16,10 @@ use std::fs;
 const JAVA_FILES: [&str; 3] = ["client.properties", "connection.properties", "printed.properties"];
 const LIBRDKAFKA_FILES: [&str; 4] = ["librdkafka.conf", "connection.conf", "kcat.conf", "printed.conf"];
 
-/// Arguments of `env`.
-const WITH_ROOT: &str = "SSL_CERT_FILE=../root.crt";
-const WITHOUT_ROOT: &str = "-u SSL_CERT_FILE";
+/// The files that become the system's CAs. `SSL_CERT_FILE` wouldn't do, because the librdkafka of Python's package ignores it.
+const WITH_ROOT: &str = "../root.crt";
+const WITHOUT_ROOT: &str = SYSTEM_CAS;
+const SYSTEM_CAS: &str = "/etc/ssl/certs/ca-certificates.crt";
 
 /// Creates the listener's Secret, and `root.crt` in the working directory.
 pub fn issue(plugin: &Plugin<'_>) -> Result<()> {
@@ -128,10 +129,11 @@ fn prepare_partner(plugin: &Plugin<'_>) -> Result<()> {
     )?)
 }
 
-/// A shell command that runs in the partner's folder, and in a mount namespace that has the partner's hosts file.
-fn as_partner(environment: &str, command: &str) -> String {
-    let with_hosts = r#"unshare --mount --propagation private sh -c 'mount --bind hosts /etc/hosts && exec "$@"' sh"#;
-    format!("cd partner && {with_hosts} env {environment} timeout 120 {command}")
+/// A shell command that runs in the partner's folder, and in a mount namespace that has the partner's hosts and CAs.
+fn as_partner(cas: &str, command: &str) -> String {
+    let mounts = format!("mount --bind hosts /etc/hosts && mount --bind {cas} {SYSTEM_CAS}");
+    let with_mounts = format!(r#"unshare --mount --propagation private sh -c '{mounts} && exec "$@"' sh"#);
+    format!("cd partner && {with_mounts} env -u SSL_CERT_FILE -u SSL_CERT_DIR timeout 120 {command}")
 }
 
 /// The programs print one line for each file.
