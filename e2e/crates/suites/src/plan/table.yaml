@@ -101,8 +101,7 @@ suites:
       docs/connect.md, docs/mirrors.md, docs/troubleshooting.md]
 
   clients:
-    minutes: 10
-    estimated: true
+    minutes: 7
     code: [monitoring/clients]
     harness: [setups/three_nodes.rs]
     sources: [crates/api/src/status/applications.rs, crates/decisions/src/planner/users/applications,
@@ -266,8 +265,7 @@ suites:
       crates/decisions/src/model/settings/topic_keys.tsv, e2e/programs/settings]
 
   ledger:
-    minutes: 10
-    estimated: true
+    minutes: 9
     code: [basics/ledger]
     sources: [e2e/programs/ledger, e2e/crates/local-cluster/src/build/test_programs/ledger.rs, e2e/crates/harness/src/ledger]
 
@@ -361,8 +359,7 @@ suites:
       docs/runbooks/quorum-loss.md]
 
   own-certificates:
-    minutes: 11
-    estimated: true
+    minutes: 12
     code: [protection/own_certificates]
     harness: [tools/openssl.rs]
     sources: [src/controller/cluster/certificates, crates/decisions/src/pki, crates/decisions/src/planner/cluster/certificates,
@@ -438,8 +435,7 @@ suites:
       crates/decisions/src/planner/rolling_update, crates/decisions/src/render/disruption_budgets.rs]
 
   rolling-halts:
-    minutes: 16
-    estimated: true
+    minutes: 10
     code: [operations/rolling_updates]
     harness: [setups/six_nodes, tools/machine.rs, tools/operator_kills.rs, test_cluster]
     sources: [crates/decisions/src/planner/cluster/rolling_update/halt.rs, crates/decisions/src/planner/rolling_update]
