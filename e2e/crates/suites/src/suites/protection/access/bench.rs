@@ -3,7 +3,7 @@
 //! topics. `--only few`, `--only topics` or `--only users` runs one part.
 
 use super::few_users;
-use super::fixture::{BROKER, CLUSTER, NAMESPACE, test_cluster};
+use super::fixture::{BROKER, CLUSTER, NAMESPACE, ready, test_cluster, user_of};
 use anyhow::{Context as _, Result, ensure};
 use e2e_harness::audit::Entry;
 use e2e_harness::tools::operator_process;
@@ -71,14 +71,6 @@ fn measure(context: &Context, size: &Size, figures: &mut Figures) -> Result<()> 
     }
     figures.add("operator_rss_peak", peak, "MiB");
     calm(context, figures)
-}
-
-pub fn user_of(number: usize) -> String {
-    format!(
-        "---\napiVersion: productionkafka.dev/v1alpha1\nkind: KafkaUser\nmetadata: {{name: many-{number}, namespace: {NAMESPACE}}}\n\
-         spec:\n  cluster: {CLUSTER}\n  authentication: {{type: ScramSha512}}\n  acls:\n  \
-         - {{resource: {{type: Topic, name: many-{number}}}, operations: [Read, Write, Describe]}}\n"
-    )
 }
 
 fn topic_of(number: usize) -> String {
@@ -211,12 +203,6 @@ impl Told {
         ensure!(ready >= self.count, "{ready} of {} {} are Ready", self.count, self.name);
         Ok(())
     }
-}
-
-pub fn ready(context: &Context, kind: &str) -> Result<usize> {
-    let path = "jsonpath={range .items[*]}{.status.conditions[?(@.type==\"Ready\")].status}{\"\\n\"}{end}";
-    let text = context.kubectl(&["-n", NAMESPACE, "get", kind, "-o", path])?;
-    Ok(text.lines().filter(|line| *line == "True").count())
 }
 
 /// Measures writes to Kubernetes, CPU time and memory while nothing changes.

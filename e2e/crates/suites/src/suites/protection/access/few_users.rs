@@ -1,8 +1,7 @@
 //! Measures how soon a few users are ready, and gone, beside the operator of the last release.
 
-use super::bench::{ready, user_of};
 use super::deletion_baseline;
-use super::fixture::{NAMESPACE, READY, resource, start, test_cluster, user};
+use super::fixture::{NAMESPACE, READY, ready, resource, start, test_cluster, user, user_of};
 use anyhow::{Context as _, Result};
 use e2e_harness::audit::Entry;
 use e2e_harness::{Context, Figures, install, resources};

@@ -89,3 +89,19 @@ pub fn wait_rolled_out(context: &Context) -> Result<()> {
     cluster.wait_for("the roll is over", Duration::from_mins(8), Cluster::is_rolled_out)?;
     cluster.wait_ready(READY)
 }
+
+/// The manifest of one of many users.
+pub fn user_of(number: usize) -> String {
+    format!(
+        "---\napiVersion: productionkafka.dev/v1alpha1\nkind: KafkaUser\nmetadata: {{name: many-{number}, namespace: {NAMESPACE}}}\n\
+         spec:\n  cluster: {CLUSTER}\n  authentication: {{type: ScramSha512}}\n  acls:\n  \
+         - {{resource: {{type: Topic, name: many-{number}}}, operations: [Read, Write, Describe]}}\n"
+    )
+}
+
+/// How many resources of this kind are ready.
+pub fn ready(context: &Context, kind: &str) -> Result<usize> {
+    let path = "jsonpath={range .items[*]}{.status.conditions[?(@.type==\"Ready\")].status}{\"\\n\"}{end}";
+    let text = context.kubectl(&["-n", NAMESPACE, "get", kind, "-o", path])?;
+    Ok(text.lines().filter(|line| *line == "True").count())
+}
