@@ -28,14 +28,13 @@ pub(super) fn stage_of(
         let node = nodes.iter().find(|node| node.names.pod == pod.name);
         node.is_some_and(|node| !node.roles.controller)
     };
-    let node_pods = pods.iter().filter(|pod| pod.node_id.is_some());
-    let brokers = node_pods.clone().filter(is_broker).count();
+    let brokers = pods.iter().filter(is_broker).count();
     let voting = state.voting.as_ref().and_then(|at| at.parse::<Timestamp>().ok());
 
     stage(&PlannerInput {
         asked: cluster.maintenance.hibernated,
         brokers,
-        controllers: node_pods.count() - brokers,
+        controllers: pods.len() - brokers,
         leaving,
         voting: voting.is_some_and(|at| is_recent(at, SETTLES_AFTER, now)),
         recovering: state.recovery.is_some(),

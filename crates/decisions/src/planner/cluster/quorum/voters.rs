@@ -175,11 +175,10 @@ fn unregister(input: &ClusterInput, plan: &mut Plan) {
         departed.remove(&voter.id);
     }
 
-    let pods = input.snapshot.pods.iter().filter(|pod| pod.node_id.is_some());
     if !departed.is_empty()
         && input.level(METADATA) >= Some(UNREGISTER_SINCE)
         && input.is_settled()
-        && pods.count() == input.nodes().len()
+        && input.snapshot.pods.len() == input.nodes().len()
     {
         plan.actions.push(Action::UnregisterControllers(departed));
     }
