@@ -1,5 +1,6 @@
 //! Programs and processes that several suites look at, or look with.
 
+pub mod cpu_times;
 pub mod dashboard_queries;
 pub mod machine;
 pub mod openssl;
