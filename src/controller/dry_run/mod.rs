@@ -185,7 +185,7 @@ async fn fill_preview(
 
     let mut forecast = Forecast::default();
     let mut problems = Problems::default();
-    forecast.reads = [Read::Pods, Read::Kafka].into();
+    forecast.reads = [Read::Pods].into();
     let mut has_measured = false;
     let mut end = draft.input.clone();
     while reader.read(&forecast.reads, &mut draft.input, &mut problems).await? {

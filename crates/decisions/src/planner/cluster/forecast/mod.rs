@@ -307,6 +307,10 @@ impl Forecast {
 
         let update = restarts::ask(input, &nodes, rolling_update::simulate);
         self.reads.extend(plan.reads);
+        // The operator reads it only once nothing else holds the restarts back.
+        if !(update.steps.is_empty() && update.left.is_empty() && update.holds.is_empty()) {
+            self.reads.insert(Read::Kafka);
+        }
         self.reads
             .extend(input.snapshot.volumes.deleted.iter().cloned().map(Read::Claim));
 
