@@ -179,7 +179,8 @@ async fn send_first_batches(
             continue;
         };
 
-        let lacks_keys = round.records.iter().any(|record| record.key.is_none());
+        // All records have the same key.
+        let lacks_keys = round.records.first().is_some_and(|record| record.key.is_none());
         let error = match error.code() {
             Some(ErrorCode::MESSAGE_TOO_LARGE) => CommandError::Failed(format!(
                 "a line is too long for topic {}: shorten it, or raise the topic's max.message.bytes ({error})",
