@@ -7,6 +7,7 @@ use anyhow::{Result, ensure};
 use e2e_harness::kafka_tools::Admin;
 use e2e_harness::plugin::Plugin;
 use e2e_harness::setups::six_nodes::{self, CLUSTER, NAMESPACE};
+use e2e_harness::tools::cpu_times::Profile;
 use e2e_harness::{Context, Figures, Measurement, resources};
 use local_cluster::build::toolchains::packages;
 use serde_json::{Value, json};
@@ -103,13 +104,34 @@ fn seconds_of(work: impl FnOnce() -> Result<String>) -> Result<f64> {
     Ok(begun.elapsed().as_secs_f64())
 }
 
-/// Runs both in turns, after one round that warms the brokers up.
-fn compare(name: &str, figures: &mut Figures, mut round: impl FnMut() -> Result<[f64; 2]>) -> Result<()> {
-    round()?;
-    let rounds = (0..ROUNDS).map(|_| round()).collect::<Result<Vec<_>>>()?;
-    figures.add_spread(name, rounds.iter().map(|[ours, _]| *ours).collect(), "s");
-    let ratios = rounds.iter().map(|[ours, theirs]| ours / theirs);
+/// Runs both in turns, after one round that warms the brokers up. They also take turns at going first.
+fn compare(
+    name: &str,
+    [ours, kcat]: [&str; 2],
+    run: impl Fn(&str) -> Result<Profile>,
+    figures: &mut Figures,
+) -> Result<()> {
+    let round = |number: usize| {
+        if number.is_multiple_of(2) {
+            anyhow::Ok((run(ours)?, run(kcat)?))
+        } else {
+            let first = run(kcat)?;
+            Ok((run(ours)?, first))
+        }
+    };
+    round(0)?;
+    let rounds = (1..=ROUNDS).map(round).collect::<Result<Vec<_>>>()?;
+
+    figures.add_spread(name, rounds.iter().map(|(ours, _)| ours.seconds).collect(), "s");
+    let ratios = rounds.iter().map(|(ours, kcat)| ours.seconds / kcat.seconds);
     figures.add_spread(&format!("{name}_to_kcat"), ratios.collect(), "ratio");
+
+    Profile::add_medians(name, rounds.iter().map(|(ours, _)| ours), figures);
+    Profile::add_medians(
+        &format!("{name}_with_kcat"),
+        rounds.iter().map(|(_, kcat)| kcat),
+        figures,
+    );
     Ok(())
 }
 
@@ -124,32 +146,41 @@ fn time_records(plugin: &Plugin<'_>, partitions: u32, figures: &mut Figures) -> 
 
     let write = |program: &str| {
         plugin.expect(&format!("topic empty {CLUSTER} {name} --execute"), 0, &[])?;
-        seconds_of(|| plugin.sh(&format!("{program} < lines > /dev/null")))
+        Profile::of(plugin.context, || plugin.sh(&format!("{program} < lines > /dev/null")))
     };
-    compare(&format!("produce_{partitions}_partitions"), figures, || {
-        let theirs = write(&format!("{kcat} -P -X enable.idempotence=true"))?;
-        Ok([write(&format!("{AS_IN_A_POD} {}", command("produce", &name)))?, theirs])
-    })?;
-    let forwarded = write(&command("produce", &name))?;
-    figures.add(&format!("produce_{partitions}_partitions_forwarded"), forwarded, "s");
-    let distant = write(&format!("{FROM_AFAR} {}", command("produce", &name)))?;
-    figures.add(&format!("produce_{partitions}_partitions_distant"), distant, "s");
+    let produce = command("produce", &name);
+    let figure = format!("produce_{partitions}_partitions");
+    let programs = [
+        &format!("{AS_IN_A_POD} {produce}")[..],
+        &format!("{kcat} -P -X enable.idempotence=true"),
+    ];
+    compare(&figure, programs, write, figures)?;
+    figures.add(&format!("{figure}_forwarded"), write(&produce)?.seconds, "s");
+    let distant = write(&format!("{FROM_AFAR} {produce}"))?;
+    figures.add(&format!("{figure}_distant"), distant.seconds, "s");
 
-    let read = |program: &str| seconds_of(|| plugin.sh(&format!("test $({program} | wc -l) = {RECORDS}")));
+    let read = |program: &str| {
+        Profile::of(plugin.context, || {
+            plugin.sh(&format!("test $({program} | wc -l) = {RECORDS}"))
+        })
+    };
+    let consume = command("consume", &name);
     for (format, ours, theirs) in [("text", "", ""), ("json", "-o json", "-J")] {
-        compare(&format!("consume_{format}_{partitions}_partitions"), figures, || {
-            let ours = read(&format!("{AS_IN_A_POD} {} {ours}", command("consume", &name)))?;
-            Ok([ours, read(&format!("{kcat} -C -e -o beginning {theirs}"))?])
-        })?;
+        let programs = [
+            &format!("{AS_IN_A_POD} {consume} {ours}")[..],
+            &format!("{kcat} -C -e -o beginning {theirs}"),
+        ];
+        compare(
+            &format!("consume_{format}_{partitions}_partitions"),
+            programs,
+            read,
+            figures,
+        )?;
     }
-    let forwarded = read(&command("consume", &name))?;
-    figures.add(
-        &format!("consume_text_{partitions}_partitions_forwarded"),
-        forwarded,
-        "s",
-    );
-    let distant = read(&format!("{FROM_AFAR} {}", command("consume", &name)))?;
-    figures.add(&format!("consume_text_{partitions}_partitions_distant"), distant, "s");
+    let figure = format!("consume_text_{partitions}_partitions");
+    figures.add(&format!("{figure}_forwarded"), read(&consume)?.seconds, "s");
+    let distant = read(&format!("{FROM_AFAR} {consume}"))?;
+    figures.add(&format!("{figure}_distant"), distant.seconds, "s");
     delete_topic_and_user(plugin.context, &name)
 }
 

@@ -113,7 +113,7 @@ impl<'a> Cluster<'a> {
         install::scale(self.context, 1)
     }
 
-    pub fn brokers(&self) -> impl Iterator<Item = &Node> {
+    pub fn brokers(&self) -> impl Iterator<Item = &Node> + Clone {
         self.nodes.iter().filter(|node| node.pod.contains("-brokers-"))
     }
 

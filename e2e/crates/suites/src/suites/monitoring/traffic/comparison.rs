@@ -62,12 +62,34 @@ fn compare(bare: &Cluster<'_>, ours: &Cluster<'_>, samples: &mut Samples) -> Res
     }
 
     for _ in 0..TURNS {
+        measure_cpu_per_record(&sides, samples)?;
+        samples.add_ratio_of_turn("ours", "bare", "cpu_per_record")?;
+    }
+
+    for _ in 0..TURNS {
         cpu::measure_idle(&[("bare", bare), ("ours", ours)], SCRAPE_INTERVAL, samples)?;
         samples.add_ratio_of_turn("ours", "bare", "idle_cpu")?;
     }
 
     let mut of_ours = sides.iter().filter(|(subject, _)| *subject == "ours");
     of_ours.try_for_each(|(_, tools)| measure_profiles(tools, samples))
+}
+
+/// Both sides write at the same time. From one turn to the next, the same cluster's time varies by a quarter.
+fn measure_cpu_per_record(sides: &[(&str, Tools<'_>); 2], samples: &mut Samples) -> Result<()> {
+    let measured = std::thread::scope(|scope| {
+        let writers = sides
+            .each_ref()
+            .map(|(_, tools)| scope.spawn(|| tools.cpu_per_record(RECORDS / 2)));
+        writers.map(|writer| writer.join().unwrap_or_else(|_| bail!("a writer has crashed")))
+    });
+
+    for ((subject, _), figures) in sides.iter().zip(measured) {
+        for (figure, microseconds) in figures? {
+            samples.add(subject, &figure, microseconds, "µs");
+        }
+    }
+    Ok(())
 }
 
 /// After the restart, one broker would lead all partitions for five minutes.

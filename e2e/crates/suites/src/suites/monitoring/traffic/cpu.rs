@@ -18,7 +18,7 @@ pub fn measure_idle(clusters: &[(&str, &Cluster<'_>)], time: Duration, samples: 
     let read_all = || {
         clusters
             .iter()
-            .map(|(_, cluster)| by_job(cluster))
+            .map(|(_, cluster)| of_cluster(cluster))
             .collect::<Result<Vec<_>>>()
     };
     let before = read_all()?;
@@ -28,36 +28,51 @@ pub fn measure_idle(clusters: &[(&str, &Cluster<'_>)], time: Duration, samples: 
     let after = read_all()?;
 
     for (((subject, _), before), after) in clusters.iter().zip(before).zip(after) {
-        for (job, last) in after {
-            let first = before.get(job).copied().unwrap_or_default();
-            let figure = if job == ALL {
-                "idle_cpu".to_owned()
-            } else {
-                format!("idle_cpu_of_{job}")
-            };
-            samples.add(subject, &figure, (last - first) / seconds, "ms/s");
+        for (figure, milliseconds) in after.since(&before, "idle_cpu") {
+            samples.add(subject, &figure, milliseconds / seconds, "ms/s");
         }
     }
     Ok(())
 }
 
-/// The key of [`by_job`] for the sum. It also has the threads that have ended.
-const ALL: &str = "all";
+/// Milliseconds of CPU time.
+pub struct Times {
+    /// It also has the threads that have ended.
+    all: f64,
+    by_job: BTreeMap<&'static str, f64>,
+}
 
-fn by_job(cluster: &Cluster<'_>) -> Result<BTreeMap<&'static str, f64>> {
-    let context = cluster.context;
-    let mut times = BTreeMap::from([(ALL, of_nodes(context, &cluster.nodes)?)]);
-    for thread in read(context, &files(&cluster.nodes, "task/*/stat"))? {
-        *times.entry(job_of(&thread.name)).or_default() += thread.own;
+impl Times {
+    pub fn of<'a>(context: &Context, nodes: impl IntoIterator<Item = &'a Node> + Clone) -> Result<Self> {
+        let all = of_nodes(context, nodes.clone())?;
+        let mut by_job = BTreeMap::new();
+        for thread in read(context, &files(nodes, "task/*/stat"))? {
+            *by_job.entry(job_of(&thread.name)).or_default() += thread.own;
+        }
+        Ok(Self { all, by_job })
     }
+
+    /// The differences, as the figures `NAME` and `NAME_of_JOB`.
+    pub fn since(&self, before: &Self, name: &str) -> Vec<(String, f64)> {
+        let of_job = |(job, last): (&&str, &f64)| {
+            let first = before.by_job.get(job).copied().unwrap_or_default();
+            (format!("{name}_of_{job}"), last - first)
+        };
+        let all = (name.to_owned(), self.all - before.all);
+        std::iter::once(all).chain(self.by_job.iter().map(of_job)).collect()
+    }
+}
+
+fn of_cluster(cluster: &Cluster<'_>) -> Result<Times> {
+    let mut times = Times::of(cluster.context, &cluster.nodes)?;
 
     // The operator's program answers the kubelet, too. Nobody asks it in a bare cluster.
     if cluster.namespace == NAMESPACE {
-        let processes = read(context, "/proc/[0-9]*/stat")?;
+        let processes = read(cluster.context, "/proc/[0-9]*/stat")?;
         let ours = processes.iter().filter(|task| task.name == "productionkafka");
         let time: f64 = ours.map(|task| task.own).sum();
-        times.insert("operator_and_probes", time);
-        *times.entry(ALL).or_default() += time;
+        times.by_job.insert("operator_and_probes", time);
+        times.all += time;
     }
     Ok(times)
 }

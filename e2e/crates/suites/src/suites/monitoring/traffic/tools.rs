@@ -88,6 +88,20 @@ impl<'a> Tools<'a> {
         Ok(())
     }
 
+    /// Writes records, and returns the brokers' microseconds for each, as the figures of [`cpu::Times::since`].
+    pub fn cpu_per_record(&self, records: u32) -> Result<Vec<(String, f64)>> {
+        let read = || cpu::Times::of(self.cluster.context, self.cluster.brokers());
+        let before = read()?;
+        self.produce(records / 2, records / 2, None)?;
+
+        let per_record = |(figure, milliseconds)| (figure, milliseconds * 1000.0 / f64::from(records));
+        Ok(read()?
+            .since(&before, "cpu_per_record")
+            .into_iter()
+            .map(per_record)
+            .collect())
+    }
+
     /// Reads from the beginning of the topic. The time for joining the group doesn't count.
     pub fn measure_consumer(&self, records: u32, subject: &str, samples: &mut Samples) -> Result<()> {
         let before = self.cpu_of_brokers()?;

@@ -3,7 +3,7 @@
 //! topics. `--only few`, `--only topics` or `--only users` runs one part.
 
 use super::few_users;
-use super::fixture::{BROKER, CLUSTER, NAMESPACE, ready, test_cluster, user_of};
+use super::fixture::{BROKER, CLUSTER, NAMESPACE, numbered_user, readiness, test_cluster};
 use anyhow::{Context as _, Result, ensure};
 use e2e_harness::audit::Entry;
 use e2e_harness::tools::operator_process;
@@ -64,7 +64,7 @@ fn measure(context: &Context, size: &Size, figures: &mut Figures) -> Result<()> 
     let topics = Told::of(("topics", "topics/s"), ("kafkatopics/status", "pkt"), size.topics);
     let users = Told::of(("users", "users/s"), ("kafkausers/status", "pku"), size.users);
     let mut peak: f64 = 0.0;
-    for (kind, one) in [(topics, topic_of as fn(usize) -> String), (users, user_of)] {
+    for (kind, one) in [(topics, topic_of as fn(usize) -> String), (users, numbered_user)] {
         if context.measures(kind.name) {
             peak = phase(context, kind, one, figures)?.max(peak);
         }
@@ -199,7 +199,7 @@ impl Told {
             "{}: the last one was just told",
             self.name
         );
-        let ready = ready(context, self.short)?;
+        let ready = readiness(context, self.short)?.iter().filter(|is| **is).count();
         ensure!(ready >= self.count, "{ready} of {} {} are Ready", self.count, self.name);
         Ok(())
     }

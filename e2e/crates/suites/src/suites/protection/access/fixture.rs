@@ -91,7 +91,7 @@ pub fn wait_rolled_out(context: &Context) -> Result<()> {
 }
 
 /// The manifest of one of many users.
-pub fn user_of(number: usize) -> String {
+pub fn numbered_user(number: usize) -> String {
     format!(
         "---\napiVersion: productionkafka.dev/v1alpha1\nkind: KafkaUser\nmetadata: {{name: many-{number}, namespace: {NAMESPACE}}}\n\
          spec:\n  cluster: {CLUSTER}\n  authentication: {{type: ScramSha512}}\n  acls:\n  \
@@ -99,9 +99,9 @@ pub fn user_of(number: usize) -> String {
     )
 }
 
-/// How many resources of this kind are ready.
-pub fn ready(context: &Context, kind: &str) -> Result<usize> {
-    let path = "jsonpath={range .items[*]}{.status.conditions[?(@.type==\"Ready\")].status}{\"\\n\"}{end}";
+/// Whether each resource of this kind is ready.
+pub fn readiness(context: &Context, kind: &str) -> Result<Vec<bool>> {
+    let path = "jsonpath={range .items[*]}Ready={.status.conditions[?(@.type==\"Ready\")].status}{\"\\n\"}{end}";
     let text = context.kubectl(&["-n", NAMESPACE, "get", kind, "-o", path])?;
-    Ok(text.lines().filter(|line| *line == "True").count())
+    Ok(text.lines().map(|line| line == "Ready=True").collect())
 }
