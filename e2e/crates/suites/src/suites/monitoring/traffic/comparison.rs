@@ -2,11 +2,11 @@
 //! exporter, probes or operator.
 //!
 //! On two cores, the compilers of the JVMs compete with the traffic for minutes, and the computer's speed drifts. So both
-//! clusters run at the same time, get the same warm-up, and take turns.
+//! clusters run at the same time, and get the same warm-up. They take turns for their highest rates.
 
 use super::cluster::{Cluster, METRICS_PORT, TIMEOUT, TOPIC};
 use super::cpu;
-use super::samples::Samples;
+use super::samples::{Sample, Samples};
 use super::tools::{RECORDS, Tools};
 use anyhow::{Result, bail, ensure};
 use e2e_harness::{Context, resources};
@@ -17,8 +17,8 @@ use std::time::{Duration, Instant};
 pub const BARE_NAMESPACE: &str = "traffic-bare";
 
 const TURNS: usize = 5;
-/// Two periods of the kubelet's readiness probe.
-const LATENCY_SECONDS: u32 = 20;
+/// It includes one scrape of each node, and three of the kubelet's readiness probes.
+const LATENCY_SECONDS: u32 = 30;
 const SCRAPE_INTERVAL: Duration = Duration::from_secs(30);
 
 /// Removes the operator's tuning and limits. Without the variable, Kafka's script takes a heap of 1 GiB. The short DNS
@@ -54,16 +54,17 @@ fn compare(bare: &Cluster<'_>, ours: &Cluster<'_>, samples: &mut Samples) -> Res
         for (subject, tools) in &sides {
             tools.measure_producer(RECORDS / 2, subject, samples)?;
             tools.measure_consumer(RECORDS, subject, samples)?;
-            tools.measure_latency(LATENCY_SECONDS, subject, samples)?;
         }
-        for figure in ["produced", "cpu_per_produced", "consumed", "p99"] {
+        for figure in ["produced", "cpu_per_produced", "consumed"] {
             samples.add_ratio_of_turn("ours", "bare", figure)?;
         }
     }
 
     for _ in 0..TURNS {
-        measure_cpu_per_record(&sides, samples)?;
+        measure_together(&sides, |tools| tools.cpu_per_record(RECORDS / 2), samples)?;
         samples.add_ratio_of_turn("ours", "bare", "cpu_per_record")?;
+        measure_together(&sides, |tools| tools.latency(LATENCY_SECONDS), samples)?;
+        samples.add_ratio_of_turn("ours", "bare", "p99")?;
     }
 
     for _ in 0..TURNS {
@@ -75,19 +76,20 @@ fn compare(bare: &Cluster<'_>, ours: &Cluster<'_>, samples: &mut Samples) -> Res
     of_ours.try_for_each(|(_, tools)| measure_profiles(tools, samples))
 }
 
-/// Both sides write at the same time. From one turn to the next, the same cluster's time varies by a quarter.
-fn measure_cpu_per_record(sides: &[(&str, Tools<'_>); 2], samples: &mut Samples) -> Result<()> {
+/// Measures both sides at the same time. From one minute to the next, the same cluster's CPU time varies by a quarter,
+/// and its p99 by a factor of two.
+fn measure_together(
+    sides: &[(&str, Tools<'_>); 2],
+    measure: fn(&Tools<'_>) -> Result<Vec<Sample>>,
+    samples: &mut Samples,
+) -> Result<()> {
     let measured = std::thread::scope(|scope| {
-        let writers = sides
-            .each_ref()
-            .map(|(_, tools)| scope.spawn(|| tools.cpu_per_record(RECORDS / 2)));
-        writers.map(|writer| writer.join().unwrap_or_else(|_| bail!("a writer has crashed")))
+        let clients = sides.each_ref().map(|(_, tools)| scope.spawn(move || measure(tools)));
+        clients.map(|client| client.join().unwrap_or_else(|_| bail!("a measurement has crashed")))
     });
 
-    for ((subject, _), figures) in sides.iter().zip(measured) {
-        for (figure, microseconds) in figures? {
-            samples.add(subject, &figure, microseconds, "µs");
-        }
+    for ((subject, _), all) in sides.iter().zip(measured) {
+        samples.add_all(subject, all?);
     }
     Ok(())
 }
@@ -118,7 +120,7 @@ fn measure_profiles(tools: &Tools<'_>, samples: &mut Samples) -> Result<()> {
     }
 
     tools.use_profile("Latency")?;
-    tools.measure_latency(LATENCY_SECONDS, "Latency", samples)?;
+    samples.add_all("Latency", tools.latency(LATENCY_SECONDS)?);
     samples.add_ratio_of_turn("Latency", "bare", "p50")
 }
 

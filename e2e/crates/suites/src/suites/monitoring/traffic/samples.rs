@@ -4,6 +4,9 @@ use anyhow::{Context as _, Result};
 use e2e_harness::{Figures, Measurement};
 use std::collections::BTreeMap;
 
+/// The name of a figure, its value, and its unit.
+pub type Sample = (String, f64, &'static str);
+
 #[derive(Default)]
 pub struct Samples(BTreeMap<String, Figure>);
 
@@ -26,6 +29,12 @@ impl Samples {
             .or_insert(new)
             .values
             .push(value);
+    }
+
+    pub fn add_all(&mut self, subject: &str, all: Vec<Sample>) {
+        for (figure, value, unit) in all {
+            self.add(subject, &figure, value, unit);
+        }
     }
 
     /// Adds the ratio of the last values of two subjects.

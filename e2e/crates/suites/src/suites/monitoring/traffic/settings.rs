@@ -58,6 +58,6 @@ pub fn run(context: &Context, variant: &Variant, samples: &mut Samples) -> Resul
 
     tools.measure_producer(RECORDS, variant.name, samples)?;
     tools.measure_consumer(2 * RECORDS, variant.name, samples)?;
-    tools.measure_latency(20, variant.name, samples)?;
+    samples.add_all(variant.name, tools.latency(20)?);
     cpu::measure_idle(&[(variant.name, &cluster)], Duration::from_secs(10), samples)
 }

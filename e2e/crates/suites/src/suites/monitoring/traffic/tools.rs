@@ -2,7 +2,7 @@
 
 use super::cluster::{Cluster, NAME, SECRET, TIMEOUT, TOPIC};
 use super::cpu;
-use super::samples::Samples;
+use super::samples::{Sample, Samples};
 use anyhow::{Context as _, Result, ensure};
 use e2e_harness::client_pod::{BIN, Client};
 use e2e_harness::resources;
@@ -88,18 +88,15 @@ impl<'a> Tools<'a> {
         Ok(())
     }
 
-    /// Writes records, and returns the brokers' microseconds for each, as the figures of [`cpu::Times::since`].
-    pub fn cpu_per_record(&self, records: u32) -> Result<Vec<(String, f64)>> {
+    /// Writes records, and returns the brokers' microseconds for each: in all, and for each job of their threads.
+    pub fn cpu_per_record(&self, records: u32) -> Result<Vec<Sample>> {
         let read = || cpu::Times::of(self.cluster.context, self.cluster.brokers());
         let before = read()?;
         self.produce(records / 2, records / 2, None)?;
 
-        let per_record = |(figure, milliseconds)| (figure, milliseconds * 1000.0 / f64::from(records));
-        Ok(read()?
-            .since(&before, "cpu_per_record")
-            .into_iter()
-            .map(per_record)
-            .collect())
+        let per_record = |(figure, milliseconds)| (figure, milliseconds * 1000.0 / f64::from(records), "µs");
+        let times = read()?.since(&before, "cpu_per_record");
+        Ok(times.into_iter().map(per_record).collect())
     }
 
     /// Reads from the beginning of the topic. The time for joining the group doesn't count.
@@ -117,12 +114,12 @@ impl<'a> Tools<'a> {
         Ok(())
     }
 
-    pub fn measure_latency(&self, seconds: u32, subject: &str, samples: &mut Samples) -> Result<()> {
+    pub fn latency(&self, seconds: u32) -> Result<Vec<Sample>> {
         let summary = self.produce(seconds * RATE, 15 * RATE, Some(RATE))?;
-
-        samples.add(subject, "p50", summary.p50, "ms");
-        samples.add(subject, "p99", summary.p99, "ms");
-        Ok(())
+        Ok(vec![
+            ("p50".to_owned(), summary.p50, "ms"),
+            ("p99".to_owned(), summary.p99, "ms"),
+        ])
     }
 
     fn produce(&self, records: u32, warm_up: u32, rate: Option<u32>) -> Result<Summary> {
