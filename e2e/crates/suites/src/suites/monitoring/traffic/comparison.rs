@@ -30,7 +30,8 @@ export KAFKA_OPTS=-Djava.security.properties=/etc/kafka/operator/java.security";
 
 pub fn run(context: &Context, samples: &mut Samples) -> Result<()> {
     let bare = start_bare(context)?;
-    let ours = Cluster::start(context, 3, &json!({}))?;
+    // The bare one's heap. `auto` gives it to a pod of 4Gi, and with half of it the collector runs twice as often.
+    let ours = Cluster::start(context, 3, &json!({"jvm": {"heap": "1g"}}))?;
     while_scraping(&ours, || compare(&bare, &ours, samples))?;
     resources::clean(context, BARE_NAMESPACE)
 }
