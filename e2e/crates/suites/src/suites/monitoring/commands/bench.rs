@@ -215,18 +215,33 @@ fn add_applications(plugin: &Plugin<'_>, numbers: Range<u32>) -> Result<()> {
 }
 
 fn time_reading(plugin: &Plugin<'_>, size: &str, figures: &mut Figures) -> Result<()> {
-    let admin = Admin::start(plugin.context, NAMESPACE, CLUSTER, "orders-brokers-100-0")?;
+    let context = plugin.context;
+    let admin = Admin::start(context, NAMESPACE, CLUSTER, "orders-brokers-100-0")?;
+
+    // What the cluster uses anyway, in the time that a command may take.
+    let rest = || {
+        std::thread::sleep(Duration::from_secs(2));
+        Ok(())
+    };
+    let rests = (0..ROUNDS).map(|_| Profile::of(context, rest));
+    Profile::add_medians(&format!("{size}_rest"), &rests.collect::<Result<Vec<_>>>()?, figures);
+
     for (name, words, tool) in READING {
+        let figure = format!("{size}_{name}");
         // With 3, a command has its result, and finds it worth a look.
-        for (place, variables) in [("", ""), ("_distant", FROM_AFAR)] {
-            let line = format!("{variables} productionkafka {words} -n {NAMESPACE} > /dev/null || test $? = 3");
-            let times = (0..ROUNDS).map(|_| seconds_of(|| plugin.sh(&line)));
-            figures.add_spread(&format!("{size}_{name}{place}"), times.collect::<Result<_>>()?, "s");
-        }
+        let line = format!("productionkafka {words} -n {NAMESPACE} > /dev/null || test $? = 3");
+
+        let nearby = (0..ROUNDS).map(|_| Profile::of(context, || plugin.sh(&line)));
+        let nearby = nearby.collect::<Result<Vec<_>>>()?;
+        figures.add_spread(&figure, nearby.iter().map(|run| run.seconds).collect(), "s");
+        Profile::add_medians(&figure, &nearby, figures);
+
+        let distant = (0..ROUNDS).map(|_| seconds_of(|| plugin.sh(&format!("{FROM_AFAR} {line}"))));
+        figures.add_spread(&format!("{figure}_distant"), distant.collect::<Result<_>>()?, "s");
 
         if let Some([tool, arguments]) = tool {
             let seconds = seconds_of(|| admin.tool_within(300, tool, arguments))?;
-            figures.add(&format!("{size}_{name}_with_kafkas_tool"), seconds, "s");
+            figures.add(&format!("{figure}_with_kafkas_tool"), seconds, "s");
         }
     }
     Ok(())
