@@ -30,8 +30,7 @@ export KAFKA_OPTS=-Djava.security.properties=/etc/kafka/operator/java.security";
 
 pub fn run(context: &Context, samples: &mut Samples) -> Result<()> {
     let bare = start_bare(context)?;
-    // The bare one's heap. `auto` gives it to a pod of 4Gi, and with half of it the collector runs twice as often.
-    let ours = Cluster::start(context, 3, &json!({"jvm": {"heap": "1g"}}))?;
+    let ours = Cluster::start(context, 3, &json!({}))?;
     while_scraping(&ours, || compare(&bare, &ours, samples))?;
     resources::clean(context, BARE_NAMESPACE)
 }
