@@ -307,7 +307,7 @@ impl Forecast {
 
         let update = restarts::ask(input, &nodes, rolling_update::simulate);
         self.reads.extend(plan.reads);
-        // The operator reads it only once nothing else holds the restarts back.
+        // The simulation of restarts needs it, also if the plan has ended before it came to them.
         if !(update.steps.is_empty() && update.left.is_empty() && update.holds.is_empty()) {
             self.reads.insert(Read::Kafka);
         }
