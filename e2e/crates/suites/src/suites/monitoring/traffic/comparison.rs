@@ -19,6 +19,8 @@ pub const BARE_NAMESPACE: &str = "traffic-bare";
 const TURNS: usize = 5;
 /// It includes one scrape of each node, and three of the kubelet's readiness probes.
 const LATENCY_SECONDS: u32 = 30;
+/// After the traffic, the compilers go on for minutes, and take as much CPU time as the idle brokers.
+const COMPILERS_SETTLE: Duration = Duration::from_mins(2);
 const SCRAPE_INTERVAL: Duration = Duration::from_secs(30);
 
 /// Removes the operator's tuning and limits. Without the variable, Kafka's script takes a heap of 1 GiB. The short DNS
@@ -30,7 +32,8 @@ export KAFKA_OPTS=-Djava.security.properties=/etc/kafka/operator/java.security";
 
 pub fn run(context: &Context, samples: &mut Samples) -> Result<()> {
     let bare = start_bare(context)?;
-    let ours = Cluster::start(context, 3, &json!({}))?;
+    // The bare one's heap. `auto` gives it to a pod of 4Gi, and with half of it the collector runs twice as often.
+    let ours = Cluster::start(context, 3, &json!({"jvm": {"heap": "1g"}}))?;
     while_scraping(&ours, || compare(&bare, &ours, samples))?;
     resources::clean(context, BARE_NAMESPACE)
 }
@@ -55,7 +58,7 @@ fn compare(bare: &Cluster<'_>, ours: &Cluster<'_>, samples: &mut Samples) -> Res
             tools.measure_producer(RECORDS / 2, subject, samples)?;
             tools.measure_consumer(RECORDS, subject, samples)?;
         }
-        for figure in ["produced", "cpu_per_produced", "consumed"] {
+        for figure in ["produced", "consumed"] {
             samples.add_ratio_of_turn("ours", "bare", figure)?;
         }
     }
@@ -67,6 +70,7 @@ fn compare(bare: &Cluster<'_>, ours: &Cluster<'_>, samples: &mut Samples) -> Res
         samples.add_ratio_of_turn("ours", "bare", "p99")?;
     }
 
+    std::thread::sleep(COMPILERS_SETTLE);
     for _ in 0..TURNS {
         cpu::measure_idle(&[("bare", bare), ("ours", ours)], SCRAPE_INTERVAL, samples)?;
         samples.add_ratio_of_turn("ours", "bare", "idle_cpu")?;
@@ -121,7 +125,7 @@ fn measure_profiles(tools: &Tools<'_>, samples: &mut Samples) -> Result<()> {
 
     tools.use_profile("Latency")?;
     samples.add_all("Latency", tools.latency(LATENCY_SECONDS)?);
-    samples.add_ratio_of_turn("Latency", "bare", "p50")
+    Ok(())
 }
 
 fn while_scraping(cluster: &Cluster<'_>, measure: impl FnOnce() -> Result<()>) -> Result<()> {

@@ -102,7 +102,7 @@ impl<'a> Tools<'a> {
     /// Reads from the beginning of the topic. The time for joining the group doesn't count.
     pub fn measure_consumer(&self, records: u32, subject: &str, samples: &mut Samples) -> Result<()> {
         let before = self.cpu_of_brokers()?;
-        let printed = self.run("consumer", &format!("--num-records {records} --timeout 60000"))?;
+        let printed = self.run("consumer", "", &format!("--num-records {records} --timeout 60000"))?;
         let microseconds = (self.cpu_of_brokers()? - before) * 1000.0;
 
         let value = |name: &str| column(&printed, name).with_context(|| format!("no {name} in: {printed}"));
@@ -124,24 +124,26 @@ impl<'a> Tools<'a> {
 
     fn produce(&self, records: u32, warm_up: u32, rate: Option<u32>) -> Result<Summary> {
         let total = records + warm_up;
-        let rate = rate.map_or(-1, i64::from);
+        let most = rate.map_or(-1, i64::from);
         let arguments =
-            format!("--payload-file /tmp/records --num-records {total} --warmup-records {warm_up} --throughput {rate}");
-        let printed = self.run("producer", &arguments)?;
+            format!("--payload-file /tmp/records --num-records {total} --warmup-records {warm_up} --throughput {most}");
+        // The optimising compiler of a new client takes a core for longer than its warm-up, and delays the records.
+        let jvm_options = if rate.is_some() { "-XX:TieredStopAtLevel=1" } else { "" };
+        let printed = self.run("producer", jvm_options, &arguments)?;
 
         // The tool succeeds even if writes fail.
         let complete = summary(&printed).filter(|summary| summary.records >= f64::from(records));
         complete.with_context(|| format!("not all of {records} records were written: {printed}"))
     }
 
-    fn run(&self, role: &str, arguments: &str) -> Result<String> {
+    fn run(&self, role: &str, jvm_options: &str, arguments: &str) -> Result<String> {
         // Otherwise the kernel would write the records of the previous run during this one.
         self.cluster.context.sh("sync")?;
 
         let namespace = self.cluster.namespace;
         // The pod's own JVM options are for a quick start, not for speed.
         let line = format!(
-            "KAFKA_JVM_PERFORMANCE_OPTS= KAFKA_HEAP_OPTS=-Xmx384m {BIN}/kafka-{role}-perf-test.sh \
+            "KAFKA_JVM_PERFORMANCE_OPTS={jvm_options} KAFKA_HEAP_OPTS=-Xmx384m {BIN}/kafka-{role}-perf-test.sh \
              --bootstrap-server {NAME}-scram-bootstrap.{namespace}.svc:9094 --command-config /tmp/client.properties \
              --topic {TOPIC} {arguments}"
         );
