@@ -185,7 +185,10 @@ fn remaining_moves(
     let result = match moves.goal.goal {
         // The fair shares would be those of a cluster without that broker.
         Some(RebalanceGoal::Spread) if !unfit.is_empty() => {
-            plan.report.spread = None;
+            // A broker may be slow for only a moment, and another plan would differ from the preview.
+            if unfit.values().any(|why| *why != Unfit::Failing) {
+                plan.report.spread = None;
+            }
             Err(unfit.iter().map(|(id, why)| format!("broker {id} {why}")).collect())
         }
         Some(RebalanceGoal::Spread) => spread::remaining(input, placement, moves, plan),
@@ -267,5 +270,64 @@ fn begin_next_batch(
     moves.log_dirs = admitted.log_dirs;
     for paths in moves.log_dirs.values_mut() {
         paths.retain(|id, _| moves.batch.iter().any(|next| next.id == *id));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::planner::cluster::reassignment::without_requests;
+    use crate::planner::cluster::report::RequestedSpread;
+    use crate::planner::cluster::snapshot::pod::KafkaPod;
+    use crate::planner::reassignment::goal::RequestedGoal;
+    use crate::planner::reassignment::spread::Spread;
+    use crate::planner::reassignment::status::Step;
+    use crate::test_support::objects::identity_of;
+    use crate::test_support::resource::valid_cluster;
+    use crate::test_support::snapshot::input_of;
+    use jiff::Timestamp;
+    use productionkafka_api::OutOfService;
+    use serde_json::json;
+
+    #[test]
+    fn a_rebalance_keeps_its_plan_while_a_broker_fails_but_not_after_a_demotion() {
+        for (level, reason, keeps_plan) in [
+            (None, "broker 100 is failing", true),
+            (Some(OutOfService::Demoted), "broker 100 is out of service", false),
+        ] {
+            let mut cluster = valid_cluster();
+            cluster
+                .maintenance
+                .out_of_service
+                .extend(level.map(|level| (100, level)));
+            let resource = json!({"metadata": {}, "spec": {"version": "4.3.1", "nodePools": [], "listeners": []}});
+            let resource = serde_json::from_value(resource).unwrap();
+            let state = identity_of(&cluster);
+            let mut input = input_of(resource, cluster.into(), state, Timestamp::UNIX_EPOCH);
+            let unready = KafkaPod {
+                name: input.node(100).unwrap().names.pod,
+                unready_since: Some(input.now),
+                ..KafkaPod::default()
+            };
+            input.snapshot.pods.push(unready);
+
+            let placement = PlannerInput::default();
+            let mut plan = ClusterPlan::default();
+            plan.report.spread = Some(RequestedSpread {
+                request: None,
+                plan: Spread::plan(&placement).unwrap().into(),
+            });
+            let goal = RequestedGoal {
+                goal: Some(RebalanceGoal::Spread),
+                leaving: BTreeSet::new(),
+                request: None,
+            };
+            let mut moves = without_requests(goal, Step::default());
+
+            remaining_moves(&input, &placement, BTreeMap::new(), &mut moves, &mut plan);
+
+            assert_eq!(moves.progress.blocked, [reason]);
+            assert_eq!(plan.report.spread.is_some(), keeps_plan, "{reason}");
+        }
     }
 }
