@@ -155,19 +155,12 @@ impl KafkaClient {
         }
     }
 
-    /// The broker that coordinates a group, whether that exists or not.
-    pub async fn coordinator_of(&self, group: &str) -> Result<i32, KafkaError> {
-        let mut retries = Retries::new();
-        loop {
-            let found = self
-                .find_coordinators(CoordinatorType::Groups, &[group.to_owned()])
-                .await
-                .pop();
-            match found.ok_or_else(|| KafkaError::missing(FindCoordinators::NAME, &group))? {
-                (_, Ok(broker)) => return Ok(broker),
-                (_, Err(error)) => retries.pause(error).await?,
-            }
-        }
+    /// The broker that coordinates a group, whether that exists or not, with one attempt.
+    pub(super) async fn coordinator_of(&self, group: &str) -> Result<i32, KafkaError> {
+        let names = [group.to_owned()];
+        let found = self.find_coordinators(CoordinatorType::Groups, &names).await.pop();
+        let (_, broker) = found.ok_or_else(|| KafkaError::missing(FindCoordinators::NAME, &group))?;
+        broker
     }
 
     /// The groups that a broker coordinates, and that the client may describe.
@@ -262,13 +255,13 @@ impl KafkaClient {
     }
 }
 
-struct Retries {
+pub(super) struct Retries {
     deadline: Instant,
     pause: Duration,
 }
 
 impl Retries {
-    fn new() -> Self {
+    pub(super) fn new() -> Self {
         Self {
             deadline: Instant::now() + COORDINATOR_MOVE_TIMEOUT,
             pause: FIRST_PAUSE,
@@ -276,7 +269,7 @@ impl Retries {
     }
 
     /// Waits before the next attempt. Returns the error if there is none.
-    async fn pause(&mut self, error: KafkaError) -> Result<(), KafkaError> {
+    pub(super) async fn pause(&mut self, error: KafkaError) -> Result<(), KafkaError> {
         // A topic of the same name may be created meanwhile, and must not get the positions of the deleted one.
         let is_deleted = error.code() == Some(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
         if is_deleted || !error.is_transient() || Instant::now() >= self.deadline {

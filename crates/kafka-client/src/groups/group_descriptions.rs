@@ -1,6 +1,6 @@
 //! The members and offsets of groups. Each type of group has requests of its own.
 
-use super::coordinators::{Coordinator, ListedGroup, outcomes_by_name};
+use super::coordinators::{Coordinator, ListedGroup, Retries, outcomes_by_name};
 use super::lag::{Finding, Gap, GroupLag, PartitionLag};
 use crate::client::KafkaClient;
 use crate::client::call::Api;
@@ -128,8 +128,18 @@ impl KafkaClient {
             .collect()
     }
 
-    /// `None` if there is no such group.
+    /// `None` if there is no such group. Waits while its coordinator moves.
     pub async fn describe_group(&self, name: &str) -> Result<Option<GroupDescription>, KafkaError> {
+        let mut retries = Retries::new();
+        loop {
+            match self.describe_at_coordinator(name).await {
+                Ok(group) => return Ok(group),
+                Err(error) => retries.pause(error).await?,
+            }
+        }
+    }
+
+    async fn describe_at_coordinator(&self, name: &str) -> Result<Option<GroupDescription>, KafkaError> {
         let broker = self.coordinator_of(name).await?;
         let mut listed = self.list_groups(broker).await?;
         listed.retain(|group| group.name == name);

@@ -45,6 +45,8 @@ struct Kafka {
     end: i64,
     /// The first offset of an open transaction.
     stable: Option<i64>,
+    /// The next request for offsets finds that their coordinator has moved.
+    moves_once: bool,
 }
 
 struct Fixture {
@@ -86,6 +88,7 @@ impl Kafka {
     }
 
     fn committed(&mut self, request: &OffsetFetchRequest) -> OffsetFetchResponse {
+        let is_moving = std::mem::take(&mut self.moves_once);
         let groups = request.groups.iter().map(|group| {
             let offset = self.offsets[group.group_id.as_str()];
             let topic = OffsetFetchResponseTopics::default()
@@ -93,7 +96,7 @@ impl Kafka {
                 .with_partitions(vec![
                     OffsetFetchResponsePartitions::default().with_committed_offset(offset),
                 ]);
-            let has_moved = group.group_id.as_str() == "moved";
+            let has_moved = is_moving || group.group_id.as_str() == "moved";
 
             OffsetFetchResponseGroup::default()
                 .with_group_id(group.group_id.clone())
@@ -261,6 +264,17 @@ async fn a_lag_is_unknown_if_its_group_has_moved_or_its_coordinator_fails() {
         .collect();
     assert_eq!(totals, [("app", Some(3)), ("moved", None)]);
     assert_eq!(reading.failures.into_keys().collect::<Vec<_>>(), [101]);
+}
+
+#[tokio::test]
+async fn a_description_follows_a_coordinator_that_moves() {
+    let mut kafka = Kafka::with_group(497, &[]);
+    kafka.moves_once = true;
+    let fixture = Fixture::start(kafka).await;
+
+    let group = client_of(&fixture.broker).describe_group("app").await.unwrap();
+
+    assert_eq!(group.unwrap().offsets, [(TopicPartition::new(TOPIC, 0), 497)].into());
 }
 
 #[tokio::test]
