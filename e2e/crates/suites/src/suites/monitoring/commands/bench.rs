@@ -8,7 +8,7 @@ use e2e_harness::kafka_tools::Admin;
 use e2e_harness::plugin::Plugin;
 use e2e_harness::setups::six_nodes::{self, CLUSTER, NAMESPACE};
 use e2e_harness::tools::cpu_times::Profile;
-use e2e_harness::{Context, Figures, Measurement, resources, say};
+use e2e_harness::{Context, Figures, Measurement, resources};
 use local_cluster::build::toolchains::packages;
 use serde_json::{Value, json};
 use std::ops::Range;
@@ -207,15 +207,12 @@ fn add_applications(plugin: &Plugin<'_>, numbers: Range<u32>) -> Result<()> {
         Ok(Some(()))
     })?;
 
-    // A failure among hundreds of commands is reported, but doesn't end the benchmark.
-    let seek = format!("group seek {CLUSTER} $0 -n {NAMESPACE} --topics $0 --to start --execute");
-    let printed = plugin.sh(&format!(
-        "printf '%s\\n' {} | xargs -P 2 -n 1 sh -c 'text=$(productionkafka {seek} 2>&1) || {{ echo \"$text\"; productionkafka {seek}; }}'",
+    // A broker may need minutes to create thousands of logs, and until then it doesn't know their topics.
+    let seek = format!("productionkafka group seek {CLUSTER} @ -n {NAMESPACE} --topics @ --to start --execute");
+    plugin.sh(&format!(
+        "printf '%s\\n' {} | xargs -P 2 -I@ timeout 300 sh -c 'until {seek}; do sleep 2; done'",
         names.join(" ")
     ))?;
-    if !printed.is_empty() {
-        say(&format!("these commands needed a second attempt: {printed}"));
-    }
     plugin.eventually("status orders", 0, &["Healthy"]).map(drop)
 }
 
