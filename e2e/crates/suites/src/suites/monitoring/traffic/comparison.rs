@@ -63,6 +63,10 @@ fn compare(bare: &Cluster<'_>, ours: &Cluster<'_>, samples: &mut Samples) -> Res
         }
     }
 
+    // Readers have changed which code is hot, so the compilers begin again.
+    for _ in 0..2 * TURNS {
+        measure_together(&sides, |tools| tools.warm_up(RECORDS / 2).map(|()| Vec::new()), samples)?;
+    }
     for _ in 0..TURNS {
         measure_together(&sides, |tools| tools.cpu_per_record(RECORDS / 2), samples)?;
         samples.add_ratio_of_turn("ours", "bare", "cpu_per_record")?;
