@@ -1,5 +1,5 @@
 //! A rolling restart must wait for a lagging follower, for a manual reassignment, and for a broker that recovers
-//! its logs after an unclean stop. Each time it must report the reason, restart no pod, and continue by itself.
+//! its logs after an unclean stop. Each time it must report the reason, restart no other pod, and continue by itself.
 
 use anyhow::{Context as _, Result, ensure};
 use e2e_harness::kafka_tools::Admin;
@@ -76,6 +76,7 @@ fn lagging(context: &Context) -> Result<()> {
 
         let config = json!({"group.initial.rebalance.delay.ms": "2750"});
         let generation = cluster.change(&json!({"tuning": {"config": config}}))?;
+        let before = lagging_broker_goes_first(context, &before)?;
         held(context, "lagging-0")?;
         nothing_goes(context, &before)?;
 
@@ -93,6 +94,20 @@ fn lagging(context: &Context) -> Result<()> {
         admin.tool("kafka-topics.sh", &format!("--delete --topic {topic}"))?;
     }
     Ok(())
+}
+
+/// Its restart takes no in-sync replica from the topic `lagging`, and may cure it. Returns the pods after that.
+fn lagging_broker_goes_first(context: &Context, before: &pod_history::Pods) -> Result<pod_history::Pods> {
+    let cluster = test_cluster(context);
+    let lagging = format!("{CLUSTER}-brokers-101-0");
+
+    let after = context.wait_until("a broker has a new pod", 2 * SAID, || {
+        let pods = cluster.pod_uids()?;
+        Ok((pods.len() == before.len() && pods != *before).then_some(pods))
+    })?;
+    let names = cluster.replaced_pods(before)?;
+    ensure!(names == [lagging], "replaced first: {names:?}");
+    Ok(after)
 }
 
 fn each_once(context: &Context, since: Timestamp, count: usize) -> Result<()> {
@@ -170,8 +185,8 @@ fn recovering(context: &Context) -> Result<()> {
     let topic = "--create --topic recovery --partitions 60 --replication-factor 3";
     admin.tool("kafka-topics.sh", topic)?;
     // In parts, because a tool may run for a minute.
-    for _ in 0..4 {
-        fill(&admin, "recovery", 60_000)?;
+    for _ in 0..8 {
+        fill(&admin, "recovery", 30_000)?;
     }
     cluster.wait_settled(cluster.generation()?)?;
     let before = cluster.pod_uids()?;
