@@ -105,7 +105,7 @@ fn lagging_broker_goes_first(context: &Context, before: &pod_history::Pods) -> R
         let pods = cluster.pod_uids()?;
         Ok((pods.len() == before.len() && pods != *before).then_some(pods))
     })?;
-    let names = cluster.replaced_pods(before)?;
+    let names = pod_history::replaced(before, &after);
     ensure!(names == [lagging], "replaced first: {names:?}");
     Ok(after)
 }
