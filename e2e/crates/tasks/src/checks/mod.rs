@@ -22,9 +22,8 @@ mod workspace;
 use self::manifests::Kubeconform;
 use crate::cli::{CheckArgs, Part};
 use anyhow::{Context as _, Result, bail, ensure};
-use local_cluster::build::operator::Purpose;
 use local_cluster::build::toolchains::{cargo, crates, debian, go};
-use local_cluster::build::{from_git, released};
+use local_cluster::build::from_git;
 use local_cluster::{digest, exec, paths, progress, versions};
 use manifests::CHARTS;
 use std::fs;
@@ -188,9 +187,6 @@ fn slow(steps: &mut Steps, arguments: CheckArgs) {
             "docker build: the build context has all that the compiler reads",
             install::context_has_all_inputs,
         );
-        steps.step("the released operator compiles", || {
-            released::operator(versions::LAST_RELEASE, Purpose::Suites).map(drop)
-        });
         steps.cargo("the tests compile", &format!("{TESTS} --no-run"));
 
         // Clippy uses only one core for the operator. Cargo doesn't lock its folder while tests run.

@@ -1,5 +1,5 @@
 //! Uses each kind of resource and each disruptive action once, on a cluster that the last release has created. The tests share
-//! that cluster, and run in this order. `make test` runs the quick ones.
+//! that cluster, and run in this order. `make test` runs the quick ones, on a cluster that this version has created.
 
 mod listeners;
 mod manifests;
@@ -129,30 +129,29 @@ pub fn end(context: &Context, report: Report) -> Result<Report> {
     Ok(report)
 }
 
-/// Starts the cluster with the last release, and the witness. Then it upgrades the operator.
+/// Starts the cluster with the last release, and the witness. Then it upgrades the operator. The quick tour starts with this
+/// version, because the last release takes minutes to compile.
 fn start(context: &Context, report: &mut Report, witness: &Witness<'_>) -> Result<bool> {
     let cluster = test_cluster(context);
     context.restricted_namespace(NAMESPACE)?;
 
-    let mut is_released = false;
     let is_up = report.setup("three controllers and three brokers are Ready", || {
-        is_released = operator_upgrade::start(context, LAST_RELEASE, &manifest(CLUSTER)?)?;
-        if is_released {
-            Ok(())
-        } else {
-            six_nodes::start_as(context, &manifest(CLUSTER)?)
+        if context.quick {
+            return six_nodes::start_as(context, &manifest(CLUSTER)?);
         }
+
+        let is_released = operator_upgrade::start(context, LAST_RELEASE, &manifest(CLUSTER)?)?;
+        ensure!(is_released, "the repository has no history: run `git fetch --unshallow`");
+        Ok(())
     });
-    if is_up {
-        report.setup("the witness writes and reads", || witness.watch(NAMESPACE, CLUSTER));
+    if !is_up {
+        return Ok(false);
     }
 
-    if !is_up || !is_released {
-        report.skip(
-            "the upgrade from the last release",
-            "it needs the repository's history and a cluster",
-        );
-        return Ok(is_up);
+    report.setup("the witness writes and reads", || witness.watch(NAMESPACE, CLUSTER));
+    if context.quick {
+        report.skip("the upgrade from the last release", "`cargo e2e test tour` runs it");
+        return Ok(true);
     }
 
     report.test(
