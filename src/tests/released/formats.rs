@@ -47,6 +47,14 @@ fn lost_by<T: Serialize + DeserializeOwned>(stored: &Value) -> Vec<String> {
 fn the_cluster_state_of_the_last_release_loses_no_field() {
     let nothing = Vec::<String>::new();
 
+    assert_eq!(lost_by::<ClusterState>(&read("samples/identity-0.6.0.json")), nothing);
+    assert_eq!(lost_by::<ObservedState>(&read("samples/observed-0.6.0.json")), nothing);
+}
+
+#[test]
+fn the_cluster_state_of_version_0_5_0_loses_no_field() {
+    let nothing = Vec::<String>::new();
+
     assert_eq!(lost_by::<ClusterState>(&read("samples/identity-0.5.0.json")), nothing);
     let mut lost = lost_by::<ObservedState>(&read("samples/observed-0.5.0.json"));
     lost.sort();
@@ -89,7 +97,7 @@ fn full_sample(schema: &Value) -> Value {
 /// This also covers `accepted.json`, which is the spec of a `ProductionKafka`.
 #[test]
 fn resources_with_every_field_of_the_last_release_lose_none() {
-    let interface = read("interfaces/0.5.0.json");
+    let interface = read("interfaces/0.6.0.json");
 
     macro_rules! lost_by_kinds {
         ($($kind:ident),*) => {[$({

@@ -17,22 +17,7 @@ use std::time::Duration;
 const CHARTS: [&str; 3] = ["productionkafka", "productionkafka-crds", "productionkafka-node-tuning"];
 
 /// Differences that break no existing user. No field may go: after a rollback, the last release waits for all of its own.
-const HARMLESS: &[&str] = &[
-    // A backup without the field still keeps 30 days, or more if its bucket did.
-    "KafkaBackup v1alpha1.spec.retention: `default` was \"30d\" and is null",
-    // It did nothing. `CHANGELOG.md` has the step.
-    "KafkaRestore v1alpha1.spec: a new rule may reject what was accepted: !has(self.storage.kmsKeyId)",
-    // The default of `monitoring` has only gained the new field `probe`.
-    r#"and is {"jmxExporter":true,"probe":true,"thresholds":{"consumerLagCritical":100000,"consumerLagWarning":10000,"diskCriticalPercent":85,"diskWarningPercent":70,"networkPercent":80,"requestP99Milliseconds":100}}"#,
-    // A missing `uncleanLeaderElection` means false.
-    r#""uncleanLeaderElection":false} and is {"maxUnavailable":1,"minInSyncReplicas":2,"replicationFactor":3}"#,
-    "spec.highAvailability.uncleanLeaderElection: `default` was false and is null",
-    // A hidden command that only the kubelet ran. A pod template names the image that goes with its probes.
-    "flags: productionkafka probe <kind>",
-    "flags: productionkafka probe <kind>=live",
-    "flags: productionkafka probe <kind>=ready",
-    "flags: productionkafka probe <kind>=startup",
-];
+const HARMLESS: &[&str] = &[];
 
 fn read(path: &str) -> String {
     std::fs::read_to_string(root().join(path)).unwrap()

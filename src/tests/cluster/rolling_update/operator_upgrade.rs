@@ -26,7 +26,7 @@ fn left_by_former_version(simulation: &Simulation) -> Simulation {
 }
 
 fn last_release() -> Simulation {
-    Simulation::open(include_str!("../../released/clusters/0.5.0.json"))
+    Simulation::open(include_str!("../../released/clusters/0.6.0.json"))
 }
 
 fn edit(simulation: &Simulation, spec: &Value) {

@@ -13,10 +13,11 @@ use productionkafka_api::{MirrorRole, PromotionLoss};
 use productionkafka_kafka_client::{CommittedOffset, LogPosition, Positions, TopicPartition};
 use serde_json::{Value, json};
 
-const REPORTS: [&str; 3] = [
+const REPORTS: [&str; 4] = [
     include_str!("stored/report-format-1.json"),
     include_str!("stored/report-format-2.json"),
     include_str!("stored/report-0.5.0.json"),
+    include_str!("stored/report-0.6.0.json"),
 ];
 
 fn committed(next: LogPosition, note: &str) -> CommittedOffset {
@@ -38,14 +39,13 @@ fn reports_of_all_releases_lose_no_key() {
 
 #[test]
 fn the_last_sample_of_a_report_has_every_released_key() {
-    let stored: Value = serde_json::from_str(REPORTS[2]).unwrap();
+    let stored: Value = serde_json::from_str(REPORTS[3]).unwrap();
     let empty = json!(Report::default());
 
     let unset = empty.as_object().unwrap().iter();
     let unset = unset.filter(|(key, default)| stored.get(key).is_none_or(|value| value == *default));
-    let mut keys: Vec<_> = unset.map(|(key, _)| key).collect();
-    keys.sort();
-    assert_eq!(keys, ["awaitsWriteBlock", "drills"]);
+    let keys: Vec<_> = unset.map(|(key, _)| key).collect();
+    assert_eq!(keys, Vec::<&String>::new());
 }
 
 /// All releases have the same format.
