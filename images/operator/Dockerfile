@@ -1,6 +1,6 @@
 # syntax=docker/dockerfile:1
 # The operator's image: one static binary, and two jars that export Kafka's metrics. Build from the root of the checkout:
-#   docker build -f images/operator/Dockerfile -t localhost/productionkafka/operator:0.6.0 .
+#   docker build -f images/operator/Dockerfile -t localhost/productionkafka/operator:0.7.0 .
 # Add --platform linux/amd64 or linux/arm64 for other nodes than this computer. The compiler runs without emulation.
 FROM --platform=$BUILDPLATFORM rust:1.100.1-bookworm AS build
 ARG BUILDARCH

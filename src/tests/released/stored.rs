@@ -69,7 +69,13 @@ fn clusters_of_earlier_releases_keep_all_their_data() {
 #[test]
 fn the_upgrade_from_a_later_release_than_the_first_restarts_no_pod() {
     let mut restarting = Vec::new();
-    for file in ["0.2.0+d667b2b9.json", "0.3.0.json", "0.4.0.json", "0.5.0.json", "0.6.0.json"] {
+    for file in [
+        "0.2.0+d667b2b9.json",
+        "0.3.0.json",
+        "0.4.0.json",
+        "0.5.0.json",
+        "0.6.0.json",
+    ] {
         on_one_thread(async {
             let stored = std::fs::read_to_string(folder().join(file)).unwrap();
             let mut simulation = Simulation::open(&stored);

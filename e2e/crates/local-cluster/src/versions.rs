@@ -5,8 +5,8 @@
 /// Commit of version 0.1.0. Benchmarks compare with it, and the suite `rolling-updates` upgrades from it.
 pub const FIRST_RELEASE: &str = "ae72b07fa6ed70a55a24f23023ad4a6441e05e0a";
 
-/// Commit of the last release, version 0.5.0. The suite `tour` upgrades from it.
-pub const LAST_RELEASE: &str = "1ac45cb5463e16c720a347122db4a1c8c9662259";
+/// Commit of the last release, version 0.6.0. The suite `tour` upgrades from it.
+pub const LAST_RELEASE: &str = "3a9407069102873620f12a63d5db57c98e31e15f";
 
 /// The newest minor release on conda-forge. Later ones would have to be compiled.
 pub const KUBERNETES: &str = "1.34.0";

@@ -4,7 +4,7 @@ permissions:
   contents: read
 env:
   # The image that your operator runs, so that both have the same rules.
-  IMAGE: registry.example.com/productionkafka/operator:0.6.0
+  IMAGE: registry.example.com/productionkafka/operator:0.7.0
 jobs:
   validate:
     runs-on: ubuntu-24.04

@@ -141,7 +141,10 @@ fn start(context: &Context, report: &mut Report, witness: &Witness<'_>) -> Resul
         }
 
         let is_released = operator_upgrade::start(context, LAST_RELEASE, &manifest(CLUSTER)?)?;
-        ensure!(is_released, "the repository has no history: run `git fetch --unshallow`");
+        ensure!(
+            is_released,
+            "the repository has no history: run `git fetch --unshallow`"
+        );
         Ok(())
     });
     if !is_up {
@@ -177,7 +180,7 @@ fn changed_defaults(context: &Context) -> Result<()> {
 
     // The exit code says whether objects would change.
     let plan = plugin.sh("kubectl productionkafka plan -f cluster.json || true")?;
-    for change in ["capacity.protectDisks is on", "may read its metrics", "no restart"] {
+    for change in ["allow-deletion", "a rejected edit", "no restart"] {
         ensure!(plan.contains(change), "{change:?} isn't in {plan}");
     }
     Ok(())

@@ -90,7 +90,7 @@ fn operator_before_crds(context: &Context) -> Result<()> {
 
 fn roll_back(context: &Context) -> Result<()> {
     context.sh(&documented::commands(GUIDE, "\n## Go back to the last release\n").join("\n"))?;
-    expect_version(context, "0.5.0")
+    expect_version(context, "0.6.0")
 }
 
 /// Waits until the only pod of the operator has this version.
