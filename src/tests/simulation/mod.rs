@@ -69,6 +69,10 @@ pub fn sample(writes: RangeInclusive<usize>, nightly: usize) -> Vec<usize> {
     one_of_each(writes, stride(nightly), *SAMPLE_SEED)
 }
 
+pub fn sample_seed() -> usize {
+    *SAMPLE_SEED
+}
+
 /// The variable of this name, or else a number from Git's hashes of `src` and `crates` in the last commit. So the same code
 /// gives the same result, also after a rebase. Outside of a repository it is 0.
 static SAMPLE_SEED: LazyLock<usize> = LazyLock::new(|| {

@@ -529,8 +529,15 @@ impl KafkaAdmin for Admin {
         })
     }
 
-    fn create_partitions(&self, _: Vec<NewPartitions>, _: bool) -> AdminFuture<'_, Outcomes<String>> {
-        async { silence() }.boxed()
+    fn create_partitions(&self, topics: Vec<NewPartitions>, _: bool) -> AdminFuture<'_, Outcomes<String>> {
+        self.order("CreatePartitions".into(), |state, _| {
+            let add = |new: NewPartitions| {
+                let replicas = &mut state.topics.get_mut(&new.topic).unwrap().replicas;
+                replicas.resize(new.count.try_into().unwrap(), replicas[0].clone());
+                (new.topic, Ok(()))
+            };
+            topics.into_iter().map(add).collect()
+        })
     }
 
     fn delete_topics(&self, topics: Vec<TopicId>) -> AdminFuture<'_, Outcomes<TopicId>> {

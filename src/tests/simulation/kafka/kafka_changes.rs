@@ -7,6 +7,20 @@ use productionkafka_kafka_client::{
 };
 use std::collections::BTreeMap;
 
+const UNKNOWN_KEY: &str = "no.such.key";
+
+fn topic_setting_problem(key: &str, value: &str) -> Option<String> {
+    let is_valid = match key {
+        UNKNOWN_KEY => return Some(format!("Unknown topic config name: {key}")),
+        "cleanup.policy" => value
+            .split(',')
+            .all(|word| ["", "compact", "delete"].contains(&word.trim())),
+        "retention.ms" | "retention.bytes" | "segment.ms" => value.trim().parse::<i64>().is_ok(),
+        _ => true,
+    };
+    (!is_valid).then(|| format!("Invalid value {value} for configuration {key}"))
+}
+
 impl KafkaState {
     pub fn note_violation(&mut self, what: &str) {
         self.violations.insert(what.to_owned());
@@ -43,12 +57,18 @@ impl KafkaState {
             return Some("cordoned.log.dirs isn't supported".to_owned());
         }
 
-        if change.ops.iter().any(|op| op.name() == "no.such.key") {
-            return Some("Unknown topic config name: no.such.key".to_owned());
+        if change.ops.iter().any(|op| op.name() == UNKNOWN_KEY) {
+            return topic_setting_problem(UNKNOWN_KEY, "");
         }
 
         let validating_broker = match &change.resource {
-            ConfigResource::Topic(_) | ConfigResource::Group(_) | ConfigResource::Loggers(_) => return None,
+            ConfigResource::Topic(_) => {
+                return change.ops.iter().find_map(|op| match op {
+                    ConfigOp::Set { name, value } => topic_setting_problem(name, value),
+                    ConfigOp::Delete { .. } => None,
+                });
+            }
+            ConfigResource::Group(_) | ConfigResource::Loggers(_) => return None,
             ConfigResource::Broker(id) if !self.registered.contains(id) => return Some("no such broker".to_owned()),
             ConfigResource::Broker(id) => *id,
             ConfigResource::ClusterDefault => asked?,
@@ -152,11 +172,12 @@ impl KafkaState {
                 message: None,
             });
         }
-        if new.config.contains_key("no.such.key") {
-            return Err(BrokerError::new(
-                ErrorCode::INVALID_CONFIG,
-                Some("Unknown topic config name: no.such.key".into()),
-            ));
+        if let Some(problem) = new
+            .config
+            .iter()
+            .find_map(|(key, value)| topic_setting_problem(key, value))
+        {
+            return Err(BrokerError::new(ErrorCode::INVALID_CONFIG, Some(problem)));
         }
 
         let is_cordoned = |id: &&i32| {

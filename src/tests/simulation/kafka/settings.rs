@@ -52,6 +52,11 @@ impl Settings {
         set.map(String::as_str).or(known.map(|(_, value)| *value))
     }
 
+    /// The settings that somebody has written, without Kafka's defaults.
+    pub fn in_force(&self) -> Values {
+        self.file.clone().into_iter().chain(self.applied.clone()).collect()
+    }
+
     /// Why the broker would reject this set of dynamic settings.
     pub fn problem(&self, dynamic: &Values) -> Option<String> {
         let after = Self {
