@@ -5,9 +5,10 @@ use productionkafka_api::{DeletionPolicy, KafkaTopic, KafkaUser};
 use productionkafka_decisions::model::Finding;
 use productionkafka_decisions::model::settings::config_values::is_same;
 use productionkafka_decisions::model::settings::retention::{self, RetentionSetting};
+use productionkafka_decisions::planner::topics;
 use productionkafka_decisions::planner::topics::config_edit::TopicSettings;
-use productionkafka_decisions::planner::topics::{self, topic_config};
 use productionkafka_decisions::planner::users::acl::bindings::{bindings, lines};
+use productionkafka_decisions::planner::users::acl::partial;
 use productionkafka_decisions::planner::users::credentials::credentials_input::rotation_request;
 use productionkafka_decisions::planner::users::foreign_access::was_applied;
 use productionkafka_kafka_client::topics::topic_config::CleanupPolicy;
@@ -40,6 +41,11 @@ pub struct ResourceChange {
     /// Why the edit would be rejected.
     #[serde(serialize_with = "as_sentences")]
     pub findings: Vec<Finding>,
+    /// The changes that wait until the resource is valid.
+    pub waiting: Vec<String>,
+    /// The changes that take effect even if the edit is rejected.
+    #[serde(skip)]
+    pub passing: BTreeSet<String>,
 }
 
 fn as_sentences<S: Serializer>(findings: &[Finding], serializer: S) -> Result<S::Ok, S::Error> {
@@ -58,11 +64,19 @@ impl ResourceChange {
         !self.is_new && self.destructive.is_empty() && self.changes.is_empty() && self.findings.is_empty()
     }
 
-    fn add(&mut self, difference: &Difference, harm: Option<&str>) {
-        let old = difference.old.as_deref().unwrap_or(NOT_SET);
-        let new = difference.new.as_deref().unwrap_or(NOT_SET);
-        let text = format!("{} {old} → {new}", difference.field);
+    /// Call this once all findings are known.
+    pub fn hold_back_if_rejected(&mut self) {
+        if self.findings.is_empty() {
+            return;
+        }
+        for changes in [&mut self.destructive, &mut self.changes] {
+            self.waiting
+                .extend(changes.extract_if(.., |change| !self.passing.contains(change)));
+        }
+    }
 
+    fn add(&mut self, difference: &Difference, harm: Option<&str>) {
+        let text = difference.text();
         match harm {
             Some(harm) => self.destructive.push(format!("{text}: {harm}")),
             None => self.changes.push(text),
@@ -94,6 +108,12 @@ impl Difference {
             field,
         });
         all.filter(|difference| difference.old != difference.new).collect()
+    }
+
+    fn text(&self) -> String {
+        let old = self.old.as_deref().unwrap_or(NOT_SET);
+        let new = self.new.as_deref().unwrap_or(NOT_SET);
+        format!("{} {old} → {new}", self.field)
     }
 
     fn lowers_limit(&self) -> bool {
@@ -155,14 +175,15 @@ pub fn of_topic(live: &KafkaTopic, wanted: &KafkaTopic, brokers: &Config) -> Res
         ));
     }
 
-    let held = held_settings(live, &new.config, brokers);
-    change.findings.extend(held.reason);
-    let is_held = |difference: &Difference| {
-        let key = difference.field.strip_prefix("config.");
-        key.is_some_and(|key| held.keys.contains(key))
-    };
+    let edit = settings_edit(live, &new.config, brokers);
+    change.findings.extend(edit.rejection);
 
-    for difference in differences.into_iter().filter(|difference| !is_held(difference)) {
+    for difference in differences {
+        let key = difference.field.strip_prefix("config.");
+        if key.is_some_and(|key| edit.keeping_more.contains(key)) {
+            change.passing.insert(difference.text());
+        }
+
         let harm = match difference.field.as_str() {
             // The former numbers were never in force.
             "partitions" | "replicationFactor" if !topics::was_applied(live) => None,
@@ -180,13 +201,13 @@ pub fn of_topic(live: &KafkaTopic, wanted: &KafkaTopic, brokers: &Config) -> Res
     change
 }
 
-/// The edits of settings that the operator wouldn't make.
-struct HeldSettings {
-    keys: BTreeSet<String>,
-    reason: Option<Finding>,
+struct SettingsEdit {
+    rejection: Option<Finding>,
+    /// The keys whose change deletes nothing.
+    keeping_more: BTreeSet<String>,
 }
 
-fn held_settings(live: &KafkaTopic, wanted: &Config, brokers: &Config) -> HeldSettings {
+fn settings_edit(live: &KafkaTopic, wanted: &Config, brokers: &Config) -> SettingsEdit {
     let status = live.status.clone().unwrap_or_default();
     let applied: BTreeSet<String> = status.applied_config.into_iter().collect();
     let mut current = live.spec.config.clone();
@@ -199,18 +220,16 @@ fn held_settings(live: &KafkaTopic, wanted: &Config, brokers: &Config) -> HeldSe
         applied: &applied,
         inherited: Some(brokers),
     };
-    let edit = settings.edit(None);
-    let all = topic_config::topic_edits(wanted, &current, &applied);
-    let held = all.iter().filter(|op| !edit.ops.contains(op));
+    let edits = settings.edits();
+    let keeping_more = edits.iter().filter(|op| settings.keeps_more(op));
 
-    let reason = edit.held.as_ref().map(|state| match state.finding() {
+    let rejection = settings.rejection(&edits).map(|state| match state.finding() {
         Some(finding) => finding.clone(),
         None => Finding::error("spec.config", state.message()),
     });
-
-    HeldSettings {
-        keys: held.map(|op| op.name().to_owned()).collect(),
-        reason,
+    SettingsEdit {
+        rejection,
+        keeping_more: keeping_more.map(|op| op.name().to_owned()).collect(),
     }
 }
 
@@ -277,6 +296,9 @@ pub fn of_user(live: Option<&KafkaUser>, wanted: &KafkaUser) -> ResourceChange {
                 operation: AclOperation::All,
                 ..acl.clone()
             });
+        if takes_access_away && (is_added || !partial::is_kept(acl, &new)) {
+            change.passing.insert(text.clone());
+        }
         if takes_access_away && !is_covered && live.is_some() {
             change.destructive.push(text);
         } else {
@@ -379,13 +401,26 @@ mod tests {
             ),
             (&stopped, ""),
         ] {
-            let change = of_topic(&live, &topic(&format!("config: {{{config}}}")), &Config::new());
+            let mut change = of_topic(&live, &topic(&format!("config: {{{config}}}")), &Config::new());
+            change.hold_back_if_rejected();
 
             let findings: String = change.findings.iter().map(ToString::to_string).collect();
             assert!(findings.contains(expected), "{config}: {change:?}");
             assert_eq!(change.findings.is_empty(), expected.is_empty(), "{config}");
             assert!(change.destructive.is_empty(), "{config}");
         }
+    }
+
+    #[test]
+    fn of_a_rejected_edit_only_a_longer_retention_takes_effect() {
+        let wanted = topic("partitions: 1, config: {retention.ms: -1, retention.bytes: 5}");
+
+        let mut change = of_topic(&topic(""), &wanted, &Config::new());
+        change.hold_back_if_rejected();
+
+        assert_eq!(change.changes, ["config.retention.ms (not set) → -1"]);
+        assert!(change.destructive.is_empty());
+        assert!(change.waiting.concat().contains("config.retention.bytes"), "{change:?}");
     }
 
     #[test]

@@ -7,8 +7,9 @@ use crate::k8s::request::bounded;
 use kube::Api;
 use productionkafka_api::ProductionKafka;
 use productionkafka_decisions::model::names::ClusterKey;
-use serde_json::{Value, json};
-use std::collections::{BTreeMap, BTreeSet};
+use productionkafka_decisions::model::text::changed_fields::{self, ChangedField};
+use serde::Serialize;
+use serde_json::Value;
 
 /// People sometimes put secrets there, and a plan ends up in the log of a pipeline.
 const HIDDEN_VALUES: [&str; 2] = [".env", "tieredStorage"];
@@ -32,53 +33,25 @@ pub async fn of(client: &kube::Client, wanted: &ProductionKafka) -> Result<SpecC
     };
 
     Ok(SpecChanges {
-        fields: changes_between(&json!(live.spec), &json!(wanted.spec), "spec"),
+        fields: changes_between(&live.spec, &wanted.spec),
         lasting: lasting_edits::between(&live.spec, &wanted.spec),
         affects_upgrade: live.spec.version != wanted.spec.version || live.spec.upgrade != wanted.spec.upgrade,
     })
 }
 
-fn changes_between(old: &Value, new: &Value, path: &str) -> Vec<String> {
-    if old == new {
-        return Vec::new();
-    }
-
-    let is_named_item = path.ends_with(']');
-    if is_named_item && (old.is_null() || new.is_null()) {
-        return vec![format!("{path} is {}", if old.is_null() { "added" } else { "removed" })];
-    }
-
-    if let (Some(old), Some(new)) = (parts(old, path), parts(new, path)) {
-        let paths: BTreeSet<&String> = old.keys().chain(new.keys()).collect();
-        let of_part = |path: &String| {
-            let [old, new] = [&old, &new].map(|parts| parts.get(path).copied().unwrap_or(&Value::Null));
-            changes_between(old, new, path)
-        };
-        return paths.into_iter().flat_map(of_part).collect();
-    }
-
-    if HIDDEN_VALUES.iter().any(|hidden| path.contains(hidden)) {
-        return vec![format!("{path} changes")];
-    }
-    vec![format!("{path}: {} → {}", text(old), text(new))]
+fn changes_between<S: Serialize>(old: &S, new: &S) -> Vec<String> {
+    changed_fields::between_specs(old, new).iter().map(line).collect()
 }
 
-/// The fields of an object, or the items of a list that have names, by their paths. `None` for all other values.
-fn parts<'a>(value: &'a Value, path: &str) -> Option<BTreeMap<String, &'a Value>> {
-    match value {
-        Value::Null => Some(BTreeMap::new()),
-        Value::Object(fields) => Some(
-            fields
-                .iter()
-                .map(|(name, field)| (format!("{path}.{name}"), field))
-                .collect(),
-        ),
-        Value::Array(items) => {
-            let named = |item: &'a Value| Some((format!("{path}[{}]", item.get("name")?.as_str()?), item));
-            items.iter().map(named).collect()
-        }
-        _ => None,
+fn line(field: &ChangedField) -> String {
+    let ChangedField { path, old, new } = field;
+    if field.is_item() {
+        return format!("{path} is {}", if old.is_null() { "added" } else { "removed" });
     }
+    if HIDDEN_VALUES.iter().any(|hidden| path.contains(hidden)) {
+        return format!("{path} changes");
+    }
+    format!("{path}: {} → {}", text(old), text(new))
 }
 
 fn text(value: &Value) -> String {
@@ -92,6 +65,7 @@ fn text(value: &Value) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use serde_json::json;
 
     #[test]
     fn each_changed_field_has_one_line_and_no_variable_shows_its_value() {
@@ -100,7 +74,7 @@ mod tests {
         let new = json!({"nodePools": [pool(4, "second")], "listeners": [{"name": "new", "port": 1}], "logging": {"format": "Json"}});
 
         assert_eq!(
-            changes_between(&old, &new, "spec"),
+            changes_between(&old, &new),
             [
                 "spec.listeners[new] is added",
                 "spec.listeners[old] is removed",

@@ -132,6 +132,11 @@ impl Summary {
                 "other changes of topics and users",
                 self.lines(|change| &change.changes),
             );
+            section(
+                &mut text,
+                "changes that wait until their resource is valid",
+                self.lines(|change| &change.waiting),
+            );
 
             let printed: HashSet<String> = self.problems.iter().map(Entry::description).collect();
             let warnings = others.warnings.iter().filter(|warning| !printed.contains(*warning));

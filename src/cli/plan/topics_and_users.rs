@@ -73,6 +73,7 @@ pub async fn compare(
         }
     }
 
+    changes.values_mut().for_each(ResourceChange::hold_back_if_rejected);
     let edited = changes.into_iter().filter(|(_, change)| !change.is_empty());
     comparison.changes = edited
         .map(|(id, change)| ResourceChange {

@@ -3,9 +3,9 @@
 
 mod backup_status;
 mod finished_restores;
-mod partial_spec;
 mod permissions;
 pub(super) mod reconcile;
+mod rejected_edit;
 mod restore_status;
 pub(super) mod workload;
 

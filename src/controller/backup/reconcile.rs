@@ -1,7 +1,7 @@
 //! Reconciles all backups and restores of a cluster. A failure of one doesn't affect the others.
 
 use super::workload::{Observation, Workload};
-use super::{backup_status, finished_restores, partial_spec, permissions, restore_status};
+use super::{backup_status, finished_restores, permissions, rejected_edit, restore_status};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::controller::internal_acls::{Grant, GrantCache};
@@ -31,6 +31,8 @@ const IDLE_INTERVAL: Duration = Duration::from_secs(10);
 pub struct BackupsCache {
     /// By uid of the resource.
     workloads: HashMap<String, WorkloadCache>,
+    /// The last valid specs of rejected backups, by uid.
+    last_valid: HashMap<String, KafkaBackup>,
     granted: GrantCache,
     deleted_topics: BTreeSet<TopicId>,
     cluster_missing: ClusterMissing,
@@ -63,9 +65,9 @@ pub async fn reconcile(
     let active = resources.active();
     let is_empty = resources.backups.is_empty() && resources.restores.is_empty();
 
-    cache
-        .workloads
-        .retain(|uid, _| active.iter().any(|workload| workload.settings.uid == *uid));
+    let is_active = |uid: &String| active.iter().any(|workload| workload.settings.uid == *uid);
+    cache.workloads.retain(|uid, _| is_active(uid));
+    cache.last_valid.retain(|uid, _| is_active(uid));
 
     let cluster = cluster.filter(|_| !context.stores.is_hibernated(key));
     let Some(handle) = cluster else {
@@ -167,14 +169,15 @@ impl Resources {
         let mut states = Vec::new();
         for backup in &self.backups {
             let workload = Workload::of_backup(backup);
-            let observation = reconcile_workload(context, cluster, &workload, cache).await;
+            let mut observation = reconcile_workload(context, cluster, &workload, cache).await;
 
-            if let (Err(why), Ok(handle)) = (&observation.running, cluster) {
-                let cache = cache.workloads.entry(workload.settings.uid.clone()).or_default();
-                if let Err(state) = partial_spec::apply(context, handle, backup, why, cache).await {
-                    let why = state.message();
-                    tracing::warn!(backup = backup.name_any(), "can't apply the valid fields: {why}");
+            match (&mut observation.running, cluster) {
+                (Err(why), Ok(handle)) if why.rejects_spec() => {
+                    let waiting = keep_last_valid(context, handle, backup, cache).await;
+                    *why = why.clone().with_waiting_changes(&waiting);
                 }
+                (Ok(()), _) => drop(cache.last_valid.remove(&workload.settings.uid)),
+                _ => {}
             }
             let is_created = cache.is_created(context, &workload.group);
             states.push(backup_status::write(context, backup, &workload, observation, is_created).await);
@@ -192,6 +195,30 @@ impl Resources {
         }
         Ok(requeue)
     }
+}
+
+/// Returns the fields that wait. A failure is only logged, because the status has the cause to correct.
+async fn keep_last_valid(
+    context: &Context,
+    handle: &ClusterHandle,
+    backup: &KafkaBackup,
+    cache: &mut BackupsCache,
+) -> Vec<String> {
+    let warn = |why: &str| tracing::warn!(backup = backup.name_any(), "can't apply the last valid spec: {why}");
+    let stored = rejected_edit::last_valid(context, backup).await;
+    let Ok(Some(valid)) = stored.inspect_err(|error| warn(&error.chain())) else {
+        return Vec::new();
+    };
+
+    let uid = backup.uid().unwrap_or_default();
+    let pods = cache.workloads.entry(uid.clone()).or_default();
+    if let Err(state) = rejected_edit::apply(context, handle, &valid, &backup.spec, pods).await {
+        warn(state.message());
+    }
+
+    let waiting = rejected_edit::waiting_fields(&valid.spec, &backup.spec);
+    cache.last_valid.insert(uid, valid);
+    waiting
 }
 
 async fn reconcile_restore(
@@ -258,10 +285,15 @@ async fn grant(
     active: &[Workload<'_>],
     cache: &mut BackupsCache,
 ) -> Result<(), ReconcileError> {
+    let last_valid: Vec<Workload<'_>> = cache.last_valid.values().map(Workload::of_backup).collect();
+
     let mut wanted = Vec::new();
     for names in [BACKUP, RESTORE] {
         for principal in handle.state.principals.of(names) {
-            let own = active.iter().filter(|workload| workload.principal == names);
+            let own = active
+                .iter()
+                .chain(&last_valid)
+                .filter(|workload| workload.principal == names);
             let acls: BTreeSet<_> = own
                 .flat_map(|workload| permissions::bindings(&workload.settings, &principal))
                 .collect();

@@ -3,6 +3,7 @@
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::controller::workload::{self, Pods, WorkloadCache};
+use jiff::SignedDuration;
 use kube::ResourceExt;
 use productionkafka_api::{BackupPods, KafkaBackup, KafkaRestore};
 use productionkafka_decisions::model::principals::{self, Names};
@@ -63,9 +64,11 @@ impl<'a> Workload<'a> {
         let mut findings = Findings::default();
         let interval = validate::interval(spec, &mut findings);
         let retention = validate::retention(spec, interval, &mut findings);
+        let stars = stars::of_selection(&spec.topics, &spec.groups);
         let schedule = Schedule {
             interval,
             retention: spec.retention.is_some().then_some(retention),
+            least_retention: None,
             pods: spec.replicas,
         };
 
@@ -92,8 +95,18 @@ impl<'a> Workload<'a> {
             spec: serde_json::to_string(spec).ok(),
             replicas: spec.replicas,
             pods: &spec.pods,
-            accepted: accepted(backup, &findings),
+            accepted: accepted(backup, &findings).and(ReadyState::check_stars(&stars)),
         }
+    }
+
+    /// For a backup with its last valid spec, which isn't validated again.
+    pub fn of_last_valid(backup: &'a KafkaBackup, least_retention: Option<SignedDuration>) -> Self {
+        let mut workload = Self::of_backup(backup);
+        workload.accepted = Ok(());
+        if let Task::Backup(schedule) = &mut workload.settings.task {
+            schedule.least_retention = least_retention;
+        }
+        workload
     }
 
     pub fn of_restore(restore: &'a KafkaRestore) -> Self {
@@ -140,10 +153,7 @@ impl<'a> Workload<'a> {
         handle: &ClusterHandle,
         cache: &mut WorkloadCache,
     ) -> Observation<R> {
-        let mut running = self.apply_and_check(context, handle, cache).await;
-        // A backup with such a pattern goes on saving what its other patterns match.
-        let stars = stars::of_selection(&self.settings.topics, &self.settings.groups);
-        running = running.and(ReadyState::check_stars(&stars));
+        let running = self.apply_and_check(context, handle, cache).await;
 
         let mut reports = Vec::new();
         for pod in 0..self.replicas {

@@ -56,7 +56,7 @@ impl AcceptedSpec {
         }
     }
 
-    /// The generation alone doesn't tell, because the valid parts of a rejected generation are stored under its number.
+    /// The generation alone doesn't tell, because version 0.6.0 has stored parts of a rejected generation under its number.
     pub fn is(&self, generation: i64, spec: &ProductionKafkaSpec) -> bool {
         self.generation == generation && self.spec.as_ref().is_none_or(|stored| stored == spec)
     }

@@ -1,9 +1,7 @@
-//! Reads the facts for validation, and stores a valid spec. For an invalid one, it loads the last valid spec, and
-//! adds the valid parts of the edit.
+//! Reads the facts for validation, and stores a valid spec. For an invalid one, it loads the last valid spec.
 
 use super::accepted_spec::{self, AcceptedSpec};
 use super::dry_run_apply;
-use super::rejected_edit::{Fallback, RejectedEdit};
 use super::snapshot::validation_facts::{self, CachedFacts};
 use super::snapshot::zones;
 use super::state::StateCache;
@@ -11,13 +9,14 @@ use crate::controller::context::Context;
 use crate::controller::events::publish_event;
 use crate::error::ReconcileError;
 use kube::runtime::events::EventType;
-use productionkafka_api::ProductionKafka;
 use productionkafka_api::metadata::over_limit;
+use productionkafka_api::{ProductionKafka, ProductionKafkaSpec};
 use productionkafka_decisions::model::disks::encryption_at_rest::{self, VolumeEncryption};
 use productionkafka_decisions::model::names::ClusterKey;
 use productionkafka_decisions::model::time::age::is_recent;
 use productionkafka_decisions::model::{Cluster, Findings, ObservedListeners, ValidationFacts, Zones, validate};
 use productionkafka_decisions::planner::cluster::snapshot::kafka::KafkaSnapshot;
+use productionkafka_decisions::planner::cluster::spec::rejected_edit::RejectedEdit;
 use productionkafka_decisions::planner::cluster::spec::{EffectiveSpec, RejectedSpec, as_accepted, zones_of};
 use std::sync::Arc;
 
@@ -93,8 +92,22 @@ impl SpecReview<'_> {
             at: now,
             since,
             instead: None,
+            waiting_fields: Vec::new(),
         };
-        rejected.instead = Box::pin(self.instead_of(&rejected, cache, state_cache)).await?;
+        if let Some((valid, mut cluster, zones)) = Box::pin(self.last_valid(cache, state_cache)).await? {
+            // A stub has only a part of the spec.
+            if over_limit(self.resource).is_none() {
+                let edit = RejectedEdit {
+                    valid: &valid,
+                    edited: &self.resource.spec,
+                    findings: &rejected.findings,
+                };
+                edit.pass_safe_changes(&mut cluster);
+                rejected.waiting_fields = edit.waiting_fields();
+            }
+            let cluster = Arc::new(cluster);
+            rejected.instead = Some(EffectiveSpec { cluster, zones });
+        }
         Ok(cache.refused.insert(rejected).instead.clone())
     }
 
@@ -193,35 +206,18 @@ impl SpecReview<'_> {
         Ok(facts)
     }
 
-    /// The spec with which the cluster runs while its resource is invalid.
-    async fn instead_of(
+    /// The last valid spec, with its cluster and its zones.
+    async fn last_valid(
         &self,
-        rejected: &RejectedSpec,
         cache: &mut SpecCache,
         state_cache: &mut StateCache,
-    ) -> Result<Option<EffectiveSpec>, ReconcileError> {
-        let Some(resource) = accepted_spec::resource(self.context, self.resource, cache.accepted.as_ref()).await?
+    ) -> Result<Option<(ProductionKafkaSpec, Cluster, Zones)>, ReconcileError> {
+        let Some(accepted) = accepted_spec::resource(self.context, self.resource, cache.accepted.as_ref()).await?
         else {
             return Ok(None);
         };
 
-        let facts = self.read_validation_facts(&resource, cache, state_cache).await?;
-        let edit = RejectedEdit {
-            context: self.context,
-            resource: self.resource,
-            rejected,
-            listeners: self.listeners,
-            remembered: CachedFacts {
-                accepted: cache.accepted.as_ref(),
-                kafka: self.kafka,
-            },
-        };
-        let Fallback {
-            resource: accepted,
-            facts,
-            ..
-        } = Box::pin(edit.add_valid_parts(Fallback::new(resource, facts), state_cache)).await?;
-
+        let facts = self.read_validation_facts(&accepted, cache, state_cache).await?;
         let zones = zones_of(&accepted, &facts);
         let (lenient, former_facts) = as_accepted(&accepted, facts.clone());
 
@@ -229,8 +225,7 @@ impl SpecReview<'_> {
             Ok(cluster) => {
                 cache.at_rest = encryption_at_rest::of_cluster(&cluster, &facts);
                 accepted_spec::store(self.context, &cluster, &accepted.spec, &mut cache.accepted).await?;
-                let cluster = Arc::new(cluster);
-                Ok(Some(EffectiveSpec { cluster, zones }))
+                Ok(Some((accepted.spec, cluster, zones)))
             }
             Err(findings) => {
                 tracing::warn!(

@@ -16,7 +16,6 @@ pub(crate) mod problems;
 pub(crate) mod prune;
 pub(crate) mod reconcile;
 pub(crate) mod reconcile_kafka;
-mod rejected_edit;
 pub(crate) mod remaining_objects;
 pub(crate) mod render_cache;
 pub(crate) mod snapshot;

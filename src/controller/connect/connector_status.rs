@@ -34,15 +34,13 @@ const TASK_FAILED: &str = ConnectorReason::TaskFailed.into_str();
 /// The state after a request has failed.
 pub fn refused(refusal: &Refusal, action: &Action, secrets: &Secrets) -> ReadyState {
     let redacted = |text: &str| match action {
-        Action::Create(config, _) | Action::Configure(config) | Action::SetTasks(config) => {
-            secrets.redact(text, config)
-        }
+        Action::Create(config, _) | Action::Configure(config) => secrets.redact(text, config),
         Action::SetState(_) | Action::Restart | Action::Delete => text.to_owned(),
     };
     let no_settings = Settings::new();
     let hints = Hints {
         settings: match action {
-            Action::Create(config, _) | Action::Configure(config) | Action::SetTasks(config) => &config.0,
+            Action::Create(config, _) | Action::Configure(config) => &config.0,
             Action::SetState(_) | Action::Restart | Action::Delete => &no_settings,
         },
         access: &WorkerAccess::default(),
@@ -148,11 +146,17 @@ impl ObservedConnector<'_> {
             || self.history.changed.is_some()
             || resource.status.as_ref().is_some_and(|status| status.restarts.is_some());
 
+        let target = decide::target(resource.spec.state);
+        let ready = match (self.check_readiness(target), self.live) {
+            (Ok(()), _) => ReadyState::ready(&self.remark()),
+            (Err(state), Some(live)) if state.rejects_spec() => {
+                state.with_waiting_changes(&decide::waiting_fields(&resource, live))
+            }
+            (Err(state), _) => state,
+        };
+
         Report {
-            ready: self
-                .check_readiness(decide::target(resource.spec.state))
-                .err()
-                .unwrap_or_else(|| ReadyState::ready(&self.remark())),
+            ready,
             state: self
                 .live
                 .map(|live| self.state_of(live.failure().unwrap_or(&live.instance))),

@@ -147,9 +147,6 @@ pub async fn reconcile(
         history.set_suspended(suspension == Some(Suspension::Lasts));
         let mut desired = Desired {
             settings: config.as_ref(),
-            tasks: ready_state::of_stub(&*resource)
-                .is_none()
-                .then_some(resource.spec.tasks),
             state: decide::target(resource.spec.state),
         };
         match (suspension, live) {

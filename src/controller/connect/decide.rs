@@ -6,8 +6,8 @@ use productionkafka_api::{ConnectorState, KafkaConnector};
 use productionkafka_decisions::model::connect::with_secret_paths;
 use productionkafka_decisions::model::time::backoff::{backoff, is_waiting};
 use productionkafka_decisions::planner::ready_state::ReadyState;
-use productionkafka_decisions::planner::reasons::CommonReason;
 use productionkafka_transfer::connect::{Config, Connector, State, TargetState};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// Wait before failed tasks are restarted, or rejected settings are validated again. It doubles each time, and is
@@ -19,14 +19,13 @@ const PROPAGATION_DELAY: Duration = Duration::from_secs(1);
 /// A restarted task reports that it runs before it has tried anything.
 const PROBATION_PERIOD: Duration = Duration::from_secs(15);
 
+const CLASS: &str = "connector.class";
 const TASKS: &str = "tasks.max";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Action {
     Create(Config, TargetState),
     Configure(Config),
-    /// The settings that the connector has, with another number of tasks.
-    SetTasks(Config),
     SetState(TargetState),
     Restart,
     Delete,
@@ -38,7 +37,6 @@ impl Action {
         match self {
             Self::Create(..) => "create",
             Self::Configure(_) => "configure",
-            Self::SetTasks(_) => "set the tasks of",
             Self::SetState(TargetState::Running) => "resume",
             Self::SetState(TargetState::Paused) => "pause",
             Self::SetState(TargetState::Stopped) => "stop",
@@ -52,8 +50,6 @@ impl Action {
 #[derive(Clone, Copy)]
 pub struct Desired<'a> {
     pub settings: Result<&'a Config, &'a ReadyState>,
-    /// `None` if the spec isn't known.
-    pub tasks: Option<i32>,
     pub state: TargetState,
 }
 
@@ -64,9 +60,8 @@ pub struct History {
     pub generation: Option<i64>,
     /// Changes when the workers do. Waits end then, because their cause may be gone.
     pub workers: u64,
-    /// The last failure to apply the settings, that to set only the tasks, and that of any other request.
+    /// The last failure to apply the settings, and that of any other request.
     pub of_settings: Option<Setback>,
-    pub of_tasks: Option<Setback>,
     pub of_state: Option<Setback>,
     /// The workers have accepted the desired state.
     pub is_requested: bool,
@@ -91,7 +86,7 @@ pub fn config(name: &str, connector: &KafkaConnector) -> Config {
     let spec = &connector.spec;
     let own = [
         ("name", name.to_owned()),
-        ("connector.class", spec.class.clone()),
+        (CLASS, spec.class.clone()),
         (TASKS, spec.tasks.to_string()),
     ];
     let given = spec
@@ -103,11 +98,22 @@ pub fn config(name: &str, connector: &KafkaConnector) -> Config {
     Config(given.chain(own.map(|(key, value)| (key.to_owned(), value))).collect())
 }
 
-/// `None` if the settings have this number already.
-fn with_other_tasks(config: &Config, tasks: i32) -> Option<Config> {
-    let mut changed = config.clone();
-    changed.0.insert(TASKS.to_owned(), tasks.to_string());
-    (changed != *config).then_some(changed)
+/// The fields of a rejected resource that differ from the connector.
+pub fn waiting_fields(resource: &KafkaConnector, live: &Connector) -> Vec<String> {
+    let wanted = config(live.config.0.get("name").map_or_default(String::as_str), resource);
+    let keys: BTreeSet<&String> = wanted.0.keys().chain(live.config.0.keys()).collect();
+    let changed = keys
+        .into_iter()
+        .filter(|key| wanted.0.get(*key) != live.config.0.get(*key));
+
+    let path = |key: &String| match key.as_str() {
+        CLASS => "spec.class".to_owned(),
+        TASKS => "spec.tasks".to_owned(),
+        _ => format!("spec.config.{key}"),
+    };
+    let is_halted = reached(live.instance.state).is_some_and(|reached| reached != TargetState::Running);
+    let resumption = (resource.spec.state == ConnectorState::Running && is_halted).then(|| "spec.state".to_owned());
+    changed.map(path).chain(resumption).collect()
 }
 
 pub const fn target(state: ConnectorState) -> TargetState {
@@ -133,10 +139,7 @@ impl History {
         let previous_workers = std::mem::replace(&mut self.workers, workers);
         if previous_workers != workers {
             self.restarts_in_a_row = 0;
-            for setback in [&mut self.of_settings, &mut self.of_tasks, &mut self.of_state]
-                .into_iter()
-                .flatten()
-            {
+            for setback in [&mut self.of_settings, &mut self.of_state].into_iter().flatten() {
                 setback.retry = now;
                 setback.earlier = 0;
             }
@@ -160,8 +163,8 @@ impl History {
         }
     }
 
-    /// A connector is resumed only after it has got new settings. If those are rejected, it keeps its former ones, and its
-    /// state and its number of tasks still follow the spec.
+    /// A connector is resumed only after it has got new settings. If those are rejected, it can only be paused or
+    /// stopped: with its former settings, it might send records to the place that the edit was to correct.
     pub fn next(&self, desired: Desired<'_>, live: Option<&Connector>, now: Timestamp) -> Option<Action> {
         let config = desired.settings.ok();
         let state = desired.state;
@@ -186,17 +189,9 @@ impl History {
             None => !self.is_requested,
         };
 
-        let is_rejected = !is_configured && self.are_rejected(desired.settings);
-        let may_change_state = is_configured || is_rejected || state != TargetState::Running;
+        let may_change_state = is_configured || state != TargetState::Running;
         if needs_state_change && is_due(&self.of_state) && may_change_state {
             return Some(Action::SetState(state));
-        }
-
-        if is_rejected
-            && is_due(&self.of_tasks)
-            && let Some(config) = desired.tasks.and_then(|tasks| with_other_tasks(&live.config, tasks))
-        {
-            return Some(Action::SetTasks(config));
         }
 
         if !is_configured && let Some(config) = due_config {
@@ -207,19 +202,9 @@ impl History {
         is_restart_due.then_some(Action::Restart)
     }
 
-    /// Whether the settings won't be applied until somebody acts. A request that has failed may succeed next time, and
-    /// workers that restart may bring a missing class.
-    fn are_rejected(&self, settings: Result<&Config, &ReadyState>) -> bool {
-        match settings {
-            Ok(_) => self.of_settings.as_ref().is_some_and(|last| last.state.is_refused()),
-            Err(state) => state.is_refused() || state.has_reason(CommonReason::SecretMissing),
-        }
-    }
-
     pub fn note(&mut self, action: &Action, result: Result<(), ReadyState>, now: Timestamp) {
         let setback = match action {
             Action::Create(..) | Action::Configure(_) => &mut self.of_settings,
-            Action::SetTasks(_) => &mut self.of_tasks,
             Action::SetState(_) | Action::Restart | Action::Delete => &mut self.of_state,
         };
         let earlier = setback.take().map_or(0, |last| last.earlier + 1);

@@ -197,12 +197,22 @@ impl Reconciliation<'_> {
             return Err(state);
         }
 
-        let user = user::apply(context, self.connect, cluster, group, &mut cache.user).await?;
         let secrets = &cache.workload.secrets;
         if let Err(state) = checked {
-            self.apply_beside_template(handle, secrets).await?;
+            user::take_access_away(context, self.connect, cluster, group, &mut cache.user).await?;
+            workload::keep_template(context, group, Some(self.connect.spec.replicas), secrets).await?;
             return Err(state);
         }
+
+        // Kubernetes may still reject the new pod. Until then, workers that run get no further access.
+        let mut user = None;
+        if !self.pods.all.is_empty() {
+            user = user::take_access_away(context, self.connect, cluster, group, &mut cache.user).await?;
+        }
+        let user = match user {
+            Some(state) => state,
+            None => user::apply(context, self.connect, cluster, group, &mut cache.user).await?,
+        };
 
         // A worker that starts without its ACLs ends, and is then delayed by Kubernetes.
         if !user.is_ready() && self.pods.all.is_empty() {
@@ -224,6 +234,7 @@ impl Reconciliation<'_> {
             &certificate.credentials(&secrets.hash),
         );
         workload::apply(context, &wanted, &mut cache.workload).await?;
+        let user = user::apply(context, self.connect, cluster, group, &mut cache.user).await?;
         if !user.is_ready() {
             return Err(user);
         }
@@ -265,25 +276,6 @@ impl Reconciliation<'_> {
             settings.operator_namespace.as_deref(),
             &settings.metrics_from,
         )
-    }
-
-    /// Applies those fields of a rejected spec that aren't part of the pod template, if the workers exist.
-    async fn apply_beside_template(&self, handle: &ClusterHandle, secrets: &Secrets) -> Result<(), ReconcileError> {
-        let context = self.context;
-        let group = &self.group;
-        if !workload::exists(context, group) {
-            return Ok(());
-        }
-
-        let desired = self.desired_workers(handle);
-        workload::keep_template(context, group, Some(desired.replicas), secrets).await?;
-
-        if validate::egress(&self.connect.spec).0.is_empty()
-            && let Some(policy) = workers::network_policy(&desired)
-        {
-            apply::all(context, &group.namespace, &[policy.into()]).await?;
-        }
-        Ok(())
     }
 
     fn kafka_facts<'k>(&self, handle: &'k ClusterHandle) -> KafkaFacts<'k> {

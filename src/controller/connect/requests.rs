@@ -123,7 +123,7 @@ async fn send_connector_action(client: ConnectClient, name: String, action: Acti
                 created => created?,
             }
         }
-        Action::Configure(config) | Action::SetTasks(config) => {
+        Action::Configure(config) => {
             validate(&client, &config).await?;
             client.configure(&name, &config).await?;
         }

@@ -4,7 +4,9 @@ use crate::controller::context::Context;
 use crate::k8s::request::bounded;
 use kube::api::{Api, Patch, PatchParams};
 use kube::{Resource, ResourceExt};
-use productionkafka_api::{ConditionType, KafkaConnect, KafkaResource, KafkaUser, UserAuthenticationType};
+use productionkafka_api::{
+    AclPermission, AclRule, ConditionType, KafkaConnect, KafkaResource, KafkaUser, UserAuthenticationType,
+};
 use productionkafka_decisions::model::{ClientAuth, Cluster};
 use productionkafka_decisions::planner::ready_state::ReadyState;
 use productionkafka_decisions::planner::reasons::ConnectReason;
@@ -75,6 +77,31 @@ pub async fn apply(
 
     *known = user.uid();
     Ok(user_ready_state(&user))
+}
+
+/// Applies the user only if that grants nothing new. Returns its state, or `None` if it doesn't exist.
+pub async fn take_access_away(
+    context: &Context,
+    connect: &KafkaConnect,
+    cluster: &Cluster,
+    group: &Group,
+    known: &mut Option<String>,
+) -> Result<Option<ReadyState>, ReadyState> {
+    let Some(user) = context.stores.users.get(&group.namespace, &group.name) else {
+        return Ok(None);
+    };
+
+    let had = &user.spec;
+    let acls = acls(connect);
+    let is_deny = |rule: &&AclRule| rule.permission == AclPermission::Deny;
+    let grants_no_more = connect.spec.roles.iter().all(|role| had.roles.contains(role))
+        && acls.iter().all(|rule| is_deny(&rule) || had.acls.contains(rule))
+        && had.acls.iter().filter(is_deny).all(|rule| acls.contains(rule));
+    if !grants_no_more {
+        check_owner(&user, group)?;
+        return Ok(Some(user_ready_state(&user)));
+    }
+    apply(context, connect, cluster, group, known).await.map(Some)
 }
 
 fn check_owner(user: &KafkaUser, group: &Group) -> Result<(), ReadyState> {

@@ -33,19 +33,19 @@ use draft::Draft;
 use kube::ResourceExt;
 use productionkafka_api::ProductionKafka;
 use productionkafka_decisions::model::names::ClusterKey;
+use productionkafka_decisions::model::text::changed_fields::waiting_clause;
 use productionkafka_decisions::model::{Cluster, Finding, validate};
 use productionkafka_decisions::planner::cluster::forecast::{self, Forecast, Scenario};
 use productionkafka_decisions::planner::cluster::input::ClusterInput;
 use productionkafka_decisions::planner::cluster::snapshot::live::Read;
 use productionkafka_decisions::planner::cluster::spec::deletion_protection::{is_deletion_blocked, is_managed};
+use productionkafka_decisions::planner::cluster::spec::rejected_edit::RejectedEdit;
 use productionkafka_decisions::render;
 use std::sync::Arc;
 pub use value::{
     CapacityChange, Hold, LevelChange, LoadChange, NodeChange, ObjectAction, ObjectChange, PodRestart, Preview,
     Problem, ReplicaMove, RestartStep, SettingChange, Verdict, VolumeMove, VoterAction, VoterChange,
 };
-
-const VALID_PARTS: &str = "the effects of the valid changes, which the operator would apply without the invalid ones";
 
 /// Returns what would happen if this resource were applied. `operator_image`: image of the operator to simulate, unless
 /// it's the one that the cluster's pods already use.
@@ -112,10 +112,19 @@ pub async fn draft_with_request(
     let cluster = match validate(&resource, &facts) {
         Ok(cluster) => cluster,
         Err(findings) => {
-            preview.findings = findings.0.into_iter().map(problem).collect();
-            if preview.exists {
-                preview.notes.push(VALID_PARTS.to_owned());
+            if let Some(accepted) = &facts.accepted {
+                let edit = RejectedEdit {
+                    valid: &accepted.spec,
+                    edited: &resource.spec,
+                    findings: &findings,
+                };
+                let waiting = waiting_clause(&edit.waiting_fields());
+                let generation = accepted.generation;
+                preview.hold(format!(
+                    "the cluster keeps running with generation {generation}{waiting}"
+                ));
             }
+            preview.findings = findings.0.into_iter().map(problem).collect();
             return Ok(preview);
         }
     };

@@ -12,6 +12,7 @@ mod permissions;
 pub(super) mod pod_settings;
 pub(crate) mod read_only_topics;
 pub(crate) mod reconcile;
+mod rejected_edit;
 mod reports;
 pub mod snapshot;
 mod status;

@@ -4,7 +4,7 @@ use super::cache::{LastReport, MirrorCache, MirrorsCache};
 use super::ownership::{self, Ownership};
 use super::snapshot::MirrorSnapshot;
 use super::write_access::{still_denied, writers};
-use super::{gauges, mirror_maker, permissions, pod_settings, read_only_topics, reports, status};
+use super::{gauges, mirror_maker, permissions, pod_settings, read_only_topics, rejected_edit, reports, status};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::controller::internal_acls::{self, Grant, GrantCache};
@@ -20,6 +20,7 @@ use productionkafka_api::{CREDENTIALS_OF, KafkaMirror, MirrorRole, MirrorWrites,
 use productionkafka_decisions::model::names::ClusterKey;
 use productionkafka_decisions::model::principals::MIRROR;
 use productionkafka_decisions::model::stars;
+use productionkafka_decisions::model::text::changed_fields::paths_between_specs;
 use productionkafka_decisions::planner::cluster::certificates::desired::of_helper;
 use productionkafka_decisions::planner::ready_state::ReadyState;
 use productionkafka_decisions::planner::reasons::{CommonReason, MirrorReason};
@@ -176,20 +177,13 @@ async fn observe(
         return MirrorSnapshot::waiting(rejection);
     }
 
-    let mut seen = match cluster {
-        None => MirrorSnapshot::waiting(Absence::of(context, key).waiting(key)),
-        Some(handle) => Box::pin(reconcile_mirror(context, handle, &owner.effective(), cached))
-            .await
-            .unwrap_or_else(|error| MirrorSnapshot::waiting(failed(&error))),
+    let rejection = rejection.or_else(|| ReadyState::check_stars(&stars::of_mirror(&owner.mirror.spec)).err());
+    let Some(handle) = cluster else {
+        return MirrorSnapshot::waiting(rejection.unwrap_or_else(|| Absence::of(context, key).waiting(key)));
     };
-
-    let of_stars = ReadyState::check_stars(&stars::of_mirror(&owner.mirror.spec)).err();
-    if !seen.state.is_refused()
-        && let Some(mistake) = rejection.or(of_stars)
-    {
-        seen.state = mistake;
-    }
-    seen
+    Box::pin(reconcile_mirror(context, handle, owner, rejection, cached))
+        .await
+        .unwrap_or_else(|error| MirrorSnapshot::waiting(failed(&error)))
 }
 
 async fn hibernate(context: &Context, mirror: &KafkaMirror) -> Result<(), ReconcileError> {
@@ -204,9 +198,11 @@ fn failed(error: &ReconcileError) -> ReadyState {
 async fn reconcile_mirror(
     context: &Context,
     handle: &ClusterHandle,
-    mirror: &KafkaMirror,
+    owner: &Ownership,
+    rejection: Option<ReadyState>,
     cached: &mut MirrorCache,
 ) -> Result<MirrorSnapshot, ReconcileError> {
+    let mirror = &owner.effective();
     let report = reports::read(handle, &mirror.name_any()).await?;
     let leads = report.as_ref().is_some_and(|report| report.mark.state == State::Leads);
     let hands_over = mirror.spec.role == MirrorRole::Standby && leads;
@@ -222,17 +218,43 @@ async fn reconcile_mirror(
     }
 
     let is_idle = leads && !hands_over;
-    let (applied, problem) = match Box::pin(apply_objects(context, handle, mirror, is_idle, cached)).await {
+    let fallback = Mode {
+        is_idle,
+        waits_for_workers: false,
+    };
+    let as_written = Mode {
+        waits_for_workers: mirror.spec.role == MirrorRole::Standby && workload::exists(context, &render::group(mirror)),
+        ..fallback
+    };
+    let result = match rejection {
+        Some(rejection) => Err(rejection),
+        None => Box::pin(apply_objects(context, handle, mirror, as_written, cached)).await,
+    };
+    let (applied, problem) = match result {
         Ok((applied, of_workers)) if mirror.spec.role == MirrorRole::Standby => (Some(applied), of_workers),
         // A problem of the workers must not block a takeover, so only a standby reports it.
         Ok((applied, _)) => (Some(applied), None),
-        Err(problem) => {
+        Err(mut problem) => {
+            let mut instead = None;
+            if problem.rejects_spec() {
+                instead = rejected_edit::instead_of(context, owner).await?;
+            }
+
+            // If this fails too, the first problem still says why.
+            let mut has_role = false;
+            if let Some(instead) = &instead {
+                problem = problem.with_waiting_changes(&paths_between_specs(&instead.spec, &owner.mirror.spec));
+                has_role = Box::pin(apply_objects(context, handle, instead, fallback, cached))
+                    .await
+                    .is_ok();
+            }
+
             let Some(report) = &report else {
                 return Ok(MirrorSnapshot::waiting(problem));
             };
-            if changes_role_alone(mirror, report) {
-                // If this fails too, the first problem still says why.
-                let _also_failed = Box::pin(apply_objects(context, handle, &role_only(mirror), is_idle, cached)).await;
+            if !has_role && changes_role_alone(mirror, report) {
+                let role_only = role_only(instead.as_ref().unwrap_or(mirror));
+                let _also_failed = Box::pin(apply_objects(context, handle, &role_only, fallback, cached)).await;
             }
             (None, Some(problem))
         }
@@ -269,13 +291,20 @@ fn role_only(mirror: &KafkaMirror) -> KafkaMirror {
     mirror
 }
 
-/// Applies the pod and its workers. Also returns the problem of the workers, if they have one. `is_idle`: there's nothing
-/// to copy.
+#[derive(Clone, Copy)]
+struct Mode {
+    /// There's nothing to copy.
+    is_idle: bool,
+    /// If the workers reject the spec, the pod doesn't get it either.
+    waits_for_workers: bool,
+}
+
+/// Applies the pod and its workers. Also returns the problem of the workers, if they have one.
 async fn apply_objects(
     context: &Context,
     handle: &ClusterHandle,
     mirror: &KafkaMirror,
-    is_idle: bool,
+    mode: Mode,
     cached: &mut MirrorCache,
 ) -> Result<(WorkloadObjects, Option<ReadyState>), ReadyState> {
     let source = source_secret(context, mirror).await?;
@@ -289,10 +318,14 @@ async fn apply_objects(
         mirror,
         handle,
         source: &source,
-        is_idle,
+        is_idle: mode.is_idle,
     };
     let workers = mirror_maker::apply(context, &input, cached).await;
     let workers = workers.map_err(|error| failed(&error))?;
+    let of_workers = workers.as_ref().and_then(|workers| workers.problem.as_ref());
+    if let Some(problem) = of_workers.filter(|problem| mode.waits_for_workers && problem.rejects_spec()) {
+        return Err(problem.clone());
+    }
     settings.mirror_maker = workers.as_ref().and_then(|workers| workers.settings.clone());
 
     let input = MirrorInput {

@@ -38,7 +38,7 @@ pub struct Steps {
     partitions: Vec<NewPartitions>,
     configure: Vec<ConfigChange>,
     /// The edits that are sent one by one if Kafka rejects all of a topic's together, by the topic's name.
-    harmless: HashMap<String, Vec<ConfigOp>>,
+    keeping_more: HashMap<String, Vec<ConfigOp>>,
     /// The resource of each topic, by the topic's name in Kafka.
     of: HashMap<String, Arc<KafkaTopic>>,
     /// The topics whose resources don't fit them.
@@ -72,7 +72,7 @@ impl Steps {
     fn add_change(&mut self, name: String, change: TopicChange) {
         self.partitions.extend(change.partitions);
         if change.settings.len() > 1 {
-            self.harmless.insert(name.clone(), change.harmless_settings);
+            self.keeping_more.insert(name.clone(), change.keeping_more);
         }
         if !change.settings.is_empty() {
             self.configure.push(ConfigChange {
@@ -114,7 +114,7 @@ impl Steps {
         let mut one_by_one = Vec::new();
         for outcome in configure(admin, take(&mut self.configure)).await? {
             if outcome.result.is_err() {
-                one_by_one.extend(self.harmless.remove_entry(&outcome.name));
+                one_by_one.extend(self.keeping_more.remove_entry(&outcome.name));
             }
             self.outcomes.push(outcome);
         }
@@ -228,6 +228,7 @@ pub(crate) fn steps(
                 continue;
             }
             Some(Step::Report(ready_state)) => {
+                let ready_state = with_waiting_changes(reconciliation.cache, &topic, ready_state);
                 ready_states.insert(topic.full_name(), ready_state);
                 continue;
             }
@@ -256,6 +257,14 @@ pub(crate) fn steps(
     reconciliation.cache.pending = true;
     reconciliation.requeue.wait(PENDING_REQUEST_INTERVAL);
     Ok(steps)
+}
+
+fn with_waiting_changes(cache: &TopicsCache, topic: &KafkaTopic, state: ReadyState) -> ReadyState {
+    let found = cache.snapshot.topics.get(&topics::name_of(topic));
+    match found.filter(|_| state.is_refused() && topics::was_applied(topic)) {
+        Some(found) => state.with_waiting_changes(&topics::waiting_fields(topic, found, &cache.applied(topic).config)),
+        None => state,
+    }
 }
 
 /// The next step for a topic; `None` if nothing new is known of it.

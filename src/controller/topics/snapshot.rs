@@ -7,12 +7,12 @@ use crate::controller::resource::is_older;
 use crate::error::{ReconcileError, in_kafka};
 use crate::k8s::resource_cache::Completeness;
 use jiff::Timestamp;
-use productionkafka_api::{ConditionType, KafkaTopic, Team};
+use productionkafka_api::{ConditionType, KafkaTopic};
 use productionkafka_decisions::model::Cluster;
 use productionkafka_decisions::model::settings::retention::RetentionSetting;
 use productionkafka_decisions::planner::cluster::snapshot::kafka::KafkaSnapshot;
 use productionkafka_decisions::planner::reasons::{Reason, TopicReason};
-use productionkafka_decisions::planner::teams::{is_within, team_of};
+use productionkafka_decisions::planner::teams::is_within;
 use productionkafka_decisions::planner::topics::{self, ExistingTopic};
 use productionkafka_kafka_client::admin::KafkaAdmin;
 use productionkafka_kafka_client::configs::{ConfigEntry, ConfigQuery, ConfigResource, ConfigSource};
@@ -225,34 +225,18 @@ pub fn changed_replication_factors(
         .iter()
         .filter(|topic| specifies_factor(topic))
         .filter_map(|topic| {
-            if topics::ownership_rejection(topic, &owners).is_some()
-                || topics::too_few_brokers(topic, cluster).is_some()
-            {
+            if topics::rejection(topic, cluster, &owners).is_some() || !awaits_reassignment(topic) {
                 return None;
             }
 
             let name = topics::name_of(topic);
-            let found = snapshot.topics.get(&name)?;
-            // A resource that has never fitted may name the wrong topic.
-            let problem = topics::own_rejection(topic).or_else(|| topics::fewer_partitions(topic, found));
-            if problem.is_some() && !topics::was_applied(topic) {
-                return None;
-            }
-
-            let factor = topics::other_factor(topic, found)?;
-            if topics::spare_replica::team_rejection(topic, cluster, Some(found.replicas.0)).is_some() {
-                return None;
-            }
-            let has_budget = team_of(topic.as_ref(), &cluster.teams).is_some_and(Team::has_topic_budget);
-            if has_budget && !awaits_reassignment(topic) {
-                return None;
-            }
+            let factor = topics::other_factor(topic, snapshot.topics.get(&name)?)?;
             Some((name, usize::try_from(factor).ok()?))
         });
     wanted.collect()
 }
 
-/// Only the reconciliation of the topics knows what is left of a budget, and its status says whether this spec fits.
+/// Only the reconciliation of the topics knows whether Kafka and the team's budget accept this spec, and its status says so.
 fn awaits_reassignment(topic: &KafkaTopic) -> bool {
     let mut conditions = topic.status.iter().flat_map(|status| &status.conditions);
     conditions.any(|condition| {

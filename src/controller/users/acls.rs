@@ -16,18 +16,21 @@ use crate::k8s::apply;
 use crate::k8s::apply::applied_cache::ObjectKey;
 use crate::k8s::resource_cache::Completeness;
 use kube::ResourceExt;
-use productionkafka_api::{TeamResource, UserRole};
+use productionkafka_api::{Pattern, TeamResource, UserRole};
 use productionkafka_decisions::model::names::ClusterKey;
+use productionkafka_decisions::planner::ready_state::ReadyState;
+use productionkafka_decisions::planner::reasons::UserReason;
 use productionkafka_decisions::planner::topics;
 use productionkafka_decisions::planner::users::acl::batches::PrincipalAcls;
 use productionkafka_decisions::planner::users::acl::neighbours::{self, Neighbours};
 use productionkafka_decisions::planner::users::acl::user_acls::{
     OutdatedPrincipals, can_wait_for_more_users, grants_of, is_prunable, missing_acls, orphaned_acls,
 };
-use productionkafka_decisions::planner::users::acl::{AclDocument, partial};
+use productionkafka_decisions::planner::users::acl::{AclDocument, bindings, fence, partial};
 use productionkafka_decisions::planner::users::known::RunningJob;
+use productionkafka_decisions::planner::users::principals::principal_of;
 use productionkafka_decisions::render::{self, ObjectKind};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// Wait before the next check of a running Job. Normally an event reports its end; this is for a missed event.
@@ -130,7 +133,15 @@ async fn existing_topics(
 }
 
 /// Determines the ACLs of each user, under each of its names in Kafka.
-pub(super) fn compute_grants(reconciliation: &mut Reconciliation<'_>, handle: &ClusterHandle) {
+/// The states of rejected users get the changes that wait.
+pub(super) fn compute_grants(
+    reconciliation: &mut Reconciliation<'_>,
+    handle: &ClusterHandle,
+    ready_states: &mut BTreeMap<String, ReadyState>,
+) {
+    let mirrors = reconciliation.context.stores.mirrors_of(&handle.key);
+    let mirrored: Vec<Pattern> = mirrors.iter().flat_map(|mirror| mirror.spec.copies()).collect();
+
     let cache = &mut *reconciliation.cache;
     let snapshot = cache.snapshot.as_ref();
     for user in &reconciliation.staying {
@@ -143,9 +154,23 @@ pub(super) fn compute_grants(reconciliation: &mut Reconciliation<'_>, handle: &C
 
         if let Some(part) = &mut cached.access.partial {
             let present = snapshot.and_then(|snapshot| partial::present_acls(user, snapshot, &cache.acls));
-            let reservation = cached.succession.reservation.as_ref();
-            part.acls =
-                present.map(|present| partial::applicable_acls(user, &cluster_facts(handle), reservation, &present));
+            part.acls = present.map(|mut present| match &cached.succession.reservation {
+                // The spec is valid, and waits only for its name.
+                Some(reservation) if part.state.has_reason(UserReason::NameTaken) => {
+                    reservation.limit(bindings::bindings(&user.spec, &principal_of(user)), &present)
+                }
+                _ => {
+                    // These are added again while the topics are closed. A failover must be able to lift them.
+                    present.retain(|acl| !fence::is_denial(acl, &mirrored));
+                    partial::applicable_acls(user, &cluster_facts(handle), &present)
+                }
+            });
+
+            if let (Some(acls), Some(state)) = (&part.acls, ready_states.get_mut(&user.full_name())) {
+                *state = state
+                    .clone()
+                    .with_waiting_changes(&partial::waiting_changes(user, acls));
+            }
         }
         cached.access.grants = grants_of(user, cached, &cache.acls, snapshot);
     }

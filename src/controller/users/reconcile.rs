@@ -195,7 +195,7 @@ async fn apply(
     // Kafka is changed to match the Secrets, and only for users whose status records that they are applied.
     let mut ready_states = secret_updates::prepare(reconciliation, handle, plan.refused(), is_full).await?;
     // A user's Secret says which names it has in Kafka, and each name gets quotas and ACLs.
-    acls::compute_grants(reconciliation, handle);
+    acls::compute_grants(reconciliation, handle, &mut ready_states);
     change::change_kafka(reconciliation, handle, is_full, &mut ready_states).await?;
 
     // Before the ACLs, without which no consumer can start a group.

@@ -17,12 +17,14 @@ use productionkafka_decisions::model::names;
 use productionkafka_decisions::planner::cluster::snapshot::users::SecretsReport;
 use productionkafka_decisions::planner::ready_state::ReadyState;
 use productionkafka_decisions::planner::reasons::UserReason;
+use productionkafka_decisions::planner::reasons::UserReason;
 use productionkafka_decisions::planner::users::credentials::credentials_input::ObservedUser;
 use productionkafka_decisions::planner::users::credentials::due_secrets::{
     DueInput, due_secrets, first_outdated_secret, in_place_since,
 };
 use productionkafka_decisions::planner::users::credentials::{CredentialsAction, DesiredSecret};
 use productionkafka_decisions::planner::users::foreign_access::Others;
+use productionkafka_decisions::planner::users::known::PartialSpec;
 use productionkafka_decisions::planner::users::known::{KnownSecret, KnownUser};
 use productionkafka_decisions::planner::users::ownership;
 use productionkafka_decisions::planner::users::principals::name_of;
@@ -69,6 +71,13 @@ pub async fn prepare(
             && cached.ownership.others.is_some()
         {
             ready_states.insert(name.clone(), partial.state.clone());
+        }
+
+        let is_of_spec = |state: &&ReadyState| {
+            state.has_reason(UserReason::NoListener) || state.has_reason(UserReason::PasswordUnusable)
+        };
+        if let Some(state) = ready_states.get(&name).filter(is_of_spec).cloned() {
+            cached.access.partial.get_or_insert(PartialSpec { state, acls: None });
         }
 
         cached.succession.rejection = ready_states.get(&name).and_then(succession::lasting_obstacle);

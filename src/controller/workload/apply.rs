@@ -17,11 +17,14 @@ use productionkafka_decisions::planner::ready_state::ReadyState;
 use productionkafka_decisions::planner::reasons::CommonReason;
 use productionkafka_decisions::render::pods::workload::{Group, WorkloadKind, WorkloadObjects};
 use productionkafka_decisions::render::{ObjectKind, labels};
-use serde_json::Value;
 
-/// Fails with the reason `Rejected` if the new pods couldn't start. They keep their template and their settings then.
+/// Fails with the reason `Rejected` if the new pods couldn't start. All objects stay as they are then.
 pub async fn apply(context: &Context, wanted: &WorkloadObjects, cache: &mut WorkloadCache) -> Result<(), ReadyState> {
     let group = &wanted.group;
+    if !objects::is_settled(context, &set_key(group), content_hash(&wanted.stateful_set.body)) {
+        Box::pin(check_new_template(context, wanted, cache)).await?;
+    }
+
     for object in &wanted.others {
         objects::child(context, &group.namespace, object).await?;
     }
@@ -33,9 +36,6 @@ pub async fn apply(context: &Context, wanted: &WorkloadObjects, cache: &mut Work
         delete_watched(context, group, ObjectKind::NetworkPolicy).await?;
     }
 
-    if !objects::is_settled(context, &set_key(group), content_hash(&wanted.stateful_set.body)) {
-        Box::pin(check_new_template(context, wanted, cache)).await?;
-    }
     objects::child(context, &group.namespace, &wanted.settings).await?;
     objects::child(context, &group.namespace, &wanted.stateful_set).await?;
     cache.is_applied = true;
@@ -46,7 +46,7 @@ pub async fn apply(context: &Context, wanted: &WorkloadObjects, cache: &mut Work
     Ok(())
 }
 
-/// Succeeds if the pod template may be written. Otherwise, it applies what doesn't depend on the template.
+/// Succeeds if the pod template may be written. Otherwise, the pods only get new credentials.
 async fn check_new_template(
     context: &Context,
     wanted: &WorkloadObjects,
@@ -74,12 +74,7 @@ async fn check_new_template(
     // Certificates and passwords expire, so the pods restart for new ones if Kubernetes still admits their template.
     let restarts = credentials(&live) != Some(wanted.credentials.as_str())
         && rehearsals.obstacle(context, trial(&live.data)).await?.is_none();
-    // The settings of a backup divide the partitions among its pods, so their number stays unless they were hibernated.
-    let running = live.data.pointer("/spec/replicas").and_then(Value::as_i64);
-    let replicas = match running.and_then(|running| i32::try_from(running).ok()) {
-        Some(running @ 1..) if wanted.kind == WorkloadKind::Backup => running,
-        _ => wanted.replicas,
-    };
+    let replicas = kept_template::kept_replicas(&live, wanted.replicas);
     let changes = Changes {
         replicas: Some(replicas),
         credentials: restarts.then_some(wanted.credentials.as_str()),

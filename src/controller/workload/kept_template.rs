@@ -1,5 +1,5 @@
-//! What still changes in a StatefulSet that keeps its pod template, because the spec or the new pod is rejected: the
-//! number of pods, their credentials, and the Secrets that they must not have.
+//! What still changes in a StatefulSet that keeps its pod template, because the spec or the new pod is rejected:
+//! whether its pods run, their credentials, and the Secrets that they must not have.
 
 use super::objects::{live_set, set_key};
 use super::secrets::{Secrets, is_of_ca};
@@ -15,6 +15,7 @@ use std::collections::BTreeSet;
 
 #[derive(Clone, Copy, Default)]
 pub struct Changes<'a> {
+    /// Passes only if it stops the pods, or starts them again.
     pub replicas: Option<i32>,
     /// Restarts the pods.
     pub credentials: Option<&'a str>,
@@ -66,8 +67,8 @@ pub async fn change(
     };
 
     let mut spec = old.clone();
-    if let (Some(replicas), Some(spec)) = (changes.replicas, spec.as_object_mut()) {
-        spec.insert("replicas".into(), replicas.into());
+    if let (Some(wanted), Some(spec)) = (changes.replicas, spec.as_object_mut()) {
+        spec.insert("replicas".into(), kept_replicas(live, wanted).into());
     }
     let annotations = spec.pointer_mut("/template/metadata/annotations");
     if let (Some(credentials), Some(Value::Object(annotations))) = (changes.credentials, annotations) {
@@ -86,6 +87,15 @@ pub async fn change(
         return Ok(());
     }
     apply::correct(context, &set_key(group), live, json!({"spec": spec})).await
+}
+
+/// The number of pods while a spec that asks for `wanted` is rejected.
+pub fn kept_replicas(live: &DynamicObject, wanted: i32) -> i32 {
+    let running = live.data.pointer("/spec/replicas").and_then(Value::as_i64);
+    match running.and_then(|running| i32::try_from(running).ok()) {
+        Some(running @ 1..) if wanted > 0 => running,
+        _ => wanted,
+    }
 }
 
 /// Points each volume and variable with a privileged Secret to an optional one that doesn't exist. The directory has to

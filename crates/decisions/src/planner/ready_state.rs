@@ -1,6 +1,7 @@
 //! The state of a topic, user or other resource of a cluster, and its conditions.
 
 use super::reasons::{CommonReason, Reason};
+use crate::model::text::changed_fields::waiting_clause;
 use crate::model::validate::findings::{Finding, Findings};
 use kube::ResourceExt;
 use productionkafka_api::conditions::{condition, is_true, merge};
@@ -65,7 +66,7 @@ impl ReadyState {
         }
     }
 
-    /// Like [`Self::check`], for the findings of `model::stars`. They hold back no other field.
+    /// Like [`Self::check`], for the findings of `model::stars`.
     pub fn check_stars(findings: &Findings) -> Result<(), Self> {
         Self::check(findings).map_err(|state| state.with_reason(CommonReason::MisplacedStar))
     }
@@ -76,6 +77,18 @@ impl ReadyState {
             reason: reason.into(),
             ..self
         }
+    }
+
+    /// Names the changes of a rejected edit that don't take effect.
+    #[must_use]
+    pub fn with_waiting_changes(mut self, changes: &[String]) -> Self {
+        self.message.push_str(&waiting_clause(changes));
+        self
+    }
+
+    /// Whether the spec isn't applied until somebody corrects it, or creates its Secret.
+    pub fn rejects_spec(&self) -> bool {
+        self.is_refused() || self.has_reason(CommonReason::SecretMissing)
     }
 
     pub const fn reason(&self) -> &'static str {

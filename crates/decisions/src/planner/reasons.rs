@@ -56,7 +56,7 @@ pub enum CommonReason {
     /// The spec isn't applied, and existing pods and connectors keep their former settings: correct what the message
     /// names.
     InvalidSpec,
-    /// A name has a `*` that is no wildcard, and the rest of the spec is applied: write the form that the message shows.
+    /// A name has a `*` that is no wildcard, so the spec is rejected: write the form that the message shows.
     MisplacedStar,
     /// A Secret that the spec names is missing, and existing pods and connectors keep their former settings: create it
     /// (for a mirror's source cluster, with [all its keys](mirrors.md#other-sources)).

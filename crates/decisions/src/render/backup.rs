@@ -1,6 +1,6 @@
 //! The objects of a `KafkaBackup` or a `KafkaRestore`: its settings, its pods, and their NetworkPolicy.
 
-use super::pods::helper_pod::{self, MOUNT, SETTINGS};
+use super::pods::helper_pod::{self, APPLIED_SPEC, MOUNT, SETTINGS};
 use super::pods::workload::{Group, WorkloadInput, WorkloadKind, WorkloadObjects};
 use super::pods::{cloud_identity, environment, local_storage};
 use super::{labels, network_policies, volumes};
@@ -14,8 +14,6 @@ use kube::{Resource, ResourceExt};
 use productionkafka_api::{BackupPods, ObjectStorage};
 use std::collections::BTreeMap;
 
-/// The key of the ConfigMap with the spec that a backup's pods run with.
-pub const APPLIED_SPEC: &str = "spec.json";
 /// The volume with the keys for the bucket, and where it's mounted.
 const KEYS: &str = "bucket-keys";
 const KEYS_MOUNT: &str = "/etc/bucket-keys";
@@ -35,7 +33,7 @@ pub struct BackupInput<'a> {
     pub operator_image: &'a str,
     /// What the pods read when they start, as JSON.
     pub settings: String,
-    /// The spec of a backup, as JSON. Its fields stand in for later ones that can't be applied.
+    /// The spec of a backup, as JSON. It stays in force while a later one is rejected.
     pub spec: Option<&'a str>,
     /// Serial number of their certificate.
     pub certificate: &'a str,

@@ -1,6 +1,6 @@
 //! The objects of a `KafkaMirror`: its settings, the pod that copies, and the NetworkPolicy of that pod.
 
-use super::pods::helper_pod::{self, MOUNT, SETTINGS};
+use super::pods::helper_pod::{self, APPLIED_SPEC, MOUNT, SETTINGS};
 use super::pods::local_storage;
 use super::pods::workload::{Group, WorkloadInput, WorkloadKind, WorkloadObjects};
 use super::{labels, network_policies, volumes};
@@ -59,7 +59,13 @@ pub fn objects(input: &MirrorInput<'_>) -> WorkloadObjects {
         has_template: false,
         replicas: 1,
         template: mirror_pod_template(input),
-        files: BTreeMap::from([(SETTINGS.to_owned(), input.settings.clone())]),
+        files: BTreeMap::from([
+            (SETTINGS.to_owned(), input.settings.clone()),
+            (
+                APPLIED_SPEC.to_owned(),
+                serde_json::json!(input.mirror.spec).to_string(),
+            ),
+        ]),
         credentials: input.certificate,
         others: cluster.security.network_policy.then(policy).into_iter().collect(),
     })

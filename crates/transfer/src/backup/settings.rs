@@ -51,6 +51,9 @@ pub struct Schedule {
     pub interval: SignedDuration,
     /// `None` keeps the retention that the bucket has.
     pub retention: Option<SignedDuration>,
+    /// The retention of a rejected edit. It counts only if it's longer than the one in force.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub least_retention: Option<SignedDuration>,
     pub pods: i32,
 }
 

@@ -63,6 +63,13 @@ impl RetentionSetting {
         RETENTION_SETTINGS.iter().filter_map(|setting| setting.topic_key)
     }
 
+    /// `broker_key`, and the keys for the same setting in hours or minutes.
+    pub fn broker_keys(&self) -> impl Iterator<Item = &'static str> {
+        let synonyms = TIME_SYNONYMS.iter();
+        let own = synonyms.filter(|synonym| synonym.in_milliseconds == self.broker_key);
+        own.map(|synonym| synonym.key).chain([self.broker_key])
+    }
+
     /// The value among these settings of brokers, also if they have it in hours or minutes.
     pub fn written_in(&self, brokers: &BTreeMap<String, String>) -> Option<String> {
         if let Some(value) = brokers.get(self.broker_key) {
@@ -83,7 +90,8 @@ impl RetentionSetting {
     pub fn keeps_less(&self, new: &str, old: &str) -> bool {
         if self.topic_key == Some(CLEANUP_POLICY) {
             // Compaction and retention each remove records that the other one keeps.
-            return new.split(',').any(|policy| !old.contains(policy.trim()));
+            let mut policies = new.split(',').map(str::trim);
+            return policies.any(|policy| !policy.is_empty() && !has_policy(old, policy));
         }
 
         match (limit(new), limit(old)) {
@@ -111,10 +119,32 @@ pub fn beyond_defaults(brokers: &BTreeMap<String, String>) -> BTreeMap<String, S
     longer
 }
 
-/// Whether brokers with the settings `new` would delete something that they keep with `old`.
-pub fn brokers_keep_less(new: &BTreeMap<String, String>, old: &BTreeMap<String, String>) -> bool {
-    let mut settings = RETENTION_SETTINGS.iter();
-    settings.any(|setting| setting.keeps_less(&setting.value_in(new), &setting.value_in(old)))
+/// The limits that begin to delete records if the cleanup policy gets `delete`, each with its value. `value_after` returns the
+/// value in force after the edit.
+pub fn limits_that_begin_to_delete(
+    value_before: impl Fn(&RetentionSetting) -> String,
+    value_after: impl Fn(&RetentionSetting) -> String,
+) -> Vec<(&'static RetentionSetting, String)> {
+    let [by_age, by_size, policy, ..] = &RETENTION_SETTINGS;
+    if has_policy(&value_before(policy), "delete") || !has_policy(&value_after(policy), "delete") {
+        return Vec::new();
+    }
+
+    let limits = [by_age, by_size].map(|setting| (setting, value_after(setting)));
+    let is_limited = |(_, value): &(_, String)| limit(value) != Some(u64::MAX);
+    limits.into_iter().filter(is_limited).collect()
+}
+
+/// For a limit that [`limits_that_begin_to_delete`] has returned, and that nobody has written.
+pub fn unwritten_limit_message(value: &str) -> String {
+    format!(
+        "is missing, but the cleanup policy gets \"delete\", and the inherited value {value} would delete older records: \
+         write the value that you want, or -1 for no limit"
+    )
+}
+
+fn has_policy(policies: &str, wanted: &str) -> bool {
+    policies.split(',').any(|policy| policy.trim() == wanted)
 }
 
 #[cfg(test)]
@@ -136,6 +166,7 @@ mod tests {
             ("cleanup.policy", "delete", "compact,delete", false),
             ("cleanup.policy", "delete, compact", "compact,delete", false),
             ("cleanup.policy", "", "delete", false),
+            ("cleanup.policy", "del", "delete", true),
             ("min.compaction.lag.ms", "0", "1000", true),
         ] {
             let setting = RetentionSetting::of_topic_key(key).unwrap();

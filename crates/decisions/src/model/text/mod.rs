@@ -1,5 +1,6 @@
 //! Limits the length of texts and lists that go into a status, an event or a report.
 
+pub mod changed_fields;
 pub mod hex;
 pub mod log_line;
 pub mod similar_names;

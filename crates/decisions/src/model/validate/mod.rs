@@ -5,7 +5,6 @@
 mod annotations;
 mod availability;
 pub mod backup;
-pub mod backup_fallback;
 mod capacity;
 pub mod changes;
 pub mod facts;
@@ -13,7 +12,7 @@ pub mod findings;
 mod later_rules;
 pub mod listeners;
 pub mod literal_secrets;
-mod maintenance;
+pub(crate) mod maintenance;
 pub mod metadata;
 mod names;
 mod pools;

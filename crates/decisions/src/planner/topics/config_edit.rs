@@ -1,9 +1,9 @@
-//! Decides which edits of a topic's settings are made. A removed line must not shorten what the topic keeps, and an edit
-//! that can't be made holds back no other.
+//! Compares a topic's settings with those of its resource. Only a value that the resource has written may shorten what the
+//! topic keeps.
 
 use super::{topic_config, topic_tiering};
 use crate::model::Finding;
-use crate::model::settings::retention::RetentionSetting;
+use crate::model::settings::retention::{self, RetentionSetting};
 use crate::planner::ready_state::ReadyState;
 use crate::planner::reasons::TopicReason;
 use productionkafka_kafka_client::configs::ConfigOp;
@@ -23,44 +23,47 @@ pub struct TopicSettings<'a> {
     pub inherited: Option<&'a Config>,
 }
 
-pub struct ConfigEdit {
-    pub ops: Vec<ConfigOp>,
-    /// Why other edits are left out.
-    pub held: Option<ReadyState>,
-}
-
 impl TopicSettings<'_> {
-    /// `missing_storage`: why the topic can't become tiered yet.
-    pub fn edit(self, missing_storage: Option<ReadyState>) -> ConfigEdit {
-        let mut ops = topic_config::topic_edits(self.wanted, self.current, self.applied);
-
-        let mut held =
-            missing_storage.or_else(|| topic_tiering::edit_rejection(self.wanted, self.current, self.applied));
-        if held.is_some() {
-            ops.retain(|op| !topic_tiering::is_tiering_setting(op.name()));
-        }
-
-        ops.retain(|op| {
-            let Some(rejection) = self.removal_rejection(op) else {
-                return true;
-            };
-            held.get_or_insert(rejection);
-            false
-        });
-        ConfigEdit { ops, held }
+    pub fn edits(self) -> Vec<ConfigOp> {
+        topic_config::topic_edits(self.wanted, self.current, self.applied)
     }
 
-    /// Whether the edit deletes nothing, whichever of the others Kafka rejects.
-    pub fn is_harmless(self, op: &ConfigOp) -> bool {
-        let Some(setting) = RetentionSetting::of_topic_key(op.name()) else {
-            return !topic_tiering::is_tiering_setting(op.name());
-        };
-        let values = self.values(setting, op);
-        values.is_some_and(|(new, old)| !setting.keeps_less(&new, &old))
+    /// Why these edits can't be made.
+    pub fn rejection(self, edits: &[ConfigOp]) -> Option<ReadyState> {
+        topic_tiering::edit_rejection(self.wanted, self.current, self.applied)
+            .or_else(|| edits.iter().find_map(|op| self.removal_rejection(op)))
+            .or_else(|| self.unwritten_limit(edits))
     }
 
+    /// Whether the edit deletes nothing, whichever of the others are made.
     pub fn keeps_more(self, op: &ConfigOp) -> bool {
-        RetentionSetting::of_topic_key(op.name()).is_some() && self.is_harmless(op)
+        RetentionSetting::of_topic_key(op.name()).is_some_and(|setting| {
+            let values = self.values(setting, op);
+            values.is_some_and(|(new, old)| !setting.keeps_less(&new, &old))
+        })
+    }
+
+    /// Rejects a cleanup policy that gets `delete`, unless the resource has each limit that then deletes.
+    fn unwritten_limit(self, edits: &[ConfigOp]) -> Option<ReadyState> {
+        edits.iter().find(|op| op.name() == "cleanup.policy")?;
+        let Some(brokers) = self.inherited else {
+            return Some(not_observed("cleanup.policy", "changed"));
+        };
+
+        let own = |setting: &RetentionSetting, config: &Config| config.get(setting.topic_key?).cloned();
+        let before =
+            |setting: &RetentionSetting| own(setting, self.current).unwrap_or_else(|| setting.value_in(brokers));
+        let after = |setting: &RetentionSetting| {
+            let edit = edits.iter().find(|op| setting.topic_key == Some(op.name()));
+            let values = edit.and_then(|op| self.values(setting, op));
+            values.map_or_else(|| before(setting), |(new, _)| new)
+        };
+
+        let mut limits = retention::limits_that_begin_to_delete(before, after).into_iter();
+        let (setting, value) = limits.find(|(setting, _)| own(setting, self.wanted).is_none())?;
+        let path = format!("spec.config[{}]", setting.topic_key?);
+        let finding = Finding::error(path, retention::unwritten_limit_message(&value));
+        Some(ReadyState::invalid(TopicReason::WouldDeleteRecords, &finding))
     }
 
     /// The values in force after and before the edit, if they are known.
@@ -79,9 +82,7 @@ impl TopicSettings<'_> {
         let setting = RetentionSetting::of_topic_key(name)?;
 
         let Some((inherited, own)) = self.values(setting, op) else {
-            let message =
-                format!("spec.config[{name}]: is removed once Kafka says which value the topic would inherit");
-            return Some(ReadyState::waiting(TopicReason::NotObserved, &message));
+            return Some(not_observed(name, "removed"));
         };
         if !setting.keeps_less(&inherited, &own) {
             return None;
@@ -102,6 +103,11 @@ impl TopicSettings<'_> {
     }
 }
 
+fn not_observed(key: &str, change: &str) -> ReadyState {
+    let message = format!("spec.config[{key}]: is {change} once Kafka says which value the topic would inherit");
+    ReadyState::waiting(TopicReason::NotObserved, &message)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -111,8 +117,7 @@ mod tests {
         pairs.map(|(key, value)| (key.to_owned(), value.to_owned())).collect()
     }
 
-    /// The edited keys, and the reason for holding others back.
-    fn edit(current: &str, wanted: &str, brokers: Option<&str>) -> (String, Option<&'static str>) {
+    fn rejection(current: &str, wanted: &str, brokers: Option<&str>) -> Option<&'static str> {
         let current = config(current);
         let brokers = brokers.map(config);
         let settings = TopicSettings {
@@ -122,9 +127,7 @@ mod tests {
             inherited: brokers.as_ref(),
         };
 
-        let ConfigEdit { ops, held } = settings.edit(None);
-        let keys: Vec<&str> = ops.iter().map(ConfigOp::name).collect();
-        (keys.join(" "), held.map(|state| state.reason()))
+        settings.rejection(&settings.edits()).map(|state| state.reason())
     }
 
     #[test]
@@ -144,38 +147,52 @@ mod tests {
             ("min.compaction.lag.ms=1000", "", false),
             ("segment.ms=1000", "", true),
         ] {
-            let (keys, held) = edit(current, "", Some(brokers));
-
-            assert_eq!(!keys.is_empty(), is_removed, "{current} with {brokers}");
-            assert_eq!(held, (!is_removed).then_some("WouldDeleteRecords"), "{current}");
+            let expected = (!is_removed).then_some("WouldDeleteRecords");
+            assert_eq!(
+                rejection(current, "", Some(brokers)),
+                expected,
+                "{current} with {brokers}"
+            );
         }
     }
 
     #[test]
-    fn a_line_stays_while_the_inherited_value_is_unknown() {
-        assert_eq!(
-            edit("retention.ms=1000", "", None),
-            (String::new(), Some("NotObserved"))
-        );
+    fn nothing_is_decided_while_the_inherited_value_is_unknown() {
+        assert_eq!(rejection("retention.ms=1000", "", None), Some("NotObserved"));
+        assert_eq!(rejection("", "cleanup.policy=delete", None), Some("NotObserved"));
     }
 
     #[test]
-    fn what_is_held_back_delays_no_other_setting() {
-        for (current, wanted, key, reason) in [
+    fn a_policy_begins_to_delete_only_by_written_limits() {
+        let compact = "cleanup.policy=compact";
+        for (current, wanted, brokers, is_accepted) in [
+            (compact, "cleanup.policy=compact,delete", "", false),
+            (compact, "cleanup.policy=delete", "log.retention.ms=1000", false),
+            (compact, "cleanup.policy=delete retention.bytes=1000", "", false),
             (
-                "retention.ms=-1",
-                "retention.bytes=5",
-                "retention.bytes",
-                "WouldDeleteRecords",
+                compact,
+                "cleanup.policy=delete retention.ms=-1",
+                "log.retention.bytes=1000",
+                false,
             ),
+            ("", "cleanup.policy=delete", "log.cleanup.policy=compact", false),
             (
-                "remote.storage.enable=true",
-                "retention.ms=-1",
-                "retention.ms",
-                "WouldDeleteRemoteRecords",
+                "cleanup.policy=compact retention.ms=1",
+                "cleanup.policy=delete",
+                "",
+                false,
             ),
+            (compact, "cleanup.policy=compact,delete retention.ms=1000", "", true),
+            (compact, "cleanup.policy=compact,delete", "log.retention.ms=-1", true),
+            ("", "cleanup.policy=compact,delete", "", true),
+            ("", compact, "", true),
         ] {
-            assert_eq!(edit(current, wanted, Some("")), (key.to_owned(), Some(reason)));
+            let expected = (!is_accepted).then_some("WouldDeleteRecords");
+            assert_eq!(
+                rejection(current, wanted, Some(brokers)),
+                expected,
+                "{wanted} with {brokers}"
+            );
         }
     }
 }

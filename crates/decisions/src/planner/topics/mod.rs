@@ -13,7 +13,7 @@ use super::ready_state::{self, ReadyState};
 use super::reasons::TopicReason;
 use crate::model::{Cluster, Finding};
 use crate::stored::users_and_topics::has_topic_without_id;
-use config_edit::{ConfigEdit, TopicSettings};
+use config_edit::TopicSettings;
 use kube::ResourceExt;
 use productionkafka_api::settings::LONGEST_VALUE;
 use productionkafka_api::{DeletionPolicy, KafkaTopic, TeamResource};
@@ -52,9 +52,18 @@ pub struct TopicChange {
     pub partitions: Option<NewPartitions>,
     /// Kafka accepts all of them or none.
     pub settings: Vec<ConfigOp>,
-    /// Those of `settings` that are sent one by one if Kafka rejects the whole. The others could delete records that the
-    /// rejected setting was meant to keep.
-    pub harmless_settings: Vec<ConfigOp>,
+    /// Those of `settings` that keep more records. Only they are sent again if Kafka rejects the whole.
+    pub keeping_more: Vec<ConfigOp>,
+}
+
+impl TopicChange {
+    const fn of_settings(settings: Vec<ConfigOp>, keeping_more: Vec<ConfigOp>) -> Self {
+        Self {
+            partitions: None,
+            settings,
+            keeping_more,
+        }
+    }
 }
 
 /// The topic's name in Kafka.
@@ -254,31 +263,47 @@ pub fn next_step(
         applied,
         inherited: found.inherited.as_ref(),
     };
-    let ConfigEdit { mut ops, held } = settings.edit(missing_storage);
-    if no_spare_replica.is_some() {
-        ops.retain(|op| op.name() != spare_replica::MINIMUM);
-    }
-    let problem = rejection.or(no_spare_replica).or(held);
+    let edits = settings.edits();
+    let keeping_more: Vec<ConfigOp> = edits.iter().filter(|op| settings.keeps_more(op)).cloned().collect();
+    let rejection = rejection.or(no_spare_replica).or(missing_storage);
 
-    // A resource that has never fitted may name the wrong topic, so it can only make that one keep more.
-    let has_never_fitted = problem.is_some() && !was_applied(topic);
-    let change = if has_never_fitted {
-        change_of(None, ops.into_iter().filter(|op| settings.keeps_more(op)), settings)
-    } else {
-        change_of(more_partitions(topic, found), ops, settings)
-    };
-    if change != TopicChange::default() {
-        return if has_never_fitted {
-            Step::KeepMore(change)
-        } else {
+    // Any other change may depend on the rejected field.
+    if let Some(rejection) = rejection.or_else(|| settings.rejection(&edits)) {
+        if keeping_more.is_empty() {
+            return Step::Report(rejection);
+        }
+        let change = TopicChange::of_settings(keeping_more.clone(), keeping_more);
+        return if was_applied(topic) {
             Step::Change(change)
+        } else {
+            Step::KeepMore(change)
         };
     }
 
-    problem.map_or_else(
-        || Step::InPlace(state_in_place(topic, cluster, found, config)),
-        Step::Report,
-    )
+    if !edits.is_empty() {
+        return Step::Change(TopicChange::of_settings(edits, keeping_more));
+    }
+    // Partitions can't be taken back, so they come once Kafka has accepted the settings.
+    match more_partitions(topic, found) {
+        None => Step::InPlace(state_in_place(topic, cluster, found, config)),
+        partitions => Step::Change(TopicChange {
+            partitions,
+            ..TopicChange::default()
+        }),
+    }
+}
+
+/// The fields of a rejected resource that differ from the topic.
+pub fn waiting_fields(topic: &KafkaTopic, found: &ExistingTopic, applied: &BTreeSet<String>) -> Vec<String> {
+    let edits = found
+        .config
+        .iter()
+        .flat_map(|current| topic_config::topic_edits(&topic.spec.config, current, applied));
+
+    let mut fields: Vec<String> = edits.map(|op| format!("spec.config.{}", op.name())).collect();
+    fields.extend(more_partitions(topic, found).map(|_| "spec.partitions".to_owned()));
+    fields.extend(other_factor(topic, found).map(|_| "spec.replicationFactor".to_owned()));
+    fields
 }
 
 fn new_topic(topic: &KafkaTopic, cluster: &Cluster) -> NewTopic {
@@ -296,22 +321,6 @@ fn more_partitions(topic: &KafkaTopic, found: &ExistingTopic) -> Option<NewParti
         topic: name_of(topic),
         count,
     })
-}
-
-fn change_of(
-    partitions: Option<NewPartitions>,
-    ops: impl IntoIterator<Item = ConfigOp>,
-    settings: TopicSettings<'_>,
-) -> TopicChange {
-    let is_too_long = |op: &ConfigOp| matches!(op, ConfigOp::Set { name, value } if is_long(name, value));
-    let (too_long, ops): (Vec<_>, Vec<_>) = ops.into_iter().partition(is_too_long);
-    let harmless: Vec<ConfigOp> = ops.iter().filter(|op| settings.is_harmless(op)).cloned().collect();
-
-    TopicChange {
-        partitions,
-        settings: if too_long.is_empty() { ops } else { harmless.clone() },
-        harmless_settings: harmless,
-    }
 }
 
 /// The state of a topic that needs no request. `config`: its own settings.

@@ -22,11 +22,6 @@ pub fn is_tiered(config: &Config) -> bool {
     has(config, ENABLE)
 }
 
-/// These settings depend on each other, so they are changed together or not at all.
-pub fn is_tiering_setting(key: &str) -> bool {
-    key.starts_with("remote.") || LOCAL_RETENTION.contains(&key)
-}
-
 /// Why a topic can't become tiered yet. `current`: its own settings, if it exists.
 pub fn missing_storage(
     wanted: &Config,

@@ -1,4 +1,4 @@
-//! Decides whose spec is applied, as a whole or in part. Any other user keeps what it has.
+//! Decides whose spec is applied. Any other user keeps what it has, or less.
 
 use super::credentials::open_connections;
 use super::input::UsersInput;

@@ -113,7 +113,7 @@ fn quota_changes(wanted: Option<&Quotas>, known: &KnownUser, snapshot: &UsersSna
         let none = BTreeSet::new();
         let others = known.ownership.others.as_ref().map_or(&none, |others| &others.quotas);
         let change = quota::change(entity.clone(), wanted, actual, others)?;
-        if known.access.is_over_budget {
+        if known.access.is_over_budget || known.access.partial.is_some() {
             return quota::without_increases(change, actual);
         }
         Some(change)

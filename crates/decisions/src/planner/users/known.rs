@@ -135,7 +135,7 @@ impl Access {
     }
 }
 
-/// A spec of which only a part can be applied.
+/// A rejected spec, of which only what grants less is applied.
 #[derive(Clone, Debug)]
 pub struct PartialSpec {
     /// Why the rest isn't.

@@ -4,7 +4,6 @@ use super::credentials::credentials_input::{rotation_overlap, rotation_request};
 use super::known::{KnownAcls, KnownSecret, KnownUser};
 use super::principals::{bindings_of, mtls_names, name_in_generation, name_of, principal_of};
 use crate::model::names;
-use crate::model::stars;
 use crate::planner::ready_state::ReadyState;
 use crate::planner::reasons::{CommonReason, UserReason};
 use crate::planner::users::acl::batches::PrincipalAcls;
@@ -24,10 +23,6 @@ const MAX_LISTED_ACLS: usize = 50;
 pub fn state_of_grants(acls: &KnownAcls, user: &KafkaUser, known: &KnownUser) -> ReadyState {
     let missing = known.access.grants.iter().find(|grant| !acls.in_kafka.has(grant));
     let Some(missing) = missing else {
-        if let Err(state) = ReadyState::check_stars(&stars::of_user(&user.spec).errors) {
-            return state;
-        }
-
         let warnings = known
             .status
             .warning

@@ -9,6 +9,7 @@ use super::known::{KnownUser, Succession};
 use super::principals::{mtls_names, name_of, principal_of, reported_generation};
 use super::snapshot::UsersSnapshot;
 use crate::model::names::is_reserved_secret;
+use crate::model::stars;
 use crate::model::validate::findings::{Severity, shortened};
 use crate::model::validate::metadata;
 use crate::model::{Finding, Findings, principals, quantities};
@@ -45,7 +46,7 @@ const TOLERATED: Severity = Severity::Warning { reason: "Tolerated" };
 pub struct UserFindings {
     /// Users whose spec can't be applied.
     pub refused: HashMap<String, ReadyState>,
-    /// Users whose spec is applied in part.
+    /// Users that keep what they have, except for what their rejected spec takes away.
     pub partial: HashMap<String, ReadyState>,
     /// Users that keep something which a new user wouldn't get.
     pub tolerated: HashMap<String, Finding>,
@@ -82,12 +83,22 @@ pub fn of(users: Users<'_>, facts: &ClusterFacts<'_>, predecessors: &HashMap<Str
         }
 
         let is_applied = users.is_applied(user);
+        if let Err(state) = ReadyState::check_stars(&stars::of_user(&user.spec).errors) {
+            if !is_applied {
+                findings.refused.insert(name, state);
+                continue;
+            }
+            findings.partial.insert(name.clone(), state);
+        }
         let of_fields = || field_finding(user, users.staying, facts.metadata_version, is_applied);
         let Some(finding) = anonymous_name(user, facts).or_else(of_fields) else {
             continue;
         };
         match finding.severity {
-            Severity::Error | Severity::Awaited => drop(findings.refused.insert(name, invalid(&finding))),
+            Severity::Error | Severity::Awaited => {
+                findings.partial.remove(&name);
+                findings.refused.insert(name, invalid(&finding));
+            }
             Severity::FieldError => drop(findings.partial.insert(name, invalid(&finding))),
             Severity::Warning { .. } => drop(findings.tolerated.insert(name, finding)),
         }

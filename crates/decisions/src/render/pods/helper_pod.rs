@@ -19,6 +19,8 @@ use std::collections::BTreeMap;
 pub const MOUNT: &str = "/etc/productionkafka";
 const INPUT: &str = "input";
 pub const SETTINGS: &str = "settings.json";
+/// The key of that ConfigMap with the spec that the settings come from.
+pub const APPLIED_SPEC: &str = "spec.json";
 
 /// Any user id works: these pods write only to their own volumes.
 const USER: i64 = 10_001;

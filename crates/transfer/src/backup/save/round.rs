@@ -231,7 +231,8 @@ impl Pod<'_> {
 
         let mut times = history::checkpoint_times(bucket, std::mem::take(&mut self.checkpoints)).await?;
         let last = maintenance::first_intact(bucket, times.iter().rev(), problems).await?;
-        self.retention = retention::in_force(self.schedule.retention, &last, self.report.retention, &times);
+        let in_force = retention::in_force(self.schedule.retention, &last, self.report.retention, &times);
+        self.retention = in_force.max(self.schedule.least_retention.unwrap_or_default());
         self.note_lost_checkpoints(&times);
 
         let mut state = observe::topics(&self.clients, self.settings, &mut metadata, &last, problems).await?;

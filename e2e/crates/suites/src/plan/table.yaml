@@ -262,7 +262,8 @@ suites:
     code: [installation/kafka_settings.rs]
     sources: [crates/decisions/src/model/settings/broker_keys.rs, crates/decisions/src/model/settings/broker_keys.tsv,
       crates/decisions/src/model/settings/setting_bounds.rs, crates/decisions/src/model/settings/setting_bounds.tsv,
-      crates/decisions/src/model/settings/topic_keys.tsv, e2e/programs/settings]
+      crates/decisions/src/model/settings/topic_keys.tsv, e2e/programs/settings, e2e/programs/judge,
+      e2e/inputs/judge-cases.txt]
 
   ledger:
     minutes: 9

@@ -1,8 +1,9 @@
-//! Rejects the removal of a broker setting that keeps more than Kafka's default.
+//! Rejects an edit after which a default of Kafka would delete records: the removal of a broker setting that keeps more, and a
+//! cleanup policy that gets `delete` without a written retention.
 //!
 //! The rule doesn't ask which topics inherit the setting: one may be created between that question and the change.
 
-use crate::model::settings::retention::RETENTION_SETTINGS;
+use crate::model::settings::retention::{self, RETENTION_SETTINGS};
 use crate::model::validate::facts::ValidationFacts;
 use crate::model::validate::findings::Findings;
 use productionkafka_api::ProductionKafkaSpec;
@@ -31,6 +32,19 @@ pub fn check(spec: &ProductionKafkaSpec, facts: &ValidationFacts, findings: &mut
                     setting.default, setting.deletes
                 ),
             );
+        }
+    }
+
+    let written = &spec.tuning.config;
+    let limits = retention::limits_that_begin_to_delete(
+        |setting| setting.value_in(in_force),
+        |setting| setting.value_in(written),
+    );
+    for (setting, value) in limits {
+        let has_key = setting.broker_keys().any(|key| written.contains_key(key));
+        if !has_key && written.contains_key("log.cleanup.policy") {
+            let path = format!("spec.tuning.config[{}]", setting.broker_key);
+            findings.add(path, retention::unwritten_limit_message(&value));
         }
     }
 }

@@ -14,7 +14,7 @@ pub enum Cause {
     /// An expired certificate locks clients out.
     /// [Renew it](runbooks/certificate-expiry.md).
     CertificateExpired,
-    /// The operator keeps the last valid values of the invalid fields, and applies the rest.
+    /// The cluster keeps running with its last valid spec.
     /// Correct the fields that the message names.
     InvalidSpec,
     /// A Secret that the resource names doesn't exist yet. After 5 minutes, this is `InvalidSpec`.

@@ -66,7 +66,7 @@ pub fn comparable_status(
 ) -> Option<&ProductionKafkaStatus> {
     let status = status?;
 
-    // Of a rejected generation, only the valid parts were applied and stored.
+    // Version 0.6.0 has applied and stored only the valid parts of a rejected generation.
     let was_rejected = matches!(Cause::of(status), Some(Cause::InvalidSpec | Cause::Waiting));
     (compared_generation(status) == Some(generation) && (is_stored_spec || !was_rejected)).then_some(status)
 }

@@ -60,7 +60,12 @@ fn is_valid(last: &BrokerConfigState, input: &ClusterInput, brokers: &BTreeMap<i
         })
     };
 
-    last.generation == input.cluster.generation && !last.on_the_way && brokers.iter().all(is_checked)
+    last.generation == generation(input) && !last.on_the_way && brokers.iter().all(is_checked)
+}
+
+/// That of the resource, because a rejected edit can raise the retention, too.
+fn generation(input: &ClusterInput) -> i64 {
+    input.resource.metadata.generation.unwrap_or_default()
 }
 
 /// The serving brokers, each with its process.
@@ -106,7 +111,7 @@ pub fn result(
 
     BrokerConfigState {
         at: input.now,
-        generation: input.cluster.generation,
+        generation: generation(input),
         on_the_way: edits.len() > refused.len(),
         brokers: serving_brokers(input).into_iter().map(check).collect(),
         refused,

@@ -1,10 +1,11 @@
-//! The spec that a cluster runs with: the resource's own if it's valid, otherwise the last valid one with the valid parts
-//! of the edit. An accepted spec isn't rejected later because its environment has changed, but it is if it would lose data.
+//! The spec that a cluster runs with: the resource's own if it's valid, otherwise the last valid one.
+//! An accepted spec isn't rejected later because its environment has changed, but it is if it would lose data.
 
 pub mod deletion_protection;
-pub mod parts;
+pub mod rejected_edit;
 
 use super::cause::{Cause, Notice};
+use crate::model::text::changed_fields::waiting_clause;
 use crate::model::time::age::is_recent;
 use crate::model::validate::facts::Subject;
 use crate::model::{Cluster, Findings, ValidationFacts, Zones};
@@ -35,6 +36,8 @@ pub struct RejectedSpec {
     pub since: jiff::Timestamp,
     /// The last valid spec, which the cluster keeps in the meantime. `None` if no spec was ever valid.
     pub instead: Option<EffectiveSpec>,
+    /// The paths of the changes that don't take effect until the resource is valid.
+    pub waiting_fields: Vec<String>,
 }
 
 impl RejectedSpec {
@@ -51,13 +54,10 @@ pub fn notices(resource: &ProductionKafka, rejected: Option<&RejectedSpec>, now:
     if let Some(refused) = rejected
         && Some(refused.generation) == resource.metadata.generation
     {
-        let running = refused.instead.as_ref().map(|instead| instead.cluster.generation);
-        let running = running.map(|generation| {
-            if generation == refused.generation {
-                "; the cluster keeps running with the last valid values of these fields".to_owned()
-            } else {
-                format!("; the cluster keeps running with generation {generation}")
-            }
+        let running = refused.instead.as_ref().map(|instead| {
+            let generation = instead.cluster.generation;
+            let waiting = waiting_clause(&refused.waiting_fields);
+            format!("; the cluster keeps running with generation {generation}{waiting}")
         });
         let cause = if refused.is_waiting(now) {
             Cause::Waiting

@@ -1,6 +1,6 @@
 //! Converts the roles and ACLs of a `KafkaUser` to Kafka's ACLs, and finds errors in them. `partial` decides what a user
-//! with such an error gets. A misplaced star is applied so that it widens nothing: its Allow matches no other name, and its
-//! Deny covers all that the star may mean.
+//! with such an error gets. A Deny with a misplaced star
+//! covers all that the star may mean.
 
 use super::{AclRule, roles, supported_operations};
 use crate::model::{Finding, stars};
@@ -89,7 +89,7 @@ fn unsupported_operation(acl: &productionkafka_api::AclRule) -> Option<String> {
     ))
 }
 
-fn wrong_host(host: &str, metadata_version: Option<i32>) -> Option<String> {
+pub(super) fn wrong_host(host: &str, metadata_version: Option<i32>) -> Option<String> {
     if host == "*" {
         return None;
     }

@@ -1,16 +1,15 @@
-//! The ACLs of a user whose spec can't be applied as a whole. Every other rule takes effect, above all a removed Allow and
-//! a new Deny. A mistake never gives the user more than it has. Pure.
+//! The ACLs of a user whose spec is rejected. It keeps those that it has. Only what grants less passes: an Allow of which the
+//! edit has left nothing, and a new Deny. No Deny is lifted, because an invalid rule may have been meant to replace it. Pure.
 
 use super::batches::PrincipalAcls;
-use super::bindings;
+use super::{bindings, supported_operations};
 use crate::planner::teams;
-use crate::planner::users::credentials::open_connections::Reservation;
 use crate::planner::users::input::ClusterFacts;
 use crate::planner::users::known::KnownAcls;
 use crate::planner::users::principals::{names_in_kafka, principal_of};
 use crate::planner::users::snapshot::UsersSnapshot;
-use productionkafka_api::{AclRule, ExtraMetadata, KafkaUser, KafkaUserSpec};
-use productionkafka_kafka_client::{AclBinding, AclPermission};
+use productionkafka_api::KafkaUser;
+use productionkafka_kafka_client::{AclBinding, AclOperation, AclPatternType, AclPermission};
 use std::collections::BTreeSet;
 
 /// The ACLs that Kafka has under any name of the user, as if they were under the first. `None` if the observation
@@ -37,35 +36,20 @@ pub fn present_acls(user: &KafkaUser, snapshot: &UsersSnapshot, known: &KnownAcl
 pub fn applicable_acls(
     user: &KafkaUser,
     facts: &ClusterFacts<'_>,
-    reservation: Option<&Reservation>,
     present: &BTreeSet<AclBinding>,
 ) -> BTreeSet<AclBinding> {
-    let principal = principal_of(user);
-    let mut acls = BTreeSet::new();
-    let mut unprotected_types = BTreeSet::new();
+    let written = bindings::bindings(&user.spec, &principal_of(user));
 
-    for part in parts(&user.spec, facts.metadata_version) {
-        let of_part = bindings::bindings(&part, &principal);
-        if bindings::finding(&part, facts.metadata_version).is_none() {
-            acls.extend(of_part);
-            continue;
-        }
+    let mut acls = present.clone();
+    acls.retain(|acl| is_kept(acl, &written));
 
-        // A rule with a wrong host keeps the hosts that it has.
-        let is_of_rule = |acl: &&AclBinding| of_part.iter().any(|listed| differs_only_in_host(acl, listed));
-        acls.extend(present.iter().filter(is_of_rule).cloned());
-        unprotected_types.extend(of_part.iter().filter(|acl| is_deny(acl)).map(|acl| acl.resource_type));
-    }
-
-    // A new Allow may rely on a Deny that can't be applied.
-    acls.retain(|acl| is_deny(acl) || present.contains(acl) || !unprotected_types.contains(&acl.resource_type));
-
-    if bindings::excess(&user.spec).is_some() {
-        let has_room = acls.iter().filter(|acl| is_deny(acl)).count() <= bindings::MOST;
-        acls.retain(|acl| present.contains(acl) || (is_deny(acl) && has_room));
-    }
-    if let Some(reservation) = reservation {
-        acls = reservation.limit(acls, present);
+    let denials: Vec<AclBinding> = written.into_iter().filter(is_deny).collect();
+    if denials.len() <= bindings::MOST {
+        let is_valid = |acl: &AclBinding| {
+            bindings::wrong_host(&acl.host, facts.metadata_version).is_none()
+                && supported_operations::operations(acl.resource_type).contains(&acl.operation)
+        };
+        acls.extend(denials.into_iter().filter(is_valid));
     }
     if let Some(team) = teams::team_of(user, &facts.cluster.teams) {
         acls.retain(|acl| teams::allows(team, acl));
@@ -73,58 +57,41 @@ pub fn applicable_acls(
     acls
 }
 
-/// The spec as specs with one role or rule each. An invalid rule is split further, so that its valid hosts and
-/// operations count.
-fn parts(spec: &KafkaUserSpec, metadata_version: Option<i32>) -> Vec<KafkaUserSpec> {
-    let empty = KafkaUserSpec {
-        acls: Vec::new(),
-        roles: Vec::new(),
-        secret: ExtraMetadata::default(),
-        ..spec.clone()
-    };
-    let with_rule = |rule: AclRule| KafkaUserSpec {
-        acls: vec![rule],
-        ..empty.clone()
+/// The changes of ACLs that don't take effect, as lines for a message.
+pub fn waiting_changes(user: &KafkaUser, applicable: &BTreeSet<AclBinding>) -> Vec<String> {
+    let written = bindings::bindings(&user.spec, &principal_of(user));
+    let lines = |verb: &str, acls: BTreeSet<AclBinding>| {
+        let lines = bindings::lines(&acls, usize::MAX);
+        lines.iter().map(|line| format!("{verb} {line}")).collect::<Vec<_>>()
     };
 
-    let mut parts = Vec::new();
-    for role in &spec.roles {
-        parts.push(KafkaUserSpec {
-            roles: vec![role.clone()],
-            ..empty.clone()
-        });
-    }
-    for rule in &spec.acls {
-        let whole = with_rule(rule.clone());
-        if bindings::finding(&whole, metadata_version).is_none() {
-            parts.push(whole);
-            continue;
-        }
+    [
+        lines("add", &written - applicable),
+        lines("remove", applicable - &written),
+    ]
+    .concat()
+}
 
-        let any_host = ["*".to_owned()];
-        let hosts: &[String] = if rule.hosts.is_empty() { &any_host } else { &rule.hosts };
-        for operation in &rule.operations {
-            parts.extend(hosts.iter().map(|host| {
-                with_rule(AclRule {
-                    resource: rule.resource.clone(),
-                    operations: vec![*operation],
-                    permission: rule.permission,
-                    hosts: vec![host.clone()],
-                })
-            }));
-        }
-    }
-    parts
+/// Whether a present ACL stays while the spec with the `written` ones is rejected.
+pub fn is_kept(present: &AclBinding, written: &BTreeSet<AclBinding>) -> bool {
+    is_deny(present) || written.iter().any(|acl| !is_deny(acl) && overlap(present, acl))
 }
 
 fn is_deny(acl: &AclBinding) -> bool {
     acl.permission == AclPermission::Deny
 }
 
-fn differs_only_in_host(left: &AclBinding, right: &AclBinding) -> bool {
-    left.resource_name == right.resource_name
-        && (left.resource_type, left.pattern_type) == (right.resource_type, right.pattern_type)
-        && (left.operation, left.permission) == (right.operation, right.permission)
+/// Whether there is a request that both match, from whichever host.
+fn overlap(left: &AclBinding, right: &AclBinding) -> bool {
+    let reaches = |wider: &AclBinding, other: &AclBinding| match wider.pattern_type {
+        AclPatternType::Prefixed => other.resource_name.starts_with(&wider.resource_name),
+        _ => wider.resource_name == "*" || wider.resource_name == other.resource_name,
+    };
+    let has_all = left.operation == AclOperation::All || right.operation == AclOperation::All;
+
+    left.resource_type == right.resource_type
+        && (left.operation == right.operation || has_all)
+        && (reaches(left, right) || reaches(right, left))
 }
 
 #[cfg(test)]
@@ -138,36 +105,30 @@ mod tests {
     }
 
     #[test]
-    fn a_mistake_holds_back_only_its_own_rule_and_grants_nothing() {
+    fn a_rejected_edit_only_takes_access_away() {
+        let mut prefix = rule("Allow", "car", &[]);
+        prefix["resource"]["patternType"] = json!("Prefixed");
         let cases: [(&str, Value, &[&str]); 4] = [
             (
-                "a wrong host keeps what its rule has, and the others change",
+                "a wrong host keeps what its rule has, a new Allow waits, and a new Deny doesn't",
                 json!([
                     rule("Allow", "carts", &["db.local"]),
                     rule("Allow", "new", &[]),
                     rule("Deny", "cards", &[])
                 ]),
-                &["Deny cards *", "Allow carts *", "Allow new *"],
+                &["Deny cards *", "Allow carts *", "Deny ledger *"],
             ),
             (
-                "a new rule gets only its valid hosts",
-                json!([rule("Allow", "new", &["db.local", "10.0.0.1"])]),
-                &["Allow new 10.0.0.1"],
+                "a wider Allow leaves the present one",
+                json!([prefix]),
+                &["Allow carts *", "Deny ledger *"],
             ),
             (
-                "no Allow comes without its Deny",
-                json!([
-                    rule("Allow", "carts", &[]),
-                    rule("Allow", "new", &[]),
-                    rule("Deny", "new", &["db.local"])
-                ]),
-                &["Allow carts *"],
+                "a new Deny gets only its valid hosts",
+                json!([rule("Deny", "new", &["db.local", "10.0.0.1"])]),
+                &["Deny ledger *", "Deny new 10.0.0.1"],
             ),
-            (
-                "a Deny with a wrong host isn't lifted",
-                json!([rule("Deny", "ledger", &["db.local"])]),
-                &["Deny ledger *"],
-            ),
+            ("no Deny is lifted", json!([]), &["Deny ledger *"]),
         ];
 
         let denial = AclBinding {
@@ -177,7 +138,7 @@ mod tests {
         let present = [acl("app", "carts"), acl("app", "removed"), denial].into();
         for (what, rules, expected) in cases {
             let app = user("app", &json!({"spec": {"acls": rules}}));
-            let acls = applicable_acls(&app, &World::empty().facts(), None, &present);
+            let acls = applicable_acls(&app, &World::empty().facts(), &present);
             let lines = acls
                 .iter()
                 .map(|acl| format!("{:?} {} {}", acl.permission, acl.resource_name, acl.host));

@@ -1,4 +1,5 @@
 //! Compares `validate` with the configuration classes of each Kafka release, on settings that are drawn near their bounds.
+//! It also plays the judge's table of cases on a broker.
 
 use anyhow::{Context as _, Result, ensure};
 use e2e_harness::plugin::{Plugin, Validation};
@@ -6,7 +7,7 @@ use e2e_harness::suite::Suite;
 use e2e_harness::{Context, Report, resources};
 use local_cluster::build::kafka;
 use local_cluster::build::toolchains::jdk;
-use local_cluster::versions::{KAFKA, Kafka};
+use local_cluster::versions::{DEFAULT_KAFKA, KAFKA, Kafka};
 use local_cluster::{exec, paths};
 use serde_json::{Map, Value, json};
 use std::fs;
@@ -60,7 +61,33 @@ fn run(context: &Context) -> Result<Report> {
             Ok(())
         });
     }
+
+    report.test("the judge's table agrees with a running Kafka", judge_cases);
     Ok(report)
+}
+
+fn judge_cases() -> Result<()> {
+    let release = KAFKA.into_iter().find(|release| release.version == DEFAULT_KAFKA);
+    let libraries = tempfile::tempdir()?;
+    kafka::libraries(release.context("the default Kafka")?, libraries.path())?;
+    let table = paths::repository().join("e2e/inputs/judge-cases.txt");
+    let logs = tempfile::tempdir()?;
+
+    let mut java = Command::new(jdk::home()?.join("bin/java"));
+    java.args(["-XX:TieredStopAtLevel=1", "-cp"])
+        .arg(libraries.path().join("*"));
+    java.arg(paths::repository().join("e2e/programs/judge/JudgeCases.java"));
+    let printed = exec::output(java.arg(&table).arg(logs.path()))?;
+
+    let table = fs::read_to_string(table)?;
+    let cases = table.lines().filter(|line| !line.is_empty() && !line.starts_with('#'));
+    for case in cases.clone() {
+        let start = format!("played\t{case}\t");
+        let result = printed.lines().find_map(|line| line.strip_prefix(&start));
+        ensure!(result == case.rsplit("| ").next(), "`{case}` gives {result:?}");
+    }
+    println!("          {} cases", cases.count());
+    Ok(())
 }
 
 fn draw(libraries: &Path, owner: Owner) -> Result<Vec<Draw>> {

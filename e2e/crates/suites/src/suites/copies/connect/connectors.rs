@@ -41,7 +41,18 @@ pub fn rejected(it: &Pipeline<'_>) -> Result<()> {
     it.apply("shop", "shop", &json!({}))?;
     it.ready("pkcr/shop")?;
     ensure!(reader()? == before, "the connector has restarted");
-    Ok(())
+
+    // With its former settings, a stopped connector would do what the edit was to correct.
+    it.apply("shop", "shop", &json!({"state": "Stopped"}))?;
+    it.wait_for_readers("0")?;
+    it.apply("shop", "shop", &json!({"config": {"snapshot.mode": "sometimes"}}))?;
+    it.says("pkcr/shop", &["InvalidConfig", "spec.config.snapshot.mode, spec.state"])?;
+    std::thread::sleep(Duration::from_secs(15));
+    ensure!(reader()?.trim().is_empty(), "the connector has resumed");
+
+    it.apply("shop", "shop", &json!({}))?;
+    it.ready("pkcr/shop")?;
+    it.wait_for_readers("1")
 }
 
 pub fn hanging_validation(it: &Pipeline<'_>) -> Result<()> {

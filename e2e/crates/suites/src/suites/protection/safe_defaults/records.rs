@@ -150,11 +150,11 @@ fn invalid_fields_of_topic(context: &Context, client: &Client<'_>) -> Result<()>
 
     let config = json!({"retention.ms": -1, "segment.mss": 1, "retention.bytes": 5_000_000});
     let fields = json!({"replicationFactor": 7, "partitions": 2, "config": config});
-    put_topic(context, name, &fields, "KafkaRefused")?;
+    put_topic(context, name, &fields, "TooFewBrokers")?;
 
     expect_settings(context, client, name, &["retention.ms=-1", "retention.bytes=-1"])?;
     let topic = client.run(60, &format!("{} --describe --topic {name}", tool("kafka-topics.sh")))?;
-    ensure!(topic.contains("PartitionCount: 2"), "{topic}");
+    ensure!(topic.contains("PartitionCount: 1"), "{topic}");
     context.kubectl(&["-n", NAMESPACE, "delete", "pkt", name]).map(drop)
 }
 
@@ -179,7 +179,7 @@ fn removed_from_cluster(context: &Context, client: &Client<'_>) -> Result<()> {
         context,
         client,
         "kept-heir",
-        &["retention.ms=-1", "max.message.bytes=2000000"],
+        &["retention.ms=-1", "max.message.bytes=1048588"],
     )?;
 
     apply_cluster(context, &json!({"log.retention.hours": 168}))?;

@@ -74,13 +74,13 @@ pub fn name_used_again(context: &Context) -> Result<()> {
     wait_printed("trial-salaries")
 }
 
-fn read(topic: &str, user: &str) -> String {
+pub fn read(topic: &str, user: &str) -> String {
     let consumer = tool("console-consumer", user);
     format!("{consumer} --topic {topic} --partition 0 --offset 0 --max-messages 1 --timeout-ms 10000")
 }
 
 /// Fails unless Kafka denies the user to read the topic. The console consumer ends with success all the same.
-fn cannot_read(java: &Client<'_>, topic: &str, user: &str) -> Result<()> {
+pub fn cannot_read(java: &Client<'_>, topic: &str, user: &str) -> Result<()> {
     let attempt = java.attempt(60, &read(topic, user))?;
     ensure!(
         attempt.text.contains("TopicAuthorizationException"),

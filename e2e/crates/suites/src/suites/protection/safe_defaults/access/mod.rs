@@ -3,6 +3,7 @@
 mod client_settings;
 mod fixture;
 mod leaks;
+mod rejected_edits;
 
 use anyhow::Result;
 use e2e_harness::{Context, Report};
@@ -37,5 +38,6 @@ pub fn tests(context: &Context, report: &mut Report) -> Result<()> {
         "access: metrics are open to the own namespace, the operator and monitoring",
         || leaks::metrics(context),
     );
+    rejected_edits::tests(context, report);
     fixture::clean(context)
 }
