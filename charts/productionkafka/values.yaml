@@ -1,5 +1,8 @@
 # values.schema.json checks all values. If a name is misspelt, Helm stops with an error that contains it.
 
+# Don't set this. The chart uses it to reject the defaults of another version, which `helm upgrade --reuse-values` passes.
+defaultsOfVersion: 0.7.0
+
 # Part of the names of all objects, instead of the chart's name. `fullnameOverride` replaces the whole name.
 nameOverride: ""
 fullnameOverride: ""
@@ -105,7 +108,7 @@ rbac:
   # release in a Kubernetes cluster creates them.
   userRoles: true
 
-# ValidatingAdmissionPolicies. They protect volumes in use, and clusters with `maintenance.deletionProtection`, from deletion,
+# ValidatingAdmissionPolicies. They protect a cluster's data, and clusters with `maintenance.deletionProtection`, from deletion,
 # restrict the operator's service account to its own objects and to unprivileged pods, and allow only the leader to
 # evict or delete pods and to delete PVCs and StatefulSets. They also reject forbidden broker settings when they are applied.
 admissionPolicies:

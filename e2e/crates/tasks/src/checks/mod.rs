@@ -139,6 +139,9 @@ fn quick(steps: &mut Steps) -> Result<()> {
         charts(steps, (&helm, &kubeconform), chart);
     }
     steps.step("chart productionkafka refuses an unknown value", || refuses(&helm));
+    steps.step("chart productionkafka refuses the defaults of another version", || {
+        refuses_former_defaults(&helm)
+    });
     steps.step("chart productionkafka: its notes need no checkout", || {
         notes(&helm, &kubeconform)
     });
@@ -396,5 +399,24 @@ fn refuses(helm: &Path) -> Result<()> {
     };
     let text = format!("{error:#}");
     ensure!(text.contains("replica"), "the refusal does not name the value: {text}");
+    Ok(())
+}
+
+/// With `--reuse-values`, the chart gets the defaults of the installed version. Up to 0.6.0, they don't name their version.
+fn refuses_former_defaults(helm: &Path) -> Result<()> {
+    for values in [
+        "defaultsOfVersion: null\nadmissionPolicies: {protectNamespaces: false}\n",
+        "defaultsOfVersion: null\n",
+        "defaultsOfVersion: 0.0.1\n",
+    ] {
+        let Err(error) = template(helm, "productionkafka", values) else {
+            bail!("these values are accepted: {values}");
+        };
+        let text = format!("{error:#}");
+        ensure!(
+            text.contains("--reset-then-reuse-values"),
+            "the refusal names no flag: {text}"
+        );
+    }
     Ok(())
 }
