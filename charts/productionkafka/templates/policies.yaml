@@ -3,8 +3,8 @@
 {{- $clusterName := include "productionkafka.clusterName" . | replace ":" "-" }}
 {{- $account := printf "system:serviceaccount:%s:%s" .Release.Namespace (include "productionkafka.serviceAccountName" .) }}
 # RBAC defines which verbs the operator may use on which kinds. These admission policies also restrict which objects it
-# may change, and their content. For all accounts, they reject the deletion of volumes in use, of namespaces with a
-# cluster's data, and of protected clusters and the objects that such a cluster needs.
+# may change, and their content. For all accounts, they reject the deletion of whatever outlives a cluster's resource,
+# of namespaces with such objects, and of protected clusters.
 #
 # This policy rejects the deletion of a protected cluster. Requests of the namespace controller are allowed, because
 # otherwise the deletion of the cluster's namespace would never finish.
@@ -43,44 +43,10 @@ spec:
   validationActions: [Deny]
 ---
 {{- if required "admissionPolicies.protectNamespaces is missing: pass your values, and don't use --reuse-values" .Values.admissionPolicies.protectNamespaces }}
-# Rejects the request to delete a namespace with a protected cluster, so the namespace never becomes Terminating.
-#
-# The failure policy is Ignore, because other namespaces must be deletable while the CRD is missing.
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicy
-metadata:
-  name: {{ printf "%s-protected-namespaces" $clusterName }}
-  labels: {{- include "productionkafka.labels" . | nindent 4 }}
-spec:
-  failurePolicy: Ignore
-  paramKind: {apiVersion: productionkafka.dev/v1alpha1, kind: ProductionKafka}
-  matchConstraints:
-    resourceRules:
-    - {apiGroups: [""], apiVersions: [v1], resources: [namespaces], operations: [DELETE]}
-  validations:
-  - expression: >-
-      has(oldObject.metadata.deletionTimestamp) || params == null ||
-      !params.spec.?maintenance.?deletionProtection.orValue(false)
-    messageExpression: >-
-      "namespace " + oldObject.metadata.name + " has ProductionKafka " + params.metadata.name +
-      ", which is protected from deletion: set spec.maintenance.deletionProtection to false first"
-    reason: Forbidden
----
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicyBinding
-metadata:
-  name: {{ printf "%s-protected-namespaces" $clusterName }}
-  labels: {{- include "productionkafka.labels" . | nindent 4 }}
-spec:
-  policyName: {{ printf "%s-protected-namespaces" $clusterName }}
-  # All ProductionKafkas in that namespace.
-  paramRef: {selector: {}, parameterNotFoundAction: Allow}
-  validationActions: [Deny]
----
 # Rejects the request to delete a namespace with the data of any cluster. It doesn't look for the ProductionKafka, because
 # `kubectl delete -f` and GitOps tools may delete that just before the namespace.
 #
-# The Secrets of the CAs stand in for the volumes, with which they are kept and deleted. The policy can't read the PVCs
+# The Secrets of the CAs stand in for the volumes, and the next policy protects both alike. This one can't read the PVCs
 # themselves, because API servers may stop watching them (kubernetes/kubernetes#130887).
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -122,111 +88,87 @@ spec:
   validationActions: [Deny]
 ---
 {{- end }}
-# Rejects the deletion of a protected cluster's PVCs, CA Secrets, identity ConfigMap and record of deleted users'
-# certificates. The cluster can't be restored without them.
+# Whatever outlives a cluster's resource needs the annotation `allow-deletion`: an object with the cluster's labels that no
+# resource owns. These are the volumes, what they need to start, and the records of revoked access. The policy doesn't look
+# for the ProductionKafka, because `kubectl delete pk,pvc,configmap,secret --all` deletes that first.
+#
+# It also rejects an update that would end this protection, or make the object useless.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
-  name: {{ printf "%s-protected-data" $clusterName }}
-  labels: {{- include "productionkafka.labels" . | nindent 4 }}
-spec:
-  failurePolicy: Fail
-  paramKind: {apiVersion: productionkafka.dev/v1alpha1, kind: ProductionKafka}
-  matchConstraints:
-    # The policy applies only to objects with this label.
-    objectSelector:
-      matchLabels: {app.kubernetes.io/managed-by: productionkafka}
-    resourceRules:
-    - apiGroups: [""]
-      apiVersions: [v1]
-      resources: [persistentvolumeclaims, secrets, configmaps]
-      operations: [DELETE]
-  matchConditions:
-  - name: not-with-its-namespace
-    expression: request.userInfo.username != "system:serviceaccount:kube-system:namespace-controller"
-  - name: not-by-the-operator
-    expression: request.userInfo.username != {{ $account | quote }}
-  - name: of-a-cluster
-    expression: has(oldObject.metadata.labels) && "productionkafka.dev/cluster" in oldObject.metadata.labels
-  variables:
-  - name: cluster
-    expression: oldObject.metadata.labels["productionkafka.dev/cluster"]
-  - name: needed
-    expression: >-
-      request.resource.resource == "persistentvolumeclaims" || oldObject.metadata.name in
-      [variables.cluster + "-cluster-ca", variables.cluster + "-clients-ca", variables.cluster + "-identity",
-      variables.cluster + "-former-users"]
-  validations:
-  - expression: >-
-      has(namespaceObject.metadata.deletionTimestamp) || params == null || params.metadata.name != variables.cluster || !variables.needed ||
-      !has(params.spec.maintenance) || !has(params.spec.maintenance.deletionProtection) ||
-      !params.spec.maintenance.deletionProtection
-    messageExpression: >-
-      oldObject.metadata.name + " belongs to ProductionKafka " + variables.cluster +
-      ", which is protected from deletion: set spec.maintenance.deletionProtection to false first"
-    reason: Forbidden
----
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicyBinding
-metadata:
-  name: {{ printf "%s-protected-data" $clusterName }}
-  labels: {{- include "productionkafka.labels" . | nindent 4 }}
-spec:
-  policyName: {{ printf "%s-protected-data" $clusterName }}
-  # All ProductionKafkas in the object's namespace.
-  paramRef: {selector: {}, parameterNotFoundAction: Allow}
-  validationActions: [Deny]
----
-# Rejects the deletion of a PVC with a cluster's data. It doesn't look for the ProductionKafka, because
-# `kubectl delete pk,pvc --all` deletes that just before the PVCs.
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicy
-metadata:
-  name: {{ printf "%s-volumes-with-data" $clusterName }}
+  name: {{ printf "%s-kept-objects" $clusterName }}
   labels: {{- include "productionkafka.labels" . | nindent 4 }}
 spec:
   failurePolicy: Fail
   matchConstraints:
     objectSelector:
       matchLabels: {app.kubernetes.io/managed-by: productionkafka}
+      matchExpressions:
+      - {key: productionkafka.dev/cluster, operator: Exists}
+      # Tools copy a user's credentials to other namespaces, with their labels and without their owner.
+      - {key: productionkafka.dev/user, operator: DoesNotExist}
     resourceRules:
-    - {apiGroups: [""], apiVersions: [v1], resources: [persistentvolumeclaims], operations: [DELETE]}
+    - {apiGroups: [""], apiVersions: [v1], resources: [persistentvolumeclaims, secrets, configmaps], operations: [UPDATE, DELETE]}
   matchConditions:
   - name: not-with-its-namespace
     expression: request.userInfo.username != "system:serviceaccount:kube-system:namespace-controller"
   - name: not-by-the-operator
     expression: request.userInfo.username != {{ $account | quote }}
+  # The selector also matches an update that adds the labels.
   - name: of-a-cluster
-    expression: has(oldObject.metadata.labels) && "productionkafka.dev/cluster" in oldObject.metadata.labels
+    expression: >-
+      oldObject.metadata.?labels[?"app.kubernetes.io/managed-by"].orValue("") == "productionkafka" &&
+      "productionkafka.dev/cluster" in oldObject.metadata.labels
   variables:
   - name: cluster
     expression: oldObject.metadata.labels["productionkafka.dev/cluster"]
-  - name: hasData
+  # Before and after the request. A Secret owns its deletion marker. Other owners don't count, such as the SealedSecret of a CA.
+  - name: owned
     expression: >-
-      oldObject.spec.?volumeName.orValue("") != "" && !has(oldObject.metadata.deletionTimestamp) &&
-      oldObject.metadata.?annotations[?"productionkafka.dev/unused"].orValue("") != "true"
-  - name: allowed
+      [oldObject, object].map(one, one != null && one.metadata.?ownerReferences.orValue([]).exists(owner,
+      owner.apiVersion.startsWith("productionkafka.dev/") || owner.kind == "Secret"))
+  - name: unused
+    expression: >-
+      request.resource.resource == "persistentvolumeclaims" && (dyn(oldObject).spec.?volumeName.orValue("") == "" ||
+      oldObject.metadata.?annotations[?"productionkafka.dev/unused"].orValue("") == "true")
+  - name: consents
     expression: >-
       (oldObject.metadata.?annotations[?"productionkafka.dev/allow-deletion"].orValue("") + "," +
       namespaceObject.metadata.?annotations[?"productionkafka.dev/allow-deletion"].orValue("")).replace(" ", "").split(",")
+  - name: allowed
+    expression: >-
+      variables.owned[0] || variables.unused || variables.cluster in variables.consents ||
+      has(oldObject.metadata.deletionTimestamp) || has(namespaceObject.metadata.deletionTimestamp)
+  - name: subject
+    expression: >-
+      request.kind.kind + " " + oldObject.metadata.name + " has data of ProductionKafka " + variables.cluster + ": "
+  - name: advice
+    expression: >-
+      " without any check, first run: kubectl -n " + request.namespace + " annotate " + request.resource.resource + " " +
+      oldObject.metadata.name + " productionkafka.dev/allow-deletion=" + variables.cluster
   validations:
-  # The command `replace` checks the other replicas, and then names the uid of the one PVC that it means. kubectl never does.
-  - expression: >-
-      !variables.hasData || variables.cluster in variables.allowed || has(namespaceObject.metadata.deletionTimestamp) ||
-      request.?options.?preconditions.?uid.hasValue()
+  - expression: object != null || variables.allowed
     messageExpression: >-
-      "PVC " + oldObject.metadata.name + " has data of ProductionKafka " + variables.cluster +
-      ": use `kubectl productionkafka replace`, or to delete it without any check, first run: kubectl -n " + request.namespace +
-      " annotate pvc " + oldObject.metadata.name + " productionkafka.dev/allow-deletion=" + variables.cluster
+      variables.subject + (request.resource.resource == "persistentvolumeclaims" ? "use `kubectl productionkafka replace`, or " : "") +
+      "to delete it" + variables.advice
+    reason: Forbidden
+  - expression: >-
+      object == null || variables.allowed || (!variables.owned[1] &&
+      ["app.kubernetes.io/managed-by", "app.kubernetes.io/component", "productionkafka.dev/cluster"].all(label,
+      !(label in oldObject.metadata.labels) || object.metadata.?labels[?label].orValue("") == oldObject.metadata.labels[label]) &&
+      ["ca.crt", "identity.json"].all(key, dyn(oldObject).?data[?key].orValue("") == "" || dyn(object).?data[?key].orValue("") != "") &&
+      (dyn(oldObject).?data[?"ca.key"].orValue("") == "" ||
+      dyn(object).?data[?"ca.key"].orValue("") == dyn(oldObject).?data[?"ca.key"].orValue("")))
+    messageExpression: variables.subject + "to change its labels, its owner, its CA or its identity" + variables.advice
     reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
-  name: {{ printf "%s-volumes-with-data" $clusterName }}
+  name: {{ printf "%s-kept-objects" $clusterName }}
   labels: {{- include "productionkafka.labels" . | nindent 4 }}
 spec:
-  policyName: {{ printf "%s-volumes-with-data" $clusterName }}
+  policyName: {{ printf "%s-kept-objects" $clusterName }}
   validationActions: [Deny]
 ---
 # The operator acts on what its ConfigMaps record: it revokes the access of deleted users, removes its own ACLs, and skips
@@ -271,85 +213,6 @@ metadata:
   labels: {{- include "productionkafka.labels" . | nindent 4 }}
 spec:
   policyName: {{ printf "%s-records" $clusterName }}
-  validationActions: [Deny]
----
-# Rejects updates that would make these objects of a protected cluster useless. Only the operator may change the labels
-# that identify them, replace the key of a CA, or remove the content of a CA or of the identity. Other changes are
-# allowed, such as a larger volume, the next CA, or labels of a backup tool. While the operator reports that a CA is
-# lost, its Secret may be restored.
-#
-# The failure policy is Ignore, because Kubernetes must be able to update PVCs while the CRD is missing.
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicy
-metadata:
-  name: {{ printf "%s-protected-content" $clusterName }}
-  labels: {{- include "productionkafka.labels" . | nindent 4 }}
-spec:
-  failurePolicy: Ignore
-  paramKind: {apiVersion: productionkafka.dev/v1alpha1, kind: ProductionKafka}
-  matchConstraints:
-    objectSelector:
-      matchLabels: {app.kubernetes.io/managed-by: productionkafka}
-    resourceRules:
-    - apiGroups: [""]
-      apiVersions: [v1]
-      resources: [persistentvolumeclaims, secrets, configmaps]
-      operations: [UPDATE]
-  matchConditions:
-  - name: not-by-the-operator
-    expression: request.userInfo.username != {{ $account | quote }}
-  - name: of-a-cluster
-    expression: has(oldObject.metadata.labels) && "productionkafka.dev/cluster" in oldObject.metadata.labels
-  variables:
-  - name: cluster
-    expression: oldObject.metadata.labels["productionkafka.dev/cluster"]
-  - name: protected
-    expression: >-
-      !has(namespaceObject.metadata.deletionTimestamp) && params != null && params.metadata.name == variables.cluster &&
-      params.spec.?maintenance.?deletionProtection.orValue(false)
-  - name: authority
-    expression: >-
-      request.resource.resource == "secrets" &&
-      oldObject.metadata.name in [variables.cluster + "-cluster-ca", variables.cluster + "-clients-ca"]
-  - name: identity
-    expression: request.resource.resource == "configmaps" && oldObject.metadata.name == variables.cluster + "-identity"
-  - name: lost
-    expression: >-
-      params != null && params.?status.?conditions.orValue([]).exists(condition,
-      condition.type == "CertificatesValid" && condition.reason == "AuthorityLost")
-  - name: labels
-    expression: 'has(object.metadata.labels) ? object.metadata.labels : {}'
-  - name: told
-    expression: >-
-      oldObject.metadata.name + " belongs to ProductionKafka " + variables.cluster + ", which is protected from deletion: "
-  validations:
-  - expression: >-
-      !variables.protected || !(variables.authority || variables.identity || request.resource.resource == "persistentvolumeclaims") ||
-      ["app.kubernetes.io/managed-by", "productionkafka.dev/cluster"].all(label, !(label in oldObject.metadata.labels) ||
-      (label in variables.labels && variables.labels[label] == oldObject.metadata.labels[label]))
-    messageExpression: >-
-      variables.told + "leave its labels, or set spec.maintenance.deletionProtection to false first"
-    reason: Forbidden
-  - expression: >-
-      !variables.protected || !variables.authority || variables.lost || (dyn(object).?data[?"ca.crt"].orValue("") != "" &&
-      dyn(object).?data[?"ca.key"].orValue("") == dyn(oldObject).?data[?"ca.key"].orValue(""))
-    messageExpression: >-
-      variables.told + "put another CA beside this one as next.crt and next.key, or set spec.maintenance.deletionProtection to false first"
-    reason: Forbidden
-  - expression: >-
-      !variables.protected || !variables.identity || dyn(object).?data[?"identity.json"].orValue("") != ""
-    messageExpression: >-
-      variables.told + "leave identity.json, or set spec.maintenance.deletionProtection to false first"
-    reason: Forbidden
----
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicyBinding
-metadata:
-  name: {{ printf "%s-protected-content" $clusterName }}
-  labels: {{- include "productionkafka.labels" . | nindent 4 }}
-spec:
-  policyName: {{ printf "%s-protected-content" $clusterName }}
-  paramRef: {selector: {}, parameterNotFoundAction: Allow}
   validationActions: [Deny]
 ---
 # Restricts the pods that the operator's account can run, so that an attacker who controls it gains no Kubernetes node

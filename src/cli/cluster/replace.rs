@@ -13,7 +13,9 @@ use productionkafka_api::{NodeReason, RolloutPhase};
 use productionkafka_decisions::planner::cluster::cause::Cause;
 use productionkafka_decisions::planner::cluster::snapshot::pod::{self, KafkaPod};
 use productionkafka_decisions::planner::disk_replacement::DiskReplacement;
+use productionkafka_decisions::render::labels::ALLOW_DELETION;
 use productionkafka_kafka_client::{KafkaAdmin as _, KafkaClient, KafkaError, PartitionState, Target};
+use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Debug, clap::Args)]
@@ -52,13 +54,13 @@ pub async fn run(args: Args) -> CommandResult {
         )));
     }
 
-    // A missing permission or deletion protection must not stop it halfway.
-    deletion.send(&cluster, true).await?;
+    // A missing permission must not stop it halfway.
+    deletion.try_out(&cluster).await?;
 
     let obstacles = find_replacement_obstacles(&cluster, args.node, deletion.is_host_lost).await?;
     let is_deleted = args.yes && obstacles.is_empty();
     if is_deleted {
-        deletion.send(&cluster, false).await?;
+        deletion.send(&cluster).await?;
     }
     drop(progress);
 
@@ -72,7 +74,7 @@ pub async fn run(args: Args) -> CommandResult {
     } else {
         "The"
     };
-    let document = serde_json::json!({"deleted": is_deleted, "claims": names, "pod": pod, "blockedBy": obstacles});
+    let document = json!({"deleted": is_deleted, "claims": names, "pod": pod, "blockedBy": obstacles});
     args.cluster
         .output
         .print(&document, || match obstacles.split_at(obstacles.len().min(5)) {
@@ -252,30 +254,49 @@ struct Deletion<'a> {
 }
 
 impl Deletion<'_> {
-    async fn send(&self, cluster: &SelectedCluster, dry_run: bool) -> Result<(), CommandError> {
-        // With the UID as a precondition, an object that was recreated under the same name isn't deleted. The admission
-        // policy also lets only such a request delete a PVC in use.
-        let only_with_uid = |uid| DeleteParams {
+    /// The admission policy would reject a dry run of a PVC's deletion, because that of the annotation stores nothing.
+    async fn try_out(&self, cluster: &SelectedCluster) -> Result<(), CommandError> {
+        let pvcs = cluster.objects::<PersistentVolumeClaim>();
+        for claim in self.claims {
+            let patch = consent(claim, Some(&cluster.key.name));
+            pvcs.send_patch(&claim.name_any(), &patch, true).await?;
+        }
+        self.delete_pod(cluster, true).await
+    }
+
+    async fn send(&self, cluster: &SelectedCluster) -> Result<(), CommandError> {
+        let pvcs = cluster.objects::<PersistentVolumeClaim>();
+        let claims = self.claims.iter();
+        for claim in claims.filter(|claim| claim.metadata.deletion_timestamp.is_none()) {
+            let name = claim.name_any();
+            pvcs.patch(&name, consent(claim, Some(&cluster.key.name))).await?;
+
+            if let Err(error) = pvcs.delete(claim, DeleteParams::default()).await {
+                // A PVC that stays must stay protected.
+                pvcs.patch(&name, consent(claim, None)).await?;
+                return Err(error);
+            }
+        }
+        self.delete_pod(cluster, false).await
+    }
+
+    async fn delete_pod(&self, cluster: &SelectedCluster, dry_run: bool) -> Result<(), CommandError> {
+        let Some(pod) = self.pod else { return Ok(()) };
+        let params = DeleteParams {
             dry_run,
+            grace_period_seconds: self.is_host_lost.then_some(0),
             preconditions: Some(Preconditions {
-                uid,
+                uid: Some(pod.uid.clone()),
                 resource_version: None,
             }),
             ..DeleteParams::default()
         };
-
-        let claims = self.claims.iter();
-        for claim in claims.filter(|claim| claim.metadata.deletion_timestamp.is_none()) {
-            let pvcs = cluster.objects::<PersistentVolumeClaim>();
-            let params = only_with_uid(claim.uid());
-            pvcs.delete_named(&claim.name_any(), &params).await?;
-        }
-
-        let Some(pod) = self.pod else { return Ok(()) };
-        let params = DeleteParams {
-            grace_period_seconds: self.is_host_lost.then_some(0),
-            ..only_with_uid(Some(pod.uid.clone()))
-        };
         cluster.objects::<Pod>().delete_named(&pod.name, &params).await
     }
+}
+
+/// The patch that allows the deletion, or without a cluster takes that back. With the uid, it fails for a PVC that was
+/// recreated under the same name.
+fn consent(claim: &PersistentVolumeClaim, cluster: Option<&str>) -> Value {
+    json!({"metadata": {"uid": claim.uid(), "annotations": {ALLOW_DELETION: cluster}}})
 }

@@ -44,9 +44,9 @@ pub struct Maintenance {
     /// restarts, only after this time. Default: the TTL with which cluster DNS answers the operator.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub dns_cache_time: Option<DurationText>,
-    /// The API server also rejects the deletion of this resource, its CAs, its cluster state and each of its volumes. The
-    /// namespace and the volumes in use are protected without it. If the resource is deleted all the same, a finalizer keeps
-    /// Kafka running. Needs the chart value `admissionPolicies.enabled`.
+    /// The API server rejects the deletion of this resource. Its volumes, its CAs, its cluster state and its namespace are
+    /// protected without it. If the resource is deleted all the same, a finalizer keeps Kafka running. Needs the chart value
+    /// `admissionPolicies.enabled`.
     #[serde(default)]
     pub deletion_protection: bool,
 }

@@ -47,6 +47,8 @@ pub const DISK: &str = "productionkafka.dev/disk";
 pub const RECLAIM: &str = "productionkafka.dev/reclaim";
 /// Annotation of a PVC, with the value `true`: no node uses it any more, so the admission policy lets people delete it.
 pub const UNUSED: &str = "productionkafka.dev/unused";
+/// Annotation that people set: the clusters whose data the admission policy lets them delete with this object.
+pub const ALLOW_DELETION: &str = "productionkafka.dev/allow-deletion";
 /// Annotation of a pod: changes with the files of client listeners, which brokers read only when they start.
 pub const LISTENER_FILES: &str = "productionkafka.dev/listener-files";
 /// Annotation of a pod: changes with the master key for delegation tokens.
@@ -278,7 +280,7 @@ pub fn kept_by_argo_cd() -> BTreeMap<String, String> {
 }
 
 /// Metadata of an object that survives the deletion of its resource. Without an owner reference, garbage collection
-/// never deletes it.
+/// never deletes it, and the chart's admission policy requires [`ALLOW_DELETION`] from everybody else.
 pub fn surviving(namespace: &str, name: &str, labels: Labels) -> ObjectMeta {
     ObjectMeta {
         annotations: Some(kept_by_argo_cd()),

@@ -55,8 +55,10 @@ pub fn how_to_leave(namespaces: &[&str]) -> String {
         .filter(|name| *name != install::NAMESPACE)
         .collect();
     let delete_clusters = |namespace: &&str| {
+        let names = r"'{range .items[*]}{.metadata.labels.productionkafka\.dev/cluster},{end}'";
         format!(
-            "kubectl -n {namespace} delete pk --all && kubectl -n {namespace} delete secrets -l productionkafka.dev/cluster"
+            "kubectl -n {namespace} delete pk --all && kubectl annotate --overwrite namespace {namespace} \
+             productionkafka.dev/allow-deletion=$(kubectl -n {namespace} get secrets -o jsonpath={names})"
         )
     };
     let mut lines: Vec<String> = others.iter().map(delete_clusters).collect();

@@ -108,13 +108,12 @@ fn definitions() -> Vec<Value> {
 }
 
 /// Suffixes of the names of the chart's admission policies.
-const POLICIES: [&str; 6] = [
+const POLICIES: [&str; 5] = [
     "workloads",
     "objects",
     "resources",
     "protected-clusters",
-    "protected-data",
-    "protected-content",
+    "kept-objects",
 ];
 
 fn sound_resource() -> Value {
@@ -639,7 +638,7 @@ fn a_policy_with_a_similar_name_does_not_replace_a_missing_one() {
     for (missing, similar, control) in [
         ("objects", "ops-productionkafka-moved-objects", 12),
         ("resources", "require-resources", 12),
-        ("protected-data", "platform-protected-data", 21),
+        ("kept-objects", "platform-kept-objects", 21),
     ] {
         for operator in [Ok(deployment()), Err("forbidden".to_owned())] {
             let mut seen = sound();

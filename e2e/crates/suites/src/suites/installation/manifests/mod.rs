@@ -49,9 +49,6 @@ fn run(context: &Context) -> Result<Report> {
         wrong_references(&plugin)
     });
     report.test("a command says when Git has its field", || field_managers(&plugin));
-    report.test("the namespace of a protected cluster can't be deleted", || {
-        protected_namespace(&plugin)
-    });
     report.test(
         "the same manifests work again, and a removed user has no access",
         || installed_again(&plugin),
@@ -285,24 +282,6 @@ fn field_managers(plugin: &Plugin<'_>) -> Result<()> {
     let managers = kubectl(plugin, "get pk/dev -o 'jsonpath={.metadata.managedFields[*].manager}'")?;
     ensure!(managers.contains("productionkafka-cli"), "{managers}");
     plugin.expect("resume dev", 0, &[]).map(drop)
-}
-
-fn protected_namespace(plugin: &Plugin<'_>) -> Result<()> {
-    let delete = || kubectl(plugin, &format!("delete namespace {NAMESPACE} --dry-run=server"));
-    let protect = |value| edit(plugin, "pk/dev", &json!({"maintenance": {"deletionProtection": value}}));
-
-    // The consent to lose the volumes must not get past the field.
-    plugin.context.allow_namespace_deletion(NAMESPACE)?;
-    protect(true)?;
-    let rejected = plugin.context.wait_until("the deletion is rejected", TIMEOUT, || {
-        resources::ensure_rejected(delete(), "is protected").map(Some)
-    });
-
-    protect(false)?;
-    plugin
-        .context
-        .wait_until("the deletion is allowed", TIMEOUT, || delete().map(Some))?;
-    rejected
 }
 
 fn installed_again(plugin: &Plugin<'_>) -> Result<()> {

@@ -7,6 +7,7 @@ use super::deletion_protection::FINALIZER;
 use anyhow::{Context as _, Result, bail, ensure};
 use attempts::{LABELS, OPEN, harmless_pod, job, object, tries, with};
 use e2e_harness::objects::Metadata;
+use e2e_harness::resources::ensure_rejected;
 use e2e_harness::setups::certificates::cluster::{CLUSTER, NAMESPACE, test_cluster};
 use e2e_harness::{Context, Report, install, say};
 use serde::Deserialize;
@@ -15,6 +16,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 const ALLOW_DELETION: &str = "productionkafka.dev/allow-deletion";
+const HAS_DATA: &str = "has data of ProductionKafka orders";
 
 pub fn run(context: &Context, report: &mut Report) {
     report.test("a protected cluster and what it needs can't be deleted", || {
@@ -69,6 +71,8 @@ fn records(context: &Context) -> Result<()> {
         )
     };
 
+    // Without this consent, a second policy rejects some requests, and the API server names either of the two.
+    context.allow_namespace_deletion(NAMESPACE)?;
     let state = format!("configmap {CLUSTER}-identity");
     allowed("create configmap unrelated")?;
     allowed(&format!("label {state} team=storage"))?;
@@ -77,6 +81,9 @@ fn records(context: &Context) -> Result<()> {
     ))?;
 
     rejected(&format!(r#"patch {state} -p {{"data":{{"more":""}}}}"#))?;
+    context.wait_until("the consent is in force", Duration::from_secs(30), || {
+        as_admin(&format!("delete {state} --dry-run=server")).map(Some)
+    })?;
     rejected(&format!("label {state} app.kubernetes.io/managed-by-"))?;
     rejected(&format!("delete {state}"))?;
 
@@ -86,6 +93,7 @@ fn records(context: &Context) -> Result<()> {
         let forged = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata});
         with_file(&forged, |path| rejected(&format!("create -f {path}")))?;
     }
+    as_admin(&format!("annotate namespace {NAMESPACE} {ALLOW_DELETION}-"))?;
     as_admin("delete role,rolebinding config-writer").map(drop)
 }
 
@@ -93,70 +101,41 @@ pub fn protect(context: &Context, on: bool) -> Result<()> {
     test_cluster(context).patch(&json!({"maintenance": {"deletionProtection": on}}))
 }
 
-/// The objects that a protected cluster needs can't be deleted until the protection is removed.
+/// What outlives the resource needs the annotation. The field protects the resource.
 pub fn protected(context: &Context) -> Result<()> {
-    let resource = format!("pk/{CLUSTER}");
-    let claim = format!("pvc/data-0-{CLUSTER}-brokers-100-0");
-    let needed = [
-        claim.clone(),
+    let delete = |what: &str| context.kubectl(&["-n", NAMESPACE, "delete", what, "--dry-run=server"]);
+    let annotate = |what: &str, word: &str| context.kubectl(&["-n", NAMESPACE, "annotate", "--overwrite", what, word]);
+
+    for what in [
+        format!("pvc/data-0-{CLUSTER}-brokers-100-0"),
         format!("secret/{CLUSTER}-cluster-ca"),
         format!("secret/{CLUSTER}-clients-ca"),
         format!("configmap/{CLUSTER}-identity"),
-    ];
-    let delete = |what: &str| ["-n", NAMESPACE, "delete", what, "--dry-run=server"].map(str::to_owned);
-
-    // Without this consent, a second policy rejects the deletion of the PVC, and the API server names either of the two.
-    let consent = format!("{ALLOW_DELETION}={CLUSTER}");
-    context.kubectl(&["-n", NAMESPACE, "annotate", "--overwrite", &claim, &consent])?;
-
-    for what in needed.iter().chain([&resource]) {
-        context
-            .kubectl(&delete(what).each_ref().map(String::as_str))
-            .context("unprotected")?;
+    ] {
+        annotate(&what, &format!("{ALLOW_DELETION}=other"))?;
+        ensure_rejected(delete(&what), HAS_DATA)?;
+        annotate(&what, &format!("{ALLOW_DELETION}=other, {CLUSTER}"))?;
+        delete(&what)?;
+        annotate(&what, &format!("{ALLOW_DELETION}-"))?;
     }
+    kept_from_updates(context)?;
 
+    // Objects that the operator recreates may be deleted.
+    delete(&format!("secret/{CLUSTER}-operator-tls"))?;
+
+    let resource = format!("pk/{CLUSTER}");
     protect(context, true)?;
     holds(context, true)?;
-    // The policy sees the new setting only after the API server's own watch has delivered it.
-    context.wait_until("the protection is in force", Duration::from_secs(30), || {
-        let words = delete(needed.last().map_or("", String::as_str));
-        Ok(context
-            .kubectl(&words.each_ref().map(String::as_str))
-            .is_err()
-            .then_some(()))
-    })?;
-
-    for what in &needed {
-        let words = delete(what);
-        refused(
-            context,
-            &words.each_ref().map(String::as_str),
-            "belongs to ProductionKafka orders, which is protected",
-        )?;
-    }
-    let words = delete(&resource);
-    refused(
-        context,
-        &words.each_ref().map(String::as_str),
-        "is protected from deletion",
-    )?;
+    ensure_rejected(delete(&resource), "is protected from deletion")?;
     refused(
         context,
         &["-n", NAMESPACE, "delete", "pk", "--all", "--dry-run=server"],
         "is protected from deletion",
     )?;
-    kept_from_updates(context)?;
-
-    // Objects that the operator recreates may be deleted.
-    let words = delete(&format!("secret/{CLUSTER}-operator-tls"));
-    context.kubectl(&words.each_ref().map(String::as_str))?;
 
     protect(context, false)?;
     holds(context, false)?;
-    context.kubectl(&["-n", NAMESPACE, "annotate", &claim, &format!("{ALLOW_DELETION}-")])?;
-    context
-        .kubectl(&delete(&resource).each_ref().map(String::as_str))
-        .map(drop)
+    delete(&resource).map(drop)
 }
 
 /// Updates can't bypass the protection, but the changes that the documentation asks users to make are allowed.
@@ -167,9 +146,12 @@ fn kept_from_updates(context: &Context) -> Result<()> {
     let data = |key: &str, value: Value| json!({"data": {key: value}}).to_string();
     let labels = |key: &str, value: Value| json!({"metadata": {"labels": {key: value}}}).to_string();
     let managed = "app.kubernetes.io/managed-by";
+    let owner =
+        json!({"apiVersion": "productionkafka.dev/v1alpha1", "kind": "ProductionKafka", "name": CLUSTER, "uid": "1"});
     let lost = [
         (&claim, labels(managed, Value::Null)),
         (&claim, labels("productionkafka.dev/cluster", json!("other"))),
+        (&claim, json!({"metadata": {"ownerReferences": [owner]}}).to_string()),
         (&authority, labels(managed, json!("somebody"))),
         (&authority, data("ca.key", Value::Null)),
         (&authority, data("ca.key", json!("eA=="))),
@@ -194,11 +176,7 @@ fn kept_from_updates(context: &Context) -> Result<()> {
 
     for (what, change) in &lost {
         let words = patch(what, change);
-        refused(
-            context,
-            &words.each_ref().map(String::as_str),
-            "belongs to ProductionKafka orders, which is protected",
-        )?;
+        refused(context, &words.each_ref().map(String::as_str), HAS_DATA)?;
     }
 
     let size = json!({"spec": {"resources": {"requests": {"storage": "9Gi"}}}}).to_string();

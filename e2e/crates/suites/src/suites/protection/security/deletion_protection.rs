@@ -16,8 +16,6 @@ use std::time::Duration;
 
 pub const NAME: &str = "trust-ends";
 pub const FINALIZER: &str = "productionkafka.dev/deletion-protection";
-const NAMESPACE_BINDING: &str =
-    "validatingadmissionpolicybinding/productionkafka-system-productionkafka-protected-namespaces";
 const BINDING: &str = "validatingadmissionpolicybinding/productionkafka-system-productionkafka-protected-clusters";
 /// The deletion of the first one is released by removing the protection, that of the second by deleting the
 /// namespace.
@@ -29,12 +27,12 @@ pub fn run(context: &Context, report: &mut Report) {
         "a protected cluster that's deleted past admission is held, until it's let go or its namespace ends",
         || {
             start(context, &CLUSTERS)?;
-            without(context, NAMESPACE_BINDING, || without_policy(context, || held(context)))
+            without_policy(context, || held(context))
         },
     );
     report.test(
-        "without its policy, a namespace ends whatever is protected in it",
-        || without(context, NAMESPACE_BINDING, || ends(context)),
+        "with its annotation, a namespace ends whatever is protected in it",
+        || ends(context),
     );
     report.test(
         "helm uninstall takes nothing of a cluster, and a namespace ends without an operator once its finalizers are off",
@@ -186,9 +184,7 @@ pub fn keep(object: &mut Value, fields: &[&str]) {
 
 fn ends(context: &Context) -> Result<()> {
     start(context, &["orders"])?;
-    context.wait_until("the API server has dropped the policy", TIME_LIMIT, || {
-        context.delete_namespace(NAME).map(Some)
-    })
+    context.delete_namespace(NAME)
 }
 
 /// Uninstalls both charts. The clusters must stay, and deleting a namespace must work as documented.

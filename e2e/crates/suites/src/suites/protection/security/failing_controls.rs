@@ -170,7 +170,10 @@ fn configuration(context: &Context) -> Result<()> {
 
     let copy = json!({
         "apiVersion": "v1", "kind": "ConfigMap",
-        "metadata": {"name": CONFIGURATION, "namespace": NAMESPACE, "labels": map.metadata.labels},
+        "metadata": {
+            "name": CONFIGURATION, "namespace": NAMESPACE, "labels": map.metadata.labels,
+            "annotations": {"productionkafka.dev/allow-deletion": CLUSTER},
+        },
         "data": {"server.properties": text.join("\n")},
     });
     create(context, &copy)
