@@ -45,8 +45,13 @@ enum Item {
 }
 
 /// The objects of a source by uid, or why they aren't known.
-type Listing = Result<BTreeMap<String, Item>, String>;
+type Listing = Result<BTreeMap<String, Item>, ListFailure>;
 type Listings = watch::Sender<BTreeMap<Source, Listing>>;
+
+struct ListFailure {
+    why: String,
+    is_forbidden: bool,
+}
 
 pub struct Watches {
     listings: Listings,
@@ -84,7 +89,7 @@ impl Watches {
             ));
         }
 
-        if let Some(Err(why)) = listings.borrow().get(&Source::Resources(Kind::ProductionKafka)) {
+        if let Some(Err(ListFailure { why, .. })) = listings.borrow().get(&Source::Resources(Kind::ProductionKafka)) {
             return Err(format!("list ProductionKafkas: {why}"));
         }
 
@@ -186,7 +191,7 @@ impl Source {
     fn listing_observations(self, listing: &Listing) -> Vec<Observed> {
         let items = match listing {
             Ok(all) => all.values(),
-            Err(why) => return Vec::from_iter(self.unlisted(why)),
+            Err(failure) => return Vec::from_iter(self.unlisted(failure)),
         };
 
         let is_down = |item: &Item| matches!(item, Item::Operator { is_down: true, .. });
@@ -204,9 +209,14 @@ impl Source {
         observed.collect()
     }
 
-    fn unlisted(self, why: &str) -> Option<Observed> {
+    fn unlisted(self, failure: &ListFailure) -> Option<Observed> {
+        let why = &failure.why;
         Some(match self {
-            Self::Resources(kind) => Observed::unreadable(kind, &ObjectMeta::default(), why.to_owned()),
+            // The role `view` may not read these kinds, which is no problem of the cluster.
+            Self::Resources(kind @ (Kind::KafkaConnect | Kind::KafkaConnector)) if failure.is_forbidden => {
+                Observed::Note(format!("no {kind} is shown: {why}"))
+            }
+            Self::Resources(kind) => Observed::unreadable(kind, &ObjectMeta::default(), why.clone()),
             Self::Dependents(kind) => Observed::Note(format!("no {kind} is shown: {why}")),
             // Only a team needs a report, and its entry says if there is none.
             Self::Reports => return None,
@@ -227,15 +237,16 @@ async fn keep_watching(source: Source, api: Api<DynamicObject>, listings: Listin
             | watcher::Error::WatchError(status) => Some(status),
             _ => None,
         };
-        let listing = match status {
+        let why = match status {
             Some(status) if status.code == 410 => None,
-            Some(status) if status.code == 404 && source == Source::Resources(Kind::ProductionKafka) => Some(Err(
-                "Kubernetes doesn't know this kind: check the context, or install the operator".into(),
-            )),
-            Some(status) => Some(Err(status.message.clone())),
-            None => Some(Err(with_causes(&error))),
+            Some(status) if status.code == 404 && source == Source::Resources(Kind::ProductionKafka) => {
+                Some("Kubernetes doesn't know this kind: check the context, or install the operator".into())
+            }
+            Some(status) => Some(status.message.clone()),
+            None => Some(with_causes(&error)),
         };
-        listings.send_modify(|all| all.extend(listing.map(|listing| (source, listing))));
+        let is_forbidden = status.is_some_and(|status| status.code == 403);
+        listings.send_modify(|all| all.extend(why.map(|why| (source, Err(ListFailure { why, is_forbidden })))));
 
         let is_rejected = status.is_some_and(|status| matches!(status.code, 403 | 404));
         tokio::time::sleep(if is_rejected {
@@ -262,4 +273,23 @@ async fn follow(source: Source, api: Api<DynamicObject>, listings: &Listings) ->
         });
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_kinds_that_viewers_may_not_read_are_left_out_with_a_note() {
+        for (kind, is_forbidden, is_note) in [
+            (Kind::KafkaConnect, true, true),
+            (Kind::KafkaConnector, true, true),
+            (Kind::KafkaConnector, false, false),
+            (Kind::KafkaMirror, true, false),
+        ] {
+            let why = "no".to_owned();
+            let observed = Source::Resources(kind).unlisted(&ListFailure { why, is_forbidden });
+            assert_eq!(matches!(observed.unwrap(), Observed::Note(_)), is_note, "{kind}");
+        }
+    }
 }

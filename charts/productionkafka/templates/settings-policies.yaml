@@ -78,7 +78,7 @@ spec:
       (oldObject != null && key in dyn(oldObject).spec.?config.orValue({})))
     message: "spec.config: the name of a setting can have at most 255 characters"
 ---
-# Rejects a password in the settings of a connector or of workers before it's stored, where the role `view` can read it. A
+# Rejects a password in the settings of a connector or of workers before it's stored without a Secret's protection. A
 # value that is stored already stays valid, so that its resource can be edited and deleted.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy

@@ -19,16 +19,11 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
-# The status contains no credentials. They are in Secrets, which `view` can't read.
+# These kinds contain no credentials. They are in Secrets, which `view` can't read.
 - apiGroups: [productionkafka.dev]
   resources:
   - kafkabackups
   - kafkabackups/status
-  - kafkaconnectors
-  - kafkaconnectors/status
-  - kafkaconnects
-  - kafkaconnects/scale
-  - kafkaconnects/status
   - kafkamirrors
   - kafkamirrors/status
   - kafkarestores
@@ -50,6 +45,10 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
+# Like Secrets, connectors and workers are hidden from `view`. Their settings can contain credentials under any name.
+- apiGroups: [productionkafka.dev]
+  resources: [kafkaconnectors, kafkaconnectors/status, kafkaconnects, kafkaconnects/scale, kafkaconnects/status]
+  verbs: [get, list, watch]
 # For application teams: connectors, topics and users.
 - apiGroups: [productionkafka.dev]
   resources: [kafkaconnectors, kafkatopics, kafkausers]

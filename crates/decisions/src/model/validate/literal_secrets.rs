@@ -1,5 +1,5 @@
 //! Finds passwords that are written into the settings of a connector or of its workers. Whoever may view the resource
-//! can read them, including Kubernetes' role `view`.
+//! can read them. No list of names is complete, so the chart also hides these resources from the role `view`.
 //!
 //! The chart's admission policy has the same patterns, and rejects such a value before it's stored. The operator must
 //! not reject it: that would protect nothing any more, and would stop the management of a running connector.

@@ -70,7 +70,7 @@ fn run(context: &Context) -> Result<Report> {
         });
         report.test("renew, hibernate and wake", || commands::other_edits(plugin));
         report.test(
-            "the page shows each situation and 100 clusters, with the role view alone",
+            "the page shows each situation and 100 clusters, with permissions to read alone",
             || page::situations(plugin),
         );
         report.test("status says that the operator is down", || {

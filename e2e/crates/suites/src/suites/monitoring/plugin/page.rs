@@ -52,6 +52,8 @@ pub fn situations(plugin: &Plugin<'_>) -> Result<()> {
     plugin.sh(&format!(
         "set -e; kubectl -n {UNWATCHED} create serviceaccount viewer
         kubectl -n {UNWATCHED} create rolebinding viewer --clusterrole productionkafka-view --serviceaccount {UNWATCHED}:viewer
+        kubectl -n {UNWATCHED} create role connectors --verb list,watch --resource kafkaconnects.productionkafka.dev,kafkaconnectors.productionkafka.dev
+        kubectl -n {UNWATCHED} create rolebinding connectors --role connectors --serviceaccount {UNWATCHED}:viewer
         kubectl config view --raw --minify --flatten > viewer
         kubectl --kubeconfig viewer config set-credentials viewer --token $(kubectl -n {UNWATCHED} create token viewer)
         kubectl --kubeconfig viewer config set-context --current --user viewer --namespace {UNWATCHED}"
