@@ -113,7 +113,7 @@ pub const WRONG: &[Case] = &[
              num.network.threads: \"1\\nnode.id=7\"}}\n  listeners:\n",
         )],
         &[
-            ("config[Log Dirs]", "isn't a Kafka key"),
+            ("config[Log Dirs]", "isn't the name of a setting"),
             ("config[num.io.threads]", "a ${…} reference"),
             ("config[num.network.threads]", "a line break"),
         ],

@@ -3,11 +3,39 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
+const LONGEST_KEY: usize = 255;
+
+/// A key that Java reads as it's written. With a line break, a blank, `:` or `=`, it would set another key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Key<'a>(&'a str);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct InvalidKey;
+
+impl InvalidKey {
+    /// It follows the path of the field.
+    pub const fn message(self) -> &'static str {
+        "isn't the name of a setting: shorten it, and use only letters, digits, '.', '_' and '-'"
+    }
+}
+
+impl<'a> Key<'a> {
+    pub fn parse(text: &'a str) -> Result<Self, InvalidKey> {
+        let is_allowed = |character: char| character.is_ascii_alphanumeric() || "._-".contains(character);
+        if (1..=LONGEST_KEY).contains(&text.len()) && text.chars().all(is_allowed) {
+            Ok(Self(text))
+        } else {
+            Err(InvalidKey)
+        }
+    }
+}
+
 /// Lines of `key=value`, sorted by key. Characters that Java would interpret are escaped, so that it reads each value
-/// literally.
+/// literally. Only a [`Key`] is written, even if a validation has missed another one.
 pub fn text(properties: &BTreeMap<String, String>) -> String {
     let mut text = String::new();
     for (key, value) in properties {
+        let Ok(Key(key)) = Key::parse(key) else { continue };
         text.push_str(key);
         text.push('=');
         push_escaped(&mut text, value);
@@ -159,6 +187,28 @@ mod tests {
             assert_eq!(properties.get(key), Some(value), "{key}");
         }
         assert_eq!(properties.get("f"), None, "empty is not set");
+    }
+
+    #[test]
+    fn no_key_sets_another_one() {
+        let long = "k".repeat(LONGEST_KEY + 1);
+        for key in [
+            "x\nlisteners",
+            "x\rlisteners",
+            " listeners",
+            "listeners:x",
+            "a=b",
+            "a b",
+            "a\\",
+            "#a",
+            "é",
+            "",
+            &long,
+        ] {
+            assert_eq!(Key::parse(key), Err(InvalidKey), "{key:?}");
+            assert_eq!(text(&BTreeMap::from([(key.into(), "v".into())])), "");
+        }
+        assert_eq!(text(&BTreeMap::from([("a.B_c-1".into(), "v".into())])), "a.B_c-1=v\n");
     }
 
     proptest::proptest! {

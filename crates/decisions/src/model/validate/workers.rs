@@ -6,6 +6,7 @@ use super::pods::pod_template::Workload;
 use super::pods::{image, objects, pod_template};
 use super::settings::{jvm, logging};
 use crate::model::connect::SecretReference;
+use crate::model::settings::properties::Key;
 use crate::model::{KafkaVersion, quantities};
 use productionkafka_api::{KafkaConnectSpec, KafkaConnectorSpec, PodTemplate, TrustedCertificates, WorkerPods};
 use std::collections::BTreeMap;
@@ -129,8 +130,13 @@ pub fn connect(spec: &KafkaConnectSpec, facts: &ValidationFacts) -> Findings {
     }
     findings.0.extend(egress(spec).0);
 
-    for key in spec.config.keys().filter(|key| is_own(key)) {
-        findings.add(format!("spec.config[{key}]"), "is set by the operator: remove it");
+    for key in spec.config.keys() {
+        let path = format!("spec.config[{}]", key.escape_debug());
+        if let Err(invalid) = Key::parse(key) {
+            findings.add(path, invalid.message());
+        } else if is_own(key) {
+            findings.add(path, "is set by the operator: remove it");
+        }
     }
     for name in spec.loggers.keys() {
         logging::check_name(name, format!("spec.loggers[{name}]"), &mut findings);
@@ -241,6 +247,27 @@ fn check_secret_references(
             } else if keys.is_some_and(|keys| !keys.contains(key)) {
                 findings.add(path(), format!("Secret {secret} has no key {key}: add it"));
             }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn a_key_of_workers_cannot_hide_one_of_the_operator() {
+        for (key, is_valid) in [
+            ("x\nlisteners", false),
+            (" listeners", false),
+            ("offset.flush.interval.ms:1", false),
+            ("listeners", false),
+            ("offset.flush.interval.ms", true),
+        ] {
+            let spec = productionkafka_api::json::typed(&json!({"cluster": "orders", "config": {key: "1"}})).unwrap();
+            let findings = connect(&spec, &ValidationFacts::default());
+            assert_eq!(findings.0.is_empty(), is_valid, "{key:?}");
         }
     }
 }

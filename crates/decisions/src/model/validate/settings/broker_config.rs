@@ -5,6 +5,7 @@ use crate::model::Pool;
 use crate::model::settings::broker_keys;
 use crate::model::settings::broker_tuning::{self, BrokerSize};
 use crate::model::settings::config_values::{TIME_SYNONYMS, is_same};
+use crate::model::settings::properties::Key;
 use crate::model::validate::findings::Findings;
 use productionkafka_api::ProductionKafkaSpec;
 use productionkafka_api::forbidden_settings::{
@@ -89,13 +90,11 @@ fn cores(pools: &[Pool]) -> u64 {
 
 /// Why users may not set this key or value, whatever Kafka allows.
 pub fn problem(key: &str, value: &str, flush_acknowledged: bool) -> Option<String> {
-    let is_valid_key = key.starts_with(|c: char| c.is_ascii_lowercase())
-        && key.len() <= 128
-        && key
-            .chars()
-            .all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || "._-".contains(c));
-    if !is_valid_key {
-        return Some("isn't a Kafka key: lower case letters, digits, '.', '_' and '-'".into());
+    if let Err(invalid) = Key::parse(key) {
+        return Some(invalid.message().into());
+    }
+    if key != key.to_ascii_lowercase() {
+        return Some("isn't a Kafka key: write it in lower case".into());
     }
     if value.len() > 4096 || value.contains(['\n', '\r', '\0']) || value.contains("${") {
         return Some("its value has a line break, a ${…} reference or more than 4096 characters".into());

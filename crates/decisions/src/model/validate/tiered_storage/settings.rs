@@ -1,8 +1,9 @@
 //! Checks the plugin's settings in `spec.tieredStorage.config`.
 
-use super::paths::{LONGEST_KEY, PATH, setting_path};
+use super::paths::{PATH, setting_path};
 use crate::model::connect::SecretReference;
 use crate::model::quantities;
+use crate::model::settings::properties::Key;
 use crate::model::tiered_storage::{CACHE_DIRECTORY, PLUGIN_PREFIX, aiven_plugin};
 use crate::model::validate::facts::ValidationFacts;
 use crate::model::validate::findings::Findings;
@@ -22,9 +23,9 @@ const SECRET_WORDS: [&str; 7] = [
 ];
 
 pub(super) fn syntax_problem(key: &str, value: &str) -> Option<&'static str> {
-    let is_allowed = |character: char| character.is_ascii_alphanumeric() || "._-".contains(character);
-    if key.is_empty() || key.len() > LONGEST_KEY || !key.chars().all(is_allowed) {
-        return Some("isn't the name of a setting: use up to 200 letters, digits, '.', '_' and '-'");
+    let in_file = format!("{PLUGIN_PREFIX}{key}");
+    if let Err(invalid) = Key::parse(key).and(Key::parse(&in_file)) {
+        return Some(invalid.message());
     }
     if key.starts_with(PLUGIN_PREFIX) {
         return Some("begins with rsm.config., which the operator adds: remove that prefix");
