@@ -32,6 +32,9 @@ pub enum ClientError {
     Configuration(#[source] Box<InferConfigError>),
     #[error("read the kubeconfig")]
     Kubeconfig(#[source] Box<KubeconfigError>),
+    /// It has no source, because the parser's error quotes the lines around, which have tokens and keys.
+    #[error("read the kubeconfig: it isn't valid{}", line.map_or_default(|line| format!(" in line {line}")))]
+    InvalidKubeconfig { line: Option<u64> },
     #[error("read the address of the proxy (proxy-url or HTTPS_PROXY)")]
     Proxy(#[source] http::uri::InvalidUri),
     #[error("build a client for the Kubernetes API server {url}")]
@@ -86,6 +89,10 @@ pub async fn config(chosen: &KubeContext) -> Result<Config, ClientError> {
             .as_ref()
             .map_or_else(Kubeconfig::read, Kubeconfig::read_from)
     };
+    if let Err(KubeconfigError::Parse(error)) = read() {
+        let line = error.location().map(|location| location.line());
+        return Err(ClientError::InvalidKubeconfig { line });
+    }
     let unreadable = |source| ClientError::Kubeconfig(Box::new(source));
 
     let mut config = if chosen.context.is_some() || chosen.kubeconfig.is_some() {
@@ -370,5 +377,20 @@ mod tests {
         let maps: kube::Api<k8s_openapi::api::core::v1::ConfigMap> = kube::Api::all(clients.watches);
         let page = maps.list(&kube::api::ListParams::default().continue_token("100")).await;
         assert!(page.is_ok(), "{page:?}");
+    }
+
+    #[tokio::test]
+    async fn the_error_for_an_invalid_kubeconfig_has_no_token() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, "users:\n- user:\n    token: hunter2\n  name: a: b\n").unwrap();
+        let chosen = KubeContext {
+            kubeconfig: Some(file.path().to_owned()),
+            ..KubeContext::default()
+        };
+
+        let error = config(&chosen).await.unwrap_err();
+
+        assert_eq!(error.to_string(), "read the kubeconfig: it isn't valid in line 4");
+        assert!(!format!("{error:?}").contains("hunter2"));
     }
 }

@@ -118,9 +118,10 @@ fn roots(ca: Option<&Path>) -> Result<RootCertStore, Problem> {
     };
 
     let pem = std::fs::read(path)?;
+    // The parser's error quotes its input, and a file from a Secret may contain a key.
     let certificates = CertificateDer::pem_slice_iter(&pem)
         .collect::<Result<Vec<_>, _>>()
-        .map_err(|error| Problem::Download(format!("read {}: {error}", path.display())))?;
+        .map_err(|_| Problem::Download(format!("read {}: its PEM is damaged", path.display())))?;
 
     // The file may be a system's whole bundle, in which one unusable certificate must not disable the others.
     roots.add_parsable_certificates(certificates);

@@ -61,7 +61,8 @@ pub fn documents<T: DeserializeOwned>(text: &str) -> Result<Vec<T>, YamlError> {
         if exceeds_limit(&error) {
             YamlError::TooLarge
         } else {
-            YamlError::Read(error.to_string())
+            // The lines around the error may be those of a Secret.
+            YamlError::Read(error.without_snippet().to_string())
         }
     })
 }
@@ -180,5 +181,13 @@ mod tests {
     #[test]
     fn the_last_value_of_a_repeated_key_counts() {
         assert_eq!(documents::<Value>("a: 1\na: 2").unwrap(), [json!({"a": 2})]);
+    }
+
+    #[test]
+    fn an_error_names_its_line_and_quotes_no_other() {
+        let error = documents::<Value>("kind: Secret\npassword: hunter2\nuser: a: b\n").unwrap_err();
+
+        let text = error.to_string();
+        assert!(text.contains("line 3") && !text.contains("hunter2"), "{text}");
     }
 }

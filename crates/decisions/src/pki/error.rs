@@ -19,8 +19,9 @@ pub enum PkiError {
     DamagedPem(#[source] x509_parser::error::PEMError),
     #[error("read a certificate: the DER inside the PEM block is not an X.509 certificate")]
     DamagedCertificate(#[source] x509_parser::error::X509Error),
+    /// It has no source, because the parser's error can quote the key.
     #[error("read a private key: an unencrypted PKCS#8 `PRIVATE KEY` block of PEM is needed")]
-    UnreadableKey(#[source] rcgen::Error),
+    UnreadableKey,
     #[error("use {subject} as certificate authority: it is not a CA certificate (basicConstraints cA, keyCertSign)")]
     NotAnAuthority { subject: String },
     #[error("use {subject} as certificate authority: the private key is not the key of the certificate")]

@@ -45,7 +45,7 @@ pub(super) fn certificate(der: &[u8]) -> Result<X509Certificate<'_>, PkiError> {
 }
 
 pub(super) fn private_key(pem: &str) -> Result<KeyPair, PkiError> {
-    KeyPair::from_pem(pem).map_err(PkiError::UnreadableKey)
+    KeyPair::from_pem(pem).map_err(|_| PkiError::UnreadableKey)
 }
 
 /// Whether `key` is the private key of the certificate. Compares only the key bits, because tools encode the algorithm

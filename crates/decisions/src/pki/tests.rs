@@ -186,7 +186,9 @@ fn unusable_input_is_reported_with_the_reason() {
         load("-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n", key),
         PkiError::DamagedCertificate(_)
     ));
-    assert!(matches!(load(ca.cert_pem(), "no key"), PkiError::UnreadableKey(_)));
+    assert!(matches!(load(ca.cert_pem(), "no key"), PkiError::UnreadableKey));
+    let with_blank_line = key.replace("\n-----END", "\n\nAAAA\n-----END");
+    assert_eq!(format!("{:?}", load(ca.cert_pem(), &with_blank_line)), "UnreadableKey");
     assert!(matches!(
         load(ca.cert_pem(), other.key_pem().expose()),
         PkiError::AuthorityKeyMismatch { .. }

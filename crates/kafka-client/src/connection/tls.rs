@@ -9,7 +9,7 @@ use rustls::client::{Resumption, WantsClientCert};
 use rustls::crypto::aws_lc_rs;
 use rustls::server::WebPkiClientVerifier;
 use rustls::{ClientConfig, ConfigBuilder, RootCertStore, ServerConfig};
-use rustls_pki_types::pem::{self, PemObject};
+use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 use thiserror::Error;
 
@@ -40,11 +40,9 @@ pub enum Trust {
 /// Why one of the PEM texts can't be used.
 #[derive(Debug, Clone, Error)]
 pub enum TlsError {
-    #[error("read the PEM of the {what}")]
-    Pem {
-        what: &'static str,
-        source: Arc<pem::Error>,
-    },
+    /// It has no source, because the parser's error quotes its input. Even a file with certificates may contain a key.
+    #[error("read the PEM of the {what}: it is missing or damaged; check its BEGIN and END lines and its line breaks")]
+    Pem { what: &'static str },
     #[error("the PEM of the {what} holds no certificate")]
     Empty { what: &'static str },
     #[error("use the {what} for TLS")]
@@ -91,10 +89,7 @@ impl ClientIdentity {
     }
 
     fn private_key(&self) -> Result<PrivateKeyDer<'static>, TlsError> {
-        PrivateKeyDer::from_pem_slice(self.key.expose()).map_err(|source| TlsError::Pem {
-            what: "client key",
-            source: Arc::new(source),
-        })
+        PrivateKeyDer::from_pem_slice(self.key.expose()).map_err(|_| TlsError::Pem { what: "client key" })
     }
 }
 
@@ -144,14 +139,31 @@ fn root_store(ca: &[u8], trust: Trust) -> Result<RootCertStore, TlsError> {
 fn certificates(text: &[u8], what: &'static str) -> Result<Vec<CertificateDer<'static>>, TlsError> {
     let found = CertificateDer::pem_slice_iter(text)
         .collect::<Result<Vec<_>, _>>()
-        .map_err(|source| TlsError::Pem {
-            what,
-            source: Arc::new(source),
-        })?;
+        .map_err(|_| TlsError::Pem { what })?;
 
     if found.is_empty() {
         Err(TlsError::Empty { what })
     } else {
         Ok(found)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_error_has_a_key_whose_line_breaks_were_lost() {
+        let joined = "-----BEGIN PRIVATE KEY----- c2VjcmV0 -----END PRIVATE KEY-----\n";
+        let identity = ClientIdentity {
+            ca: Vec::new(),
+            chain: Vec::new(),
+            key: Secret::new(joined.to_owned()),
+        };
+
+        let of_key = identity.private_key().unwrap_err();
+        assert_eq!(format!("{of_key:?}"), r#"Pem { what: "client key" }"#);
+        let of_chain = certificates(joined.as_bytes(), "chain").unwrap_err();
+        assert_eq!(format!("{of_chain:?}"), r#"Pem { what: "chain" }"#);
     }
 }

@@ -129,7 +129,8 @@ async fn send_token_request(request: &TokenRequest<'_>) -> Result<Answer, String
     if status != StatusCode::OK {
         return Err(format!("{status}: {:.300}", String::from_utf8_lossy(&body)));
     }
-    serde_json::from_slice(&body).map_err(|error| error.to_string())
+    // The parser's error could quote the token.
+    serde_json::from_slice(&body).map_err(|_| "the answer isn't a JSON object with an access_token".to_owned())
 }
 
 fn headers(request: &TokenRequest<'_>) -> Result<HeaderMap, String> {

@@ -117,3 +117,12 @@ async fn an_untrusted_provider_gets_no_request_and_the_error_says_why() {
     assert!(error.contains("invalid peer certificate"), "{error}");
     assert_eq!(provider.requests(), Vec::<String>::new());
 }
+
+#[tokio::test]
+async fn the_error_for_an_unreadable_answer_has_no_token() {
+    let provider = provider("200 OK", r#""granted""#);
+
+    let error = get_token(&provider, &provider.certificate, None).await.unwrap_err();
+
+    assert!(error.contains("access_token") && !error.contains("granted"), "{error}");
+}
