@@ -11,7 +11,7 @@ use crate::controller::mirror::read_only_topics;
 use crate::overview::text::count;
 use futures::future::try_join_all;
 use productionkafka_api::KafkaMirror;
-use productionkafka_kafka_client::log::log_client::{ByLeader, Log};
+use productionkafka_kafka_client::log::log_client::{ByLeader, Edge, Log, LogRange};
 use productionkafka_kafka_client::topics::internal_topics::belongs_to_cluster;
 use productionkafka_kafka_client::{AclOperation, ConfigResource, KafkaAdmin as _, KafkaError, TopicPartition};
 use serde::Serialize;
@@ -41,6 +41,21 @@ struct Deleted {
     partition: i32,
     start: i64,
     end: i64,
+    /// Number of offsets from `end` on. They stay, because a transaction that begins there is open.
+    kept: i64,
+}
+
+impl Deleted {
+    /// Ends at the last stable offset. Otherwise an open transaction would lose its first records, and then commit the rest.
+    fn up_to_stable(partition: i32, range: LogRange, stable: i64) -> Self {
+        let end = stable.min(range.end).max(range.start);
+        Self {
+            partition,
+            start: range.start,
+            end,
+            kept: range.end - end,
+        }
+    }
 }
 
 pub async fn run(mut args: Args) -> CommandResult {
@@ -73,9 +88,17 @@ pub async fn run(mut args: Args) -> CommandResult {
         .iter()
         .map(|range| [range.partition.into(), range.start, range.end, range.end - range.start].map(plain));
     output::styled(table(
-        Some(["PARTITION", "LOG-START-OFFSET", "LOG-END-OFFSET", "RECORDS"]),
+        Some(["PARTITION", "LOG-START-OFFSET", "LAST-STABLE-OFFSET", "RECORDS"]),
         rows,
     ));
+
+    let kept: i64 = partitions.iter().map(|range| range.kept).sum();
+    if kept > 0 {
+        output::styled(format!(
+            "an open transaction keeps up to {}: repeat the command once it has ended\n",
+            count(kept, "record")
+        ));
+    }
 
     // Markers of transactions and compacted records have offsets, too.
     let what = format!("up to {} of topic {}", count(records, "record"), plain(&topic));
@@ -142,14 +165,14 @@ fn by_leader(logs: &[Log]) -> ByLeader {
 }
 
 async fn read_ranges(session: &Session, logs: &[Log]) -> Result<BTreeMap<TopicPartition, Deleted>, Failure> {
+    let leaders = by_leader(logs);
+    let whole = session.kafka.log_ranges(&leaders).await;
+    let stable = session.kafka.log_offsets(Edge::Stable, &leaders).await;
+
+    // Both maps have an entry for each partition, so they are in the same order.
     let mut ranges = BTreeMap::new();
-    for (id, range) in session.kafka.log_ranges(&by_leader(logs)).await {
-        let range = range?;
-        let deleted = Deleted {
-            partition: id.partition,
-            start: range.start,
-            end: range.end,
-        };
+    for ((id, range), stable) in whole.into_iter().zip(stable.into_values()) {
+        let deleted = Deleted::up_to_stable(id.partition, range?, stable?);
         ranges.insert(id, deleted);
     }
     Ok(ranges)
@@ -179,4 +202,18 @@ async fn delete(
     Err(Failure::Final(
         session.explain(error, Needs::on_topic(AclOperation::Delete, topic)),
     ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn nothing_is_deleted_from_an_open_transaction_on() {
+        // The stable offset is read last, so it can be beyond the end.
+        for (stable, end, kept) in [(20, 20, 0), (25, 20, 0), (15, 15, 5), (10, 10, 10), (5, 10, 10)] {
+            let deleted = Deleted::up_to_stable(0, LogRange { start: 10, end: 20 }, stable);
+            assert_eq!((deleted.start, deleted.end, deleted.kept), (10, end, kept), "{stable}");
+        }
+    }
 }
