@@ -68,7 +68,7 @@ pub use cluster::security::{
 };
 pub use cluster::team::{Budget, Team, TeamResource};
 pub use cluster::tiered_storage::{StoragePlugin, TieredStorage};
-pub use cluster::tuning::{Flush, Jvm, OperatingSystem, PoolJvm, Profile, Tuning};
+pub use cluster::tuning::{Flush, Jvm, OperatingSystem, Partitioner, PoolJvm, Profile, Tuning};
 pub use cluster::{
     ACKNOWLEDGE_DATA_LOSS, AUDIT_UNTIL, DYNAMIC_QUORUM, ProductionKafka, ProductionKafkaSpec, REBALANCE,
     REBALANCE_THROTTLE, RESERVE_PRINCIPALS, default_version,

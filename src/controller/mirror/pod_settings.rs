@@ -21,6 +21,7 @@ pub fn of(mirror: &KafkaMirror, cluster: &Cluster, state: &ClusterState) -> Sett
         revision: revision(mirror),
         memory: resources.and_then(|resources| quantities::bytes(resources.limits.get("memory")?)),
         has_tiered_storage: cluster.has_tiered_storage(state),
+        partitioner: state.partitioner,
         offsets_retention_minutes: retention.and_then(|minutes| minutes.trim().parse().ok()),
     }
 }

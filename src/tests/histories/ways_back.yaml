@@ -55,7 +55,7 @@ edits:
 - set: {defaultUserQuotas: {consumerByteRate: 1048576}}
   stays: ["quota "]
 - set: {teams: [{namespace: shop, topicPrefixes: [shop.], userPrefixes: [shop-]}]}
-- set: {tuning/profile: Throughput}
+- set: {tuning/profile: Throughput, tuning/partitioner: Murmur2}
 - set:
     tuning/config: {log.retention.ms: "1000001", group.initial.rebalance.delay.ms: "4000", log.flush.interval.ms: "1000"}
     tuning/flush/acknowledgeCost: true

@@ -2,7 +2,7 @@
 
 use super::{put, until_ready};
 use crate::tests::incidents::created_again;
-use crate::tests::simulation::{Simulation, on_one_thread, secrets};
+use crate::tests::simulation::{CLUSTER, Simulation, on_one_thread, secrets};
 use serde_json::{Value, json};
 
 /// Whether each file for librdkafka has Java's partitioner.
@@ -50,5 +50,27 @@ fn only_a_new_cluster_gives_librdkafka_the_partitioner_of_java() {
             new_user_has_murmur2(&mut simulation, "of-adopted-cluster").await,
             [false; 3]
         );
+    });
+}
+
+#[test]
+fn the_partitioner_of_the_spec_reaches_all_secrets_and_stays_without_its_line() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        let pods = simulation.pod_uids();
+
+        simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
+            cluster["spec"]["tuning"]["partitioner"] = json!("Crc32");
+        });
+        let has_changed = |simulation: &Simulation| has_murmur2(simulation, "payments-app") == [false; 3];
+        assert!(simulation.until(has_changed).await);
+
+        simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
+            cluster["spec"]["tuning"].as_object_mut().unwrap().remove("partitioner");
+        });
+        simulation.settle().await.unwrap();
+        assert!(has_changed(&simulation));
+        assert_eq!(new_user_has_murmur2(&mut simulation, "later").await, [false; 3]);
+        assert_eq!(simulation.pod_uids(), pods);
     });
 }

@@ -15,6 +15,11 @@ pub struct Tuning {
     /// the profile.
     #[serde(default)]
     pub profile: Profile,
+    /// The partitioner for librdkafka in the Secrets of all users: `Murmur2` as in Java, or librdkafka's own `Crc32`. Changing it
+    /// moves keys to other partitions, so set it only for a cluster that gets the topics of another one. Without it, each Secret
+    /// keeps its own, and a new cluster has `Murmur2`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub partitioner: Option<Partitioner>,
     /// Other broker settings. Numbers and booleans need no quotes. Settings that could weaken the cluster are rejected, and so
     /// are those that contradict another field, such as `highAvailability.replicationFactor`.
     #[serde(
@@ -45,6 +50,34 @@ pub enum Profile {
 
 impl Profile {
     pub const ALL: [Self; 4] = [Self::Balanced, Self::Throughput, Self::Latency, Self::Reference];
+}
+
+// How clients that are built on librdkafka choose the partition of a key. It must never change for an application: the later
+// records of a key, and its tombstone, would go to another partition than the earlier ones.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum Partitioner {
+    // librdkafka's own default, which differs from Java's. Clusters from before version 0.6.0 have it.
+    #[default]
+    Crc32,
+    Murmur2,
+}
+
+impl Partitioner {
+    const MURMUR2: (&str, &str) = ("partitioner", "murmur2_random");
+
+    /// The setting that librdkafka needs for it.
+    pub fn setting(self) -> Option<(&'static str, &'static str)> {
+        (self == Self::Murmur2).then_some(Self::MURMUR2)
+    }
+
+    /// The one of a generated file for librdkafka.
+    pub fn of_file(text: &str) -> Self {
+        if text.lines().any(|line| line.split_once('=') == Some(Self::MURMUR2)) {
+            Self::Murmur2
+        } else {
+            Self::Crc32
+        }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, KubeSchema)]

@@ -8,8 +8,8 @@ use super::{ClientListener, ClusterNames, ClusterState, KafkaVersion, NodeNames,
 use crate::model::time::timing::Timing;
 use productionkafka_api::{
     AnonymousAccess, Audit, ExceptionStatus, ExceptionType, ExtraMetadata, Finalize, KeyAlgorithm, LogFormat, LogLevel,
-    MaintenanceWindow, NetworkPeer, Profile, Quotas, RebalancePolicy, SingleReplicaPartitions, Team, Thresholds,
-    TieredStorage, TlsVersion,
+    MaintenanceWindow, NetworkPeer, Partitioner, Profile, Quotas, RebalancePolicy, SingleReplicaPartitions, Team,
+    Thresholds, TieredStorage, TlsVersion,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -40,6 +40,8 @@ pub struct Cluster {
     pub default_user_quotas: Option<Quotas>,
     pub teams: Vec<Team>,
     pub profile: Profile,
+    /// `None`: the cluster and each Secret of a user keep theirs.
+    pub partitioner: Option<Partitioner>,
     /// Broker settings of the profile merged with the user's own. All of them are allowed.
     pub config: BTreeMap<String, String>,
     pub jvm_options: Vec<String>,

@@ -5,7 +5,7 @@ use super::report::Report;
 use super::report::problems::{Problem, Severity, no_answer};
 use super::settings::{PREFIX, own_name};
 use jiff::Timestamp;
-use productionkafka_api::Pattern;
+use productionkafka_api::{Partitioner, Pattern};
 use productionkafka_kafka_client::KafkaError;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -218,8 +218,8 @@ fn choose(reports: impl IntoIterator<Item = Report>, topics: &[Pattern]) -> Opti
 }
 
 impl Mirrors {
-    /// What is wrong with the pair, for a mirror with these topics.
-    pub fn problems(&self, topics: &[Pattern]) -> Vec<Problem> {
+    /// What is wrong with the pair, for a mirror with these topics and a cluster with this partitioner.
+    pub fn problems(&self, topics: &[Pattern], partitioner: Partitioner) -> Vec<Problem> {
         let mut problems: Vec<Problem> = self.unreadable.iter().map(|topic| self.not_a_report(topic)).collect();
         let Some(peer) = &self.peer else { return problems };
         let name = &peer.mirror;
@@ -233,6 +233,8 @@ impl Mirrors {
             );
             problems.push(Problem::new(Severity::Missing, "topics of the peer", text));
         }
+
+        problems.extend(other_partitioner(peer, partitioner));
 
         if self.is_silent {
             let text = format!(
@@ -256,6 +258,26 @@ impl Mirrors {
         };
         Problem::new(severity, topic, text)
     }
+}
+
+/// After a switch, applications would send the later records of a key, and its tombstone, to another partition.
+fn other_partitioner(peer: &Report, own: Partitioner) -> Option<Problem> {
+    let (severity, text) = match peer.partitioner {
+        Some(other) if other == own => return None,
+        Some(other) => (
+            Severity::Missing,
+            format!(
+                "this cluster gives librdkafka the partitioner {own:?}, and the source cluster {other:?}, so a switch \
+                 would move keys: set spec.tuning.partitioner of the standby's ProductionKafka to the primary's"
+            ),
+        ),
+        None => (
+            Severity::Difference,
+            "the partitioner of the source cluster isn't known, so a switch may move keys: upgrade its operator"
+                .to_owned(),
+        ),
+    };
+    Some(Problem::new(severity, "partitioner of the peer", text))
 }
 
 #[cfg(test)]
@@ -291,11 +313,36 @@ mod tests {
                 ..Mirrors::default()
             };
             assert_eq!(mirrors.peer.as_ref().unwrap().mirror, name);
-            assert_eq!(mirrors.problems(&topics).iter().any(Problem::blocks_switch), is_blocked);
+            assert_eq!(
+                mirrors
+                    .problems(&topics, Partitioner::Murmur2)
+                    .iter()
+                    .any(Problem::blocks_switch),
+                is_blocked
+            );
         }
         assert_eq!(choose(all[..1].to_vec(), &topics), None);
 
         let of_format_1 = Report::parse(br#"{"mirror": "east"}"#);
         assert!(choose(of_format_1, &topics).is_some(), "its role must count");
+    }
+
+    #[test]
+    fn different_partitioners_block_a_switch_and_an_unknown_one_is_reported() {
+        for (partitioner, expected) in [
+            (Some(Partitioner::Murmur2), None),
+            (Some(Partitioner::Crc32), Some(Severity::Missing)),
+            (None, Some(Severity::Difference)),
+        ] {
+            let mirrors = Mirrors {
+                peer: Some(Report {
+                    partitioner,
+                    ..Report::default()
+                }),
+                ..Mirrors::default()
+            };
+            let problems = mirrors.problems(&[], Partitioner::Murmur2);
+            assert_eq!(problems.first().map(|problem| problem.severity), expected);
+        }
     }
 }

@@ -175,7 +175,7 @@ impl Mirror {
 
         match identity.and(observation.mirrors) {
             Ok(mirrors) => SourceState {
-                problems: mirrors.problems(&self.reporter.report.topics),
+                problems: mirrors.problems(&self.reporter.report.topics, self.clients.settings.partitioner),
                 mirrors: Some(mirrors),
                 is_wrong,
             },

@@ -1,7 +1,7 @@
 //! What the operator passes to the mirror's pod.
 
 use crate::connect::Worker;
-use productionkafka_api::{KafkaMirrorSpec, Pattern};
+use productionkafka_api::{KafkaMirrorSpec, Partitioner, Pattern};
 use productionkafka_kafka_client::topics::internal_topics::{OPERATOR_PREFIX, belongs_to_cluster};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -40,6 +40,9 @@ pub struct Settings {
     /// The cluster that gets the copies can have tiered topics.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_tiered_storage: bool,
+    /// The one that the cluster of the copies gives to its applications.
+    #[serde(default)]
+    pub partitioner: Partitioner,
     /// With these, MirrorMaker copies the records.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mirror_maker: Option<WorkerSettings>,

@@ -3,37 +3,8 @@
 //!
 //! No profile weakens a guarantee: each record is acknowledged by all in-sync replicas, exactly once and in order.
 
+pub use productionkafka_api::Partitioner;
 use productionkafka_api::Profile;
-use serde::{Deserialize, Serialize};
-
-/// How clients that are built on librdkafka choose the partition of a key. It must never change for an application:
-/// the later records of a key, and its tombstone, would go to another partition than the earlier ones.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Partitioner {
-    /// librdkafka's own default, which differs from Java's. Clusters from before version 0.6.0 have it.
-    #[default]
-    Crc32,
-    /// The same as Java's.
-    Murmur2,
-}
-
-impl Partitioner {
-    const MURMUR2: (&str, &str) = ("partitioner", "murmur2_random");
-
-    /// The setting that librdkafka needs for it.
-    pub fn setting(self) -> Option<(&'static str, &'static str)> {
-        (self == Self::Murmur2).then_some(Self::MURMUR2)
-    }
-
-    /// The one of a generated file for librdkafka.
-    pub fn of_file(text: &str) -> Self {
-        if text.lines().any(|line| line.split_once('=') == Some(Self::MURMUR2)) {
-            Self::Murmur2
-        } else {
-            Self::Crc32
-        }
-    }
-}
 
 /// One setting for both libraries; `None`: the library has no such key or doesn't need it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -77,7 +77,7 @@ pub struct ClusterState {
     /// Which principal names of nodes and of the operator Kafka accepts.
     #[serde(default, skip_serializing_if = "is_default")]
     pub principals: Principals,
-    /// The partitioner in new Secrets of users. It's chosen when the cluster is created.
+    /// The partitioner in new Secrets of users. It's chosen when the cluster is created, or by the spec.
     #[serde(default, skip_serializing_if = "is_default")]
     pub partitioner: Partitioner,
     /// Stored under its own key.

@@ -152,6 +152,7 @@ fn cluster_from_parts(resource: &ProductionKafka, facts: &ValidationFacts, parts
         default_user_quotas: spec.default_user_quotas.clone(),
         teams: spec.teams.clone(),
         profile: spec.tuning.profile,
+        partitioner: spec.tuning.partitioner,
         config: parts.config,
         jvm_options: parts.jvm_options,
         log_levels: spec.logging.loggers.clone(),

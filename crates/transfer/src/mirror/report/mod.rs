@@ -10,7 +10,7 @@ use super::roles::Mark;
 use super::settings::Revision;
 use crate::stored;
 use jiff::Timestamp;
-use productionkafka_api::{CopiedCounts, MirrorPhase, Pattern, PromotionEffect, TopicBehind};
+use productionkafka_api::{CopiedCounts, MirrorPhase, Partitioner, Pattern, PromotionEffect, TopicBehind};
 use serde::{Deserialize, Serialize};
 
 /// Entries of each list in the status.
@@ -31,6 +31,9 @@ pub struct Report {
     #[serde(default = "stored::mirror::unnamed_topics")]
     pub topics: Vec<Pattern>,
     pub topic_prefix: Option<String>,
+    /// The one that this cluster gives to its applications. Earlier versions haven't written it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub partitioner: Option<Partitioner>,
     pub mark: Mark,
     /// The last epoch in which this cluster accepted writes.
     #[serde(rename = "led")]

@@ -228,6 +228,7 @@ fn starting_report(last: Option<Report>, settings: &Settings, cluster_id: &str) 
         cluster_id: cluster_id.to_owned(),
         topics: spec.copies(),
         topic_prefix: spec.topic_prefix.clone(),
+        partitioner: Some(settings.partitioner),
         checked: false,
         awaits_write_block: false,
         ..report

@@ -7,6 +7,10 @@ use bytes::{Bytes, BytesMut};
 use kafka_protocol::messages::create_topics_response::CreatableTopicResult;
 use kafka_protocol::messages::delete_records_response::{DeleteRecordsPartitionResult, DeleteRecordsTopicResult};
 use kafka_protocol::messages::describe_configs_response::{DescribeConfigsResourceResult, DescribeConfigsResult};
+use kafka_protocol::messages::describe_share_group_offsets_response::{
+    DescribeShareGroupOffsetsResponseGroup, DescribeShareGroupOffsetsResponsePartition,
+    DescribeShareGroupOffsetsResponseTopic,
+};
 use kafka_protocol::messages::fetch_response::{FetchableTopicResponse, PartitionData};
 use kafka_protocol::messages::find_coordinator_response::Coordinator;
 use kafka_protocol::messages::incremental_alter_configs_response::AlterConfigsResourceResponse;
@@ -25,7 +29,8 @@ use kafka_protocol::messages::txn_offset_commit_response::{
 };
 use kafka_protocol::messages::{
     BrokerId, CreateTopicsRequest, CreateTopicsResponse, DeleteRecordsRequest, DeleteRecordsResponse,
-    DescribeConfigsRequest, DescribeConfigsResponse, EndTxnRequest, EndTxnResponse, FetchRequest, FetchResponse,
+    DescribeConfigsRequest, DescribeConfigsResponse, DescribeShareGroupOffsetsRequest,
+    DescribeShareGroupOffsetsResponse, EndTxnRequest, EndTxnResponse, FetchRequest, FetchResponse,
     FindCoordinatorRequest, FindCoordinatorResponse, IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse,
     InitProducerIdRequest, InitProducerIdResponse, ListGroupsRequest, ListGroupsResponse, ListOffsetsRequest,
     ListOffsetsResponse, MetadataRequest, MetadataResponse, OffsetCommitRequest, OffsetCommitResponse,
@@ -96,6 +101,8 @@ pub struct State {
     /// Topics whose records are only in tiered storage, and can't be read from there.
     pub remote: BTreeMap<String, RemoteFault>,
     pub groups_with_members: Vec<String>,
+    /// The topic that each share group reads.
+    pub share_groups: BTreeMap<String, String>,
     /// The client may describe no group of an application.
     pub hides_groups: bool,
     /// The settings that topics have themselves.
@@ -413,6 +420,8 @@ fn script(state: &Arc<Mutex<State>>) -> Script {
             end_txn(state, request.committed)
         }))
         .on::<ListGroupsRequest>(with_state(state, |state, _: ListGroupsRequest| list_groups(state)))
+        .on::<DescribeShareGroupOffsetsRequest>(with_state(state, share_offsets))
+        .offering::<DescribeShareGroupOffsetsRequest>(0, 0)
         .on::<OffsetFetchRequest>(with_state(state, offset_fetch))
         .on::<OffsetCommitRequest>(with_state(state, offset_commit))
         .on::<TxnOffsetCommitRequest>(with_state(state, txn_offset_commit))
@@ -637,7 +646,27 @@ fn list_groups(state: &State) -> Step<ListGroupsResponse> {
             .with_protocol_type(text("consumer"))
             .with_group_state(text(if has_members { "Stable" } else { "Empty" }))
     });
-    Step::Reply(ListGroupsResponse::default().with_groups(groups.collect()))
+    let share_groups = state.share_groups.keys().map(|name| {
+        ListedGroup::default()
+            .with_group_id(text(name).into())
+            .with_group_type(text("share"))
+    });
+    Step::Reply(ListGroupsResponse::default().with_groups(groups.chain(share_groups).collect()))
+}
+
+fn share_offsets(
+    state: &mut State,
+    request: DescribeShareGroupOffsetsRequest,
+) -> Step<DescribeShareGroupOffsetsResponse> {
+    let groups = request.groups.into_iter().map(|group| {
+        let topic = DescribeShareGroupOffsetsResponseTopic::default()
+            .with_topic_name(text(&state.share_groups[group.group_id.as_str()]).into())
+            .with_partitions(vec![DescribeShareGroupOffsetsResponsePartition::default()]);
+        DescribeShareGroupOffsetsResponseGroup::default()
+            .with_group_id(group.group_id)
+            .with_topics(vec![topic])
+    });
+    Step::Reply(DescribeShareGroupOffsetsResponse::default().with_groups(groups.collect()))
 }
 
 fn find_coordinator(request: FindCoordinatorRequest) -> Step<FindCoordinatorResponse> {

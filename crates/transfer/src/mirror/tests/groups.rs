@@ -205,3 +205,24 @@ async fn on_the_way_back_only_the_groups_follow_that_the_other_mirror_has_moved(
         assert!(problems.contains(&format!("group {group} isn't copied")), "{problems}");
     }
 }
+
+#[tokio::test]
+async fn a_selected_share_group_of_a_mirrored_topic_blocks_a_switch() {
+    for (groups, topic, is_blocked) in [
+        (json!(null), ORDERS, true),
+        (json!([{"name": "queue"}]), ORDERS, true),
+        (json!([{"name": "billing"}]), ORDERS, false),
+        (json!(null), "__not-mirrored", false),
+    ] {
+        let mut sites = Sites::with_orders().await;
+        sites.groups = groups;
+        sites.east.state().share_groups.insert("queue".into(), topic.into());
+
+        let steps = async {
+            let problem = sites.until_checked().await.blocks_switch;
+            let names_it = problem.map(|text| text.starts_with("share group queue reads topic orders"));
+            assert_eq!(names_it, is_blocked.then_some(true), "{} {topic}", sites.groups);
+        };
+        Box::pin(sites.mirror(steps)).await;
+    }
+}

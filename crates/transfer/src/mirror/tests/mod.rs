@@ -14,7 +14,7 @@ use super::run::run_until;
 use super::session::QUIET;
 use super::settings::{Revision, Settings, own_name};
 use fake_cluster::{FakeCluster, RemoteFault, State};
-use productionkafka_api::{MirrorPhase, MirrorRole, Promotion, PromotionLoss};
+use productionkafka_api::{MirrorPhase, MirrorRole, Partitioner, Promotion, PromotionLoss};
 use tempfile::TempDir;
 
 /// Kafka's error codes.
@@ -88,6 +88,7 @@ impl Sites {
             memory: None,
             offsets_retention_minutes: None,
             has_tiered_storage: false,
+            partitioner: Partitioner::Murmur2,
         };
 
         Clients::new(settings, self.west_credentials.path(), self.east_credentials.path())
@@ -101,6 +102,7 @@ impl Sites {
             mirror: "west".into(),
             source_id: "west".into(),
             topics: serde_json::from_value(serde_json::json!([{"name": "*"}])).unwrap(),
+            partitioner: Some(Partitioner::Murmur2),
             mark: Mark {
                 epoch: 2,
                 ..Mark::new(MirrorRole::Primary)

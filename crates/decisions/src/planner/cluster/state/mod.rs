@@ -32,6 +32,7 @@ pub fn with_nodes(view: KubernetesView<'_>, zones: &Zones) -> ClusterState {
     let mut state = view.state.clone();
     zones.assign(&mut state, &cluster.pools);
     broker_template::begin(cluster, &mut state);
+    state.partitioner = cluster.partitioner.unwrap_or(state.partitioner);
     state.observed.long_retention = retention::beyond_defaults(&cluster.config);
 
     // A StatefulSet that the watch doesn't have yet triggers another reconciliation.

@@ -76,9 +76,10 @@ pub fn decide(input: &CredentialsInput<'_>, supplies: &Supplies) -> Result<Crede
         return Ok(CredentialsAction::Report(state));
     };
 
-    // A Secret keeps its partitioner, also if it's restored into a new cluster together with the records.
+    // Unless the spec names a partitioner, a Secret keeps its own, also if it's restored into a new cluster with the records.
     let stored = input.existing.stored.as_ref();
-    let partitioner = stored.and_then(|stored| stored.partitioner);
+    let own = stored.and_then(|stored| stored.partitioner);
+    let partitioner = input.facts.cluster.partitioner.or(own);
     next.credentials.partitioner = partitioner.or(Some(input.facts.partitioner));
 
     let pinned = if endpoint.is_public {

@@ -3,6 +3,7 @@
 
 mod commits;
 mod shadow;
+mod share_groups;
 
 use super::discovery::{PROBE, names_to_check};
 use super::epochs::{self, Ends, Epoch};
@@ -13,6 +14,7 @@ use super::translation::{self, PartitionOffsets, SearchResult, Translation};
 use crate::mirror::report::problems::{Problem, Severity};
 use futures::future::join_all;
 use jiff::Timestamp;
+use productionkafka_kafka_client::groups::coordinators::ListedGroup;
 use productionkafka_kafka_client::{CommittedOffset, Positions, TopicPartition};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -76,6 +78,8 @@ struct Round {
     /// Some positions can't be translated yet, for example because their records aren't copied.
     has_untranslated: bool,
     problems: Vec<Problem>,
+    /// The selected share groups of the source, by the broker that coordinates them.
+    share_groups: BTreeMap<i32, Vec<ListedGroup>>,
 }
 
 impl Round {
@@ -150,6 +154,10 @@ impl Groups {
         let independent = self.commit_positions(&mut round).await;
         round.entries.retain(|entry| !independent.contains(&entry.key.group));
         round.problems.extend(self.misplaced_stars());
+        let share_groups = std::mem::take(&mut round.share_groups);
+        round
+            .problems
+            .extend(share_groups::left_behind(&self.shared.clients, share_groups).await);
         let copied = self.source_positions.len().saturating_sub(independent.len());
 
         let mut state = self.shared.state();
@@ -181,8 +189,8 @@ impl Groups {
         let settings = &self.shared.clients.settings;
         let mut names = names_to_check(&settings.spec.group_patterns());
         let has_prefixes = names.iter().any(|name| name.ends_with(PROBE));
-        if !has_prefixes {
-            return names.into_iter().collect();
+        if names.is_empty() {
+            return Vec::new();
         }
         names.extend(self.source_positions.keys().cloned());
 
@@ -207,20 +215,15 @@ impl Groups {
             };
 
             for group in groups.into_iter().filter(|group| settings.has_group(&group.name)) {
-                if group.has_members && matches!(self.shared.state().drain, Some((Drain::Quiet, _))) {
+                if has_prefixes && group.has_members && matches!(self.shared.state().drain, Some((Drain::Quiet, _))) {
                     round.problems.push(still_running(&group.name));
                 }
 
-                // The default only promises consumer groups.
-                if !group.is_share {
+                if group.is_share {
+                    names.remove(&group.name);
+                    round.share_groups.entry(*broker).or_default().push(group);
+                } else {
                     names.insert(group.name);
-                } else if settings.spec.groups.is_some() {
-                    let text = format!(
-                        "share group {} isn't copied: only consumer groups commit offsets; leave it out of spec.groups",
-                        group.name
-                    );
-                    let about = format!("group {}", group.name);
-                    round.problems.push(Problem::new(Severity::Difference, about, text));
                 }
             }
         }

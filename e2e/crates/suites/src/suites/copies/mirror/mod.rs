@@ -2,6 +2,7 @@
 //! address and a Secret, as it would mirror a cluster in another data center. The tests run in this order.
 
 mod bench;
+mod blocked_switch;
 mod copies;
 mod failover;
 mod lost_node;
@@ -45,6 +46,7 @@ fn run(context: &Context) -> Result<Report> {
         copies::run(&sites, &mut report);
         managed_copy::run(&sites, &mut report);
         stars::run(&sites, &mut report);
+        blocked_switch::run(&sites, &mut report);
         recovery_point::run(&sites, &mut report);
         lost_node::run(&sites, &mut report);
         switchover::run(&sites, &mut report);
