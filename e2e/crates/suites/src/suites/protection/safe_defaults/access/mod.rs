@@ -2,6 +2,7 @@
 
 mod client_settings;
 mod fixture;
+mod guards;
 mod leaks;
 mod rejected_edits;
 
@@ -39,5 +40,7 @@ pub fn tests(context: &Context, report: &mut Report) -> Result<()> {
         || leaks::metrics(context),
     );
     rejected_edits::tests(context, report);
+    // Its last test deletes all Secrets, so that users get new passwords.
+    guards::tests(context, report);
     fixture::clean(context)
 }
