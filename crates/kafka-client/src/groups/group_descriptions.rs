@@ -41,7 +41,9 @@ impl GroupDescription {
     /// The partitions that the group has an offset for, or that a member reads. Their logs aren't measured yet.
     pub fn partitions(&self) -> Vec<PartitionLag> {
         let assigned = self.members.iter().flatten().flat_map(|member| &member.partitions);
-        let ids: BTreeSet<&TopicPartition> = self.offsets.keys().chain(&self.unreadable).chain(assigned).collect();
+        let assigned: BTreeSet<&TopicPartition> = assigned.collect();
+        let mut ids: BTreeSet<&TopicPartition> = self.offsets.keys().chain(&self.unreadable).collect();
+        ids.extend(&assigned);
 
         let partition = |id: &TopicPartition| {
             let offset = match self.offsets.get(id) {
@@ -51,6 +53,8 @@ impl GroupDescription {
             };
             PartitionLag {
                 unfinished: self.unfinished.get(id).copied(),
+                is_assigned: assigned.contains(id),
+                is_exact: matches!(self.kind, GroupType::Share | GroupType::Streams),
                 ..PartitionLag::new(id.clone(), offset)
             }
         };

@@ -32,8 +32,21 @@ impl<T> Finding<T> {
 pub enum Gap {
     /// A partition has records, and the group has no offset for it. Its consumer may fail on the first record.
     NoCommit,
-    /// Kafka doesn't report an offset of the group, or the end of a log.
+    /// Kafka doesn't report an offset of the group or the end of a log, or the first unread record isn't found yet.
     Unreadable,
+}
+
+/// What a group gets next in a partition.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Next {
+    /// A record, nothing, or nobody has checked.
+    Ordinary,
+    /// The first record of an open transaction.
+    Transaction,
+    /// The last record of the log, which is at the committed offset.
+    LastRecord,
+    /// So far, the search has only found markers and aborted records.
+    Undecided,
 }
 
 /// The partitions of each group.
@@ -48,12 +61,17 @@ pub struct PartitionLag {
     pub unfinished: Option<i64>,
     pub start: Option<i64>,
     pub end: Option<i64>,
-    /// Records after the offset that the log no longer has.
-    pub deleted: i64,
+    /// Records after the offset that the log no longer has. `None` if the group may have handled all of them.
+    pub deleted: Option<i64>,
+    /// A member has this partition.
+    pub(crate) is_assigned: bool,
+    /// Kafka or Kafka Streams sets the offset, so it is never that of a record which the group has handled.
+    pub(crate) is_exact: bool,
+    /// Before this offset, the group has nothing left to handle.
+    pub(crate) first_unread: Option<i64>,
     pub(crate) oldest: Finding<Timestamp>,
     pub(crate) expiry: Finding<Expiry>,
-    /// The next record is the first one of an open transaction.
-    pub(crate) is_at_transaction: bool,
+    pub(crate) next: Next,
 }
 
 impl PartitionLag {
@@ -64,10 +82,13 @@ impl PartitionLag {
             unfinished: None,
             start: None,
             end: None,
-            deleted: 0,
+            deleted: Some(0),
+            is_assigned: false,
+            is_exact: false,
+            first_unread: None,
             oldest: Finding::Unknown,
             expiry: Finding::Unknown,
-            is_at_transaction: false,
+            next: Next::Ordinary,
         }
     }
 
@@ -78,14 +99,30 @@ impl PartitionLag {
         Some(offset.max(by_count.unwrap_or(offset)))
     }
 
-    /// The offsets that the group can still read.
+    /// Where the search for the oldest unread record begins. Without a commit, it tells whether the log has any record.
+    pub(crate) fn searched_from(&self) -> Option<i64> {
+        let without_commit = self.start.filter(|_| self.offset == Finding::Absent);
+        self.position().or(without_commit)
+    }
+
+    /// Whether the application may have committed this offset after it had handled the record there.
+    pub(crate) fn may_have_handled(&self, offset: i64) -> bool {
+        !self.is_exact && self.offset == Finding::Found(offset)
+    }
+
+    /// Then that record counts as read, although Kafka would deliver it again.
+    pub fn is_at_last_record(&self) -> bool {
+        self.next == Next::LastRecord
+    }
+
+    /// The offsets from the first unread record on.
     pub fn records(&self) -> Result<i64, Gap> {
-        let end = self.end.filter(|_| self.offset != Finding::Unknown);
-        let end = end.ok_or(Gap::Unreadable)?;
-        let start = self.start.unwrap_or(0);
+        let is_readable = self.offset != Finding::Unknown && self.next != Next::Undecided;
+        let end = self.end.filter(|_| is_readable).ok_or(Gap::Unreadable)?;
+        let start = self.start.max(self.first_unread).unwrap_or(0);
 
         // Without an offset, the lag depends on the consumer's `auto.offset.reset`, which Kafka doesn't know. But
-        // nobody has anything to commit in an empty partition.
+        // nobody has anything to commit in a partition without records.
         match self.position() {
             Some(position) => Ok(end.saturating_sub(position.max(start)).max(0)),
             None if start >= end => Ok(0),
@@ -111,7 +148,7 @@ impl PartitionLag {
 
     pub fn waits_for_transaction(&self, now: Timestamp) -> bool {
         let is_new = |since| seconds_between(since, now) < MIN_WAIT_SECONDS;
-        self.is_at_transaction && !self.oldest.found().is_some_and(is_new)
+        self.next == Next::Transaction && !self.oldest.found().is_some_and(is_new)
     }
 
     /// Whether the log doesn't have the offset, so that `auto.offset.reset` applies.
@@ -144,6 +181,8 @@ pub struct GroupLag {
     /// Why `records` may be too low.
     pub gap: Option<Gap>,
     pub deleted: i64,
+    /// A partition may have had more.
+    pub lacks_deleted: bool,
     pub oldest: Option<Timestamp>,
     /// A partition may have an older record.
     pub lacks_age: bool,
@@ -172,7 +211,8 @@ impl GroupLag {
         for partition in partitions {
             self.records = self.records.saturating_add(partition.records().unwrap_or(0));
             self.gap = self.gap.max(partition.records().err());
-            self.deleted = self.deleted.saturating_add(partition.deleted);
+            self.deleted = self.deleted.saturating_add(partition.deleted.unwrap_or(0));
+            self.lacks_deleted |= partition.deleted.is_none();
 
             self.oldest = earlier(self.oldest, partition.oldest().found());
             self.lacks_age |= partition.oldest() == Finding::Unknown;
@@ -274,7 +314,7 @@ mod tests {
     fn only_a_transaction_that_stays_open_makes_a_group_wait() {
         let partition = PartitionLag {
             oldest: Found(at(100)),
-            is_at_transaction: true,
+            next: Next::Transaction,
             ..lag("a", Found(900), 0)
         };
 

@@ -2,7 +2,7 @@
 //! delete it. Nothing is interpolated. What can't be read, or exceeds the budget, stays unknown.
 
 use super::expiry::{Expiry, Limits, scaled};
-use super::lag::{Finding, PartitionLag, PartitionsByGroup, ranks};
+use super::lag::{Finding, Next, PartitionLag, PartitionsByGroup, ranks};
 use super::record_reads::{Tier, Wanted};
 use super::search::{Hit, LagMemory, Place, Search};
 use crate::client::KafkaClient;
@@ -115,7 +115,7 @@ impl KafkaClient {
             partition.end = range.map(|range| range.end);
 
             if let (Some(range), Some(log)) = (range, metadata.log(&partition.id))
-                && partition.position().is_some_and(|position| position < range.end)
+                && partition.searched_from().is_some_and(|position| position < range.end)
             {
                 let log = UnreadLog {
                     log,
@@ -194,7 +194,7 @@ fn carried_over(last: &LagMemory, groups: &PartitionsByGroup, logs: &UnreadLogs,
     };
 
     for partition in groups.values().flatten() {
-        let (Some(log), Some(position)) = (logs.get(&partition.id), partition.position()) else {
+        let (Some(log), Some(position)) = (logs.get(&partition.id), partition.searched_from()) else {
             continue;
         };
         memory.ends.insert((log.log.topic, partition.id.partition), log.end);
@@ -224,7 +224,7 @@ fn due_searches<'a>(
         ranked.map(move |(partition, rank)| (group, partition, rank))
     });
     for (group, partition, rank) in ranked {
-        let (Some(log), Some(position)) = (logs.get(&partition.id), partition.position()) else {
+        let (Some(log), Some(position)) = (logs.get(&partition.id), partition.searched_from()) else {
             continue;
         };
         let place = log.place(position.max(log.start));
@@ -235,7 +235,7 @@ fn due_searches<'a>(
         let compacts = log.limits.is_some_and(|limits| limits.compacts);
         if log.local_start.is_some_and(is_in_tier) && search.is_due(log.end, compacts, now) {
             // A group that stands still comes first, because one read serves it for good. One that keeps up comes last.
-            let is_waiting = known.is_some_and(|known| known.hit == Hit::Nothing);
+            let is_waiting = known.is_some_and(|known| matches!(known.hit, Hit::Nothing | Hit::Undecided));
             let keeps_up = last.written_after(group, place).is_some();
             let lag = log.end.saturating_sub(place.offset);
 
@@ -255,15 +255,28 @@ fn due_searches<'a>(
 }
 
 fn fill_in(group: &str, partition: &mut PartitionLag, log: &UnreadLog, memory: &LagMemory, last: &LagMemory) {
-    let Some(position) = partition.position() else { return };
-    let at_position = memory.searches.get(&log.place(position));
-    partition.deleted = at_position.map_or(0, |search| search.deleted(log.start));
-
+    let Some(position) = partition.searched_from() else {
+        return;
+    };
     let place = log.place(position.max(log.start));
     let Some(search) = memory.searches.get(&place) else {
         return;
     };
-    partition.is_at_transaction = search.hit == Hit::OpenTransaction;
+
+    // A share group may have an unfinished record before its position, so only its count tells.
+    if partition.unfinished.is_none() || partition.offset == Finding::Found(position) {
+        skip_handled(partition, search, log.end);
+    }
+    if partition.offset == Finding::Absent {
+        return;
+    }
+
+    let at_position = memory.searches.get(&log.place(position));
+    partition.deleted = at_position.and_then(|search| search.deleted(partition, log.start));
+
+    if search.hit == Hit::OpenTransaction {
+        partition.next = Next::Transaction;
+    }
     partition.oldest = search.oldest(log.end);
 
     if let Finding::Found(time) = partition.oldest {
@@ -273,5 +286,17 @@ fn fill_in(group: &str, partition: &mut PartitionLag, log: &UnreadLog, memory: &
             .map_or(time, |written| written.max(time));
         partition.oldest = Finding::Found(oldest);
         partition.expiry = log.expiry(search.next, oldest, memory.read_at);
+    }
+}
+
+/// Markers, aborted records and what compaction has removed are no lag, and neither is the last record that was handled.
+fn skip_handled(partition: &mut PartitionLag, search: &Search, end: i64) {
+    partition.first_unread = Some(search.next);
+
+    if search.hit == Hit::Undecided {
+        partition.next = Next::Undecided;
+    } else if search.is_last(end) && partition.may_have_handled(search.next) {
+        partition.next = Next::LastRecord;
+        partition.first_unread = Some(end);
     }
 }

@@ -14,9 +14,10 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 const KIB: u16 = 1024;
-/// The sizes of the requests of one search. A broker sends the first batch whole, so the first one is enough unless
-/// markers or aborted records come first.
-const FETCH_KIB: [u16; 4] = [4, 64, 256, 256];
+/// The sizes of the first requests of one search. The last one is repeated. A broker sends the first batch whole, so one
+/// request is enough unless it has fewer than two records, apart from markers and aborted ones.
+const FETCH_KIB: [u16; 3] = [4, 64, 256];
+const LAST_FETCH_KIB: u16 = 1024;
 /// Longer than `remote.fetch.max.wait.ms`, as the operator sets it.
 const TIMEOUT: Duration = Duration::from_secs(7);
 /// No search begins later.
@@ -36,6 +37,14 @@ impl Tier {
         match self {
             Self::Local => 2_000,
             Self::Remote => 2,
+        }
+    }
+
+    /// For one search.
+    const fn max_fetches(self) -> usize {
+        match self {
+            Self::Local => 20,
+            Self::Remote => 4,
         }
     }
 }
@@ -116,12 +125,14 @@ impl KafkaClient {
         // To list the aborted transactions, Kafka may download the indexes of many remote segments.
         let mut skips_aborted = tier == Tier::Local;
 
-        for kib in FETCH_KIB {
-            let offset = search.next;
+        let sizes = FETCH_KIB.into_iter().chain(std::iter::repeat(LAST_FETCH_KIB));
+        for kib in sizes.take(tier.max_fetches()) {
+            let offset = search.resumes_at();
             let part = match self.fetch_part(log, offset, kib, skips_aborted).await {
                 Ok(part) => part,
                 Err(error) if error.oversized_fetch().is_some() => {
                     search.hit = Hit::Record;
+                    search.alone_before = None;
                     search.read_at = now;
                     return Ok((search, MAX_BYTES / CONCURRENT_SEARCHES));
                 }
@@ -129,11 +140,24 @@ impl KafkaClient {
             };
 
             bytes += search.scan(&part, now);
-            if search.hit != Hit::Nothing || search.next >= part.end || part.withholds(offset) {
-                break;
+
+            // Only a record at the committed offset may have been handled, so only then it matters what follows.
+            let checks_rest = tier == Tier::Local && !part.withholds(offset);
+            if search.next != from || !(checks_rest || search.is_last(part.end)) {
+                search.alone_before = None;
             }
+            let has_ended = search.hit != Hit::Nothing && search.alone_before.is_none();
+            if has_ended || search.resumes_at() >= part.end || part.withholds(offset) {
+                return Ok((search, bytes));
+            }
+
             // From an open transaction on, a broker only answers reads of uncommitted records.
-            skips_aborted &= search.next < part.stable;
+            skips_aborted &= search.resumes_at() < part.stable;
+        }
+
+        search.alone_before = None;
+        if search.hit == Hit::Nothing {
+            search.hit = Hit::Undecided;
         }
         Ok((search, bytes))
     }

@@ -1,7 +1,7 @@
 //! The search for the first record that a consumer gets from an offset on, and what the next measurement can reuse of it.
 //! This module does no I/O.
 
-use super::lag::Finding;
+use super::lag::{Finding, PartitionLag};
 use crate::connection::sizes::LARGEST;
 use crate::log::FetchedPartition;
 use crate::records::CommittedBatches;
@@ -16,6 +16,8 @@ const EARLIEST_MILLIS: i64 = 1_000_000_000_000;
 const MAX_MILLIS_AHEAD: i64 = 60_000;
 /// A small batch can be huge when it is decompressed.
 const MAX_SCANNED_BYTES: usize = 2 * LARGEST;
+/// What a consumer that has handled everything often leaves after its commit: its last record, and the marker after it.
+const USUAL_GAP: i64 = 2;
 const LONGEST_REUSE: SignedDuration = SignedDuration::from_hours(1);
 
 /// An offset in a log. A topic that is created again has another id.
@@ -29,6 +31,8 @@ pub(crate) struct Place {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Hit {
     Nothing,
+    /// Nothing so far: there are more markers and aborted records than one search reads.
+    Undecided,
     Record,
     /// The first record of the oldest open transaction.
     OpenTransaction,
@@ -43,6 +47,9 @@ pub(crate) struct Search {
     pub hit: Hit,
     /// Of the hit, or of the next record with a credible one.
     pub time: Option<Timestamp>,
+    /// The hit is the only record before this offset. Many applications commit the offset of the last record that they
+    /// have handled, instead of the next one.
+    pub alone_before: Option<i64>,
     pub read_at: Timestamp,
 }
 
@@ -58,10 +65,11 @@ pub struct LagMemory {
 }
 
 impl LagMemory {
-    /// The time of the last measurement, if the log didn't have this offset then.
+    /// The time of the last measurement, if the log had nothing to read at this offset then.
     pub(crate) fn written_after(&self, group: &str, place: Place) -> Option<Timestamp> {
+        let was_last = |end| self.searches.get(&place).is_some_and(|search| search.is_last(end));
         let is_new = match self.ends.get(&(place.topic, place.partition)) {
-            Some(end) => place.offset >= *end,
+            Some(end) => place.offset >= *end || was_last(*end),
             None => self.groups.contains(group),
         };
         is_new.then_some(self.read_at)
@@ -74,14 +82,27 @@ impl Search {
             next: offset,
             hit: Hit::Nothing,
             time: None,
+            alone_before: None,
             read_at: Timestamp::UNIX_EPOCH,
         }
     }
 
-    /// Continues in a part of the log that begins at `next`. Returns the number of bytes that it has handled.
+    /// Where the next read begins.
+    pub fn resumes_at(&self) -> i64 {
+        self.alone_before.unwrap_or(self.next)
+    }
+
+    /// Whether the hit is the last record of a log that ends at `end`.
+    pub fn is_last(&self, end: i64) -> bool {
+        self.alone_before.is_some_and(|before| before >= end)
+    }
+
+    /// Continues in a part of the log that begins at [`Self::resumes_at`]. Returns the number of bytes that it has handled.
     pub fn scan(&mut self, part: &FetchedPartition, now: Timestamp) -> usize {
         let mut bytes = part.records.len();
-        let mut first = None;
+        let mut scanned = self.resumes_at();
+        let mut first = self.alone_before.map(|_| self.next);
+        let mut is_alone = true;
         self.read_at = now;
 
         for batch in CommittedBatches::of(part) {
@@ -90,11 +111,12 @@ impl Search {
                 if batch.is_visible {
                     flow = batch.each_record(0, LARGEST, |record| {
                         bytes += record.content.len();
-                        if record.offset >= self.next {
+                        if record.offset >= scanned {
+                            is_alone &= first.is_none();
                             first.get_or_insert(record.offset);
-                            self.time = credible(record.time, now);
+                            self.time = self.time.or(credible(record.time, now));
                         }
-                        if self.time.is_some() || bytes > MAX_SCANNED_BYTES {
+                        if (self.time.is_some() && !is_alone) || bytes > MAX_SCANNED_BYTES {
                             return ControlFlow::Break(());
                         }
                         ControlFlow::Continue(())
@@ -105,27 +127,30 @@ impl Search {
 
             // What can't be read counts as a record without a time, so that it isn't fetched again.
             let Ok(Some(end)) = outcome else {
-                first.get_or_insert(self.next);
+                first.get_or_insert(scanned);
+                is_alone = false;
                 break;
             };
-            self.next = self.next.max(end);
+            scanned = scanned.max(end);
         }
 
-        if let Some(offset) = first {
-            self.next = offset;
-            self.hit = match offset.cmp(&part.stable) {
+        self.next = first.unwrap_or(scanned);
+        if first.is_some() {
+            self.hit = match self.next.cmp(&part.stable) {
                 std::cmp::Ordering::Less => Hit::Record,
                 std::cmp::Ordering::Equal => Hit::OpenTransaction,
                 std::cmp::Ordering::Greater => Hit::Uncommitted,
             };
         }
+        self.alone_before = (is_alone && self.hit == Hit::Record).then_some(scanned);
         bytes
     }
 
     /// Whether the log must be read, now that it ends at `end`.
     pub fn is_due(&self, end: i64, compacts: bool, now: Timestamp) -> bool {
         match self.hit {
-            Hit::Nothing => self.next < end,
+            Hit::Nothing | Hit::Undecided => self.next < end,
+            Hit::Record if self.alone_before.is_some() => !self.is_last(end),
             // The transaction may have ended.
             Hit::OpenTransaction | Hit::Uncommitted => true,
             // Compaction may have removed the record. An old one is on a cold disk, and is read less often.
@@ -145,13 +170,18 @@ impl Search {
         }
     }
 
-    /// The offsets that were deleted unread, in a log that begins at `start`.
-    pub fn deleted(&self, start: i64) -> i64 {
-        // A consumer that has read everything of a transaction often commits the offset of its marker.
-        match start.saturating_sub(self.next) {
-            1 if self.hit == Hit::Nothing => 0,
-            offsets => offsets.max(0),
-        }
+    /// The offsets that were deleted unread, if this is the search at the group's position. `None` if they may have had
+    /// nothing to read, which no request can tell after the deletion.
+    pub fn deleted(&self, partition: &PartitionLag, start: i64) -> Option<i64> {
+        let after_handled = self.alone_before.filter(|_| partition.may_have_handled(self.next));
+        let offsets = start.saturating_sub(after_handled.unwrap_or(self.next)).max(0);
+
+        let has_seen_record = !matches!(self.hit, Hit::Nothing | Hit::Undecided) && after_handled.is_none();
+        // A member that has waited at the end of the log commits nothing for markers and aborted records.
+        let may_have_waited = partition.is_assigned && partition.records() == Ok(0);
+        let is_usual = offsets <= USUAL_GAP || may_have_waited;
+
+        (offsets == 0 || has_seen_record || !is_usual).then_some(offsets)
     }
 }
 
@@ -175,6 +205,7 @@ mod tests {
             next: 20,
             hit,
             time: (hit != Hit::Nothing).then_some(at(0)),
+            alone_before: None,
             read_at: at(read_at),
         }
     }
@@ -195,14 +226,20 @@ mod tests {
     }
 
     #[test]
-    fn a_single_deleted_offset_counts_only_if_it_was_seen_to_be_a_record() {
-        for (hit, start, deleted) in [
-            (Hit::Nothing, 500, 480),
-            (Hit::Nothing, 21, 0),
-            (Hit::Record, 21, 1),
-            (Hit::Record, 5, 0),
+    fn many_deleted_offsets_are_no_loss_only_if_a_member_has_nothing_left_to_read() {
+        for (hit, is_assigned, end, deleted) in [
+            (Hit::Nothing, true, 500, None),
+            (Hit::Nothing, true, 501, Some(480)),
+            (Hit::Nothing, false, 500, Some(480)),
+            (Hit::Record, true, 500, Some(480)),
         ] {
-            assert_eq!(found(hit, 0).deleted(start), deleted);
+            let partition = PartitionLag {
+                start: Some(500),
+                end: Some(end),
+                is_assigned,
+                ..PartitionLag::new(crate::TopicPartition::new("a", 0), Finding::Found(20))
+            };
+            assert_eq!(found(hit, 0).deleted(&partition, 500), deleted, "{hit:?} {partition:?}");
         }
     }
 }

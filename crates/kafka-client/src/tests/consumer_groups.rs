@@ -1,13 +1,14 @@
 //! The lag of consumer groups: what it is for each kind of log, and which requests it costs.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::sync::{Arc, Mutex};
 
 use bytes::Bytes;
 use jiff::Timestamp;
 use kafka_protocol::messages::describe_configs_response::{DescribeConfigsResourceResult, DescribeConfigsResult};
 use kafka_protocol::messages::describe_groups_response::{DescribedGroup, DescribedGroupMember};
-use kafka_protocol::messages::fetch_response::{FetchableTopicResponse, PartitionData};
+use kafka_protocol::messages::fetch_response::{AbortedTransaction, FetchableTopicResponse, PartitionData};
 use kafka_protocol::messages::find_coordinator_response::Coordinator;
 use kafka_protocol::messages::list_groups_response::ListedGroup;
 use kafka_protocol::messages::list_offsets_response::{ListOffsetsPartitionResponse, ListOffsetsTopicResponse};
@@ -19,17 +20,20 @@ use kafka_protocol::messages::{
     DescribeConfigsRequest, DescribeConfigsResponse, DescribeGroupsRequest, DescribeGroupsResponse, FetchRequest,
     FetchResponse, FindCoordinatorRequest, FindCoordinatorResponse, GroupId, ListGroupsRequest, ListGroupsResponse,
     ListOffsetsRequest, ListOffsetsResponse, MetadataRequest, MetadataResponse, OffsetFetchRequest,
-    OffsetFetchResponse, TopicName,
+    OffsetFetchResponse, ProducerId, TopicName,
 };
 
 use super::*;
-use crate::groups::lag::{Gap, GroupLag};
+use crate::groups::lag::{Gap, GroupLag, PartitionLag};
 use crate::groups::lag_query::{LagQuery, LagReading};
 use crate::groups::search::LagMemory;
-use crate::records::Batch;
+use crate::log::Producer;
+use crate::records::{Batch, Origin};
 
 const TOPIC: &str = "payments";
 const MINUTE_MS: i64 = 60_000;
+const ABORTING_PRODUCER: i64 = 7;
+const NO_COMMIT: i64 = -1;
 
 /// One broker with one topic, whose retention is an hour. Partition 1 is assigned to each member, and is like partition 0.
 #[derive(Default)]
@@ -40,6 +44,10 @@ struct Kafka {
     next_offsets: Option<BTreeMap<String, i64>>,
     /// The timestamp of each record by its offset. Compaction has removed the others.
     records: BTreeMap<i64, i64>,
+    /// Those of `records` that are the markers of transactions.
+    markers: Vec<i64>,
+    /// Those of `records` that were aborted.
+    aborted: Range<i64>,
     start: i64,
     local_start: i64,
     end: i64,
@@ -73,6 +81,32 @@ impl Kafka {
             offsets: [("app".to_owned(), offset)].into(),
             records: records.iter().copied().collect(),
             end: 500,
+            ..Self::default()
+        }
+    }
+
+    /// `log`: a letter for each offset from 0 on, all 55 minutes old: `r` a record, `m` a marker, `a` an aborted record,
+    /// and `-` one that compaction has removed.
+    fn with_log(group: &str, offset: i64, log: &str) -> Self {
+        let offsets_of = |letters: &'static str| {
+            let chosen = (0_i64..)
+                .zip(log.chars())
+                .filter(move |(_, letter)| letters.contains(*letter));
+            chosen.map(|(offset, _)| offset).collect::<Vec<_>>()
+        };
+        let aborted = offsets_of("a");
+
+        Self {
+            offsets: [(group.to_owned(), offset)].into(),
+            records: offsets_of("rma")
+                .into_iter()
+                .map(|offset| (offset, minutes_ago(55)))
+                .collect(),
+            markers: offsets_of("m"),
+            aborted: aborted
+                .first()
+                .map_or(0..0, |first| *first..aborted[aborted.len() - 1] + 1),
+            end: i64::try_from(log.len()).unwrap(),
             ..Self::default()
         }
     }
@@ -128,6 +162,26 @@ impl Kafka {
         ListOffsetsResponse::default().with_topics(vec![topic])
     }
 
+    fn batch(&self, offset: i64, time: i64) -> Vec<u8> {
+        let origin = self.aborted.contains(&offset).then_some(Origin {
+            producer: Producer {
+                id: ABORTING_PRODUCER,
+                epoch: 0,
+            },
+            sequence: 0,
+            is_transactional: true,
+        });
+        let mut batch = Batch::of_value(b"value", time).encode(origin).to_vec();
+
+        // The attributes follow the checksum, which covers the rest.
+        if self.markers.contains(&offset) {
+            batch[22] |= 1 << 5;
+            let checksum = crc32c::crc32c(&batch[21..]);
+            batch[17..21].copy_from_slice(&checksum.to_be_bytes());
+        }
+        batch
+    }
+
     fn fetch(&self, request: &FetchRequest) -> FetchResponse {
         let stable = self.stable.unwrap_or(self.end);
         let limit = if request.isolation_level == 0 { self.end } else { stable };
@@ -140,12 +194,16 @@ impl Kafka {
             .take(3)
             .filter(|(offset, _)| **offset < limit)
         {
-            let batch = Batch::of_value(b"value", *time).encode(None);
+            let batch = self.batch(*offset, *time);
             records.extend_from_slice(&offset.to_be_bytes());
             records.extend_from_slice(&batch[size_of::<i64>()..]);
         }
 
+        let aborted = AbortedTransaction::default()
+            .with_producer_id(ProducerId(ABORTING_PRODUCER))
+            .with_first_offset(self.aborted.start);
         let partition = PartitionData::default()
+            .with_aborted_transactions(Some(vec![aborted]))
             .with_high_watermark(self.end)
             .with_last_stable_offset(stable)
             .with_records(Some(Bytes::from(records)));
@@ -244,6 +302,15 @@ impl Fixture {
         self.read().await.groups["app"]
     }
 
+    /// As the command line measures it: without a memory.
+    async fn partitions_of(&self, name: &str) -> Vec<PartitionLag> {
+        let client = client_of(&self.broker);
+        let group = client.describe_group(name).await.unwrap().unwrap();
+        let mut groups = [(name.to_owned(), group.partitions())].into();
+        client.measure_lags(&mut groups, &LagMemory::default()).await.unwrap();
+        groups.remove(name).unwrap()
+    }
+
     fn fetches(&self) -> usize {
         self.broker.asked::<FetchRequest>().len()
     }
@@ -294,7 +361,12 @@ async fn the_age_is_that_of_the_first_unread_record_with_a_credible_timestamp() 
     ] {
         let lag = Fixture::start(Kafka::with_group(20, &records)).await.lag().await;
 
-        assert_eq!((lag.total(), age_minutes(&lag)), (Some(480), age), "{records:?}");
+        let first = records.iter().find(|(offset, _)| *offset >= 20).unwrap().0;
+        assert_eq!(
+            (lag.total(), age_minutes(&lag)),
+            (Some(500 - first), age),
+            "{records:?}"
+        );
         assert_eq!(
             lag.expiry.is_some_and(|expiry| expiry.used_percent > 90),
             is_expiring,
@@ -305,7 +377,8 @@ async fn the_age_is_that_of_the_first_unread_record_with_a_credible_timestamp() 
 
 #[tokio::test]
 async fn a_group_that_is_caught_up_costs_no_request_and_one_that_stands_still_one_fetch() {
-    let mut fixture = Fixture::start(Kafka::with_group(500, &[(20, minutes_ago(55))])).await;
+    let records = [(20, minutes_ago(55)), (21, minutes_ago(55))];
+    let mut fixture = Fixture::start(Kafka::with_group(500, &records)).await;
     assert_eq!(fixture.lag().await, GroupLag::default());
     assert_eq!(fixture.broker.asked::<MetadataRequest>(), [] as [i16; 0]);
     assert_eq!(fixture.broker.asked::<ListOffsetsRequest>(), [] as [i16; 0]);
@@ -320,14 +393,14 @@ async fn a_group_that_is_caught_up_costs_no_request_and_one_that_stands_still_on
 
 #[tokio::test]
 async fn a_group_that_keeps_up_with_old_timestamps_is_not_behind() {
-    let records = [(499, minutes_ago(600)), (599, minutes_ago(600))];
+    let records = [498, 499, 598, 599].map(|offset| (offset, minutes_ago(600)));
 
-    for first_offset in [499, 500] {
+    for first_offset in [498, 500] {
         let mut fixture = Fixture::start(Kafka::with_group(first_offset, &records)).await;
         fixture.read().await;
 
         fixture.kafka.lock().unwrap().end = 600;
-        fixture.kafka.lock().unwrap().offsets.insert("app".into(), 599);
+        fixture.kafka.lock().unwrap().offsets.insert("app".into(), 598);
 
         assert_eq!(age_minutes(&fixture.lag().await), Some(0));
         assert_eq!(age_minutes(&fixture.lag().await), Some(600));
@@ -367,6 +440,89 @@ async fn deleted_records_are_no_lag_and_count_only_if_the_group_has_not_read_the
 }
 
 #[tokio::test]
+async fn a_group_that_has_handled_everything_is_not_behind_for_the_operator_or_a_command() {
+    for (log, offset, records) in [
+        ("rrm", 2, 0),
+        ("rrmaaaaaaaamm", 2, 0),
+        ("rr----m", 2, 0),
+        ("rrr", 2, 0),
+        ("rrrm", 2, 0),
+        ("rrrmaaaaaaaam", 2, 0),
+        // Records that nobody has handled.
+        ("rrrr", 2, 2),
+        ("rrmr", 2, 1),
+        ("rrmaaaaaaaamr", 2, 1),
+        ("rrrmaaaaaaaamr", 2, 12),
+    ] {
+        let mut fixture = Fixture::start(Kafka::with_log("app", offset, log)).await;
+
+        let of_operator = fixture.lag().await;
+        let of_command = GroupLag::default().with(&fixture.partitions_of("app").await, Timestamp::now());
+
+        for lag in [of_operator, of_command] {
+            let age = if records == 0 { 0 } else { 55 };
+            assert_eq!((lag.total(), age_minutes(&lag)), (Some(records), Some(age)), "{log}");
+            assert_eq!(lag.expiry.is_some(), records > 0, "{log}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_group_at_the_last_record_costs_one_search_and_is_behind_once_another_follows() {
+    let mut fixture = Fixture::start(Kafka::with_log("app", 2, "rrr")).await;
+    for _ in 0..3 {
+        assert_eq!(fixture.lag().await, GroupLag::default());
+    }
+    assert_eq!(fixture.fetches(), 1);
+
+    *fixture.kafka.lock().unwrap() = Kafka::with_log("app", 2, "rrrr");
+    for age in [0, 55] {
+        let lag = fixture.lag().await;
+        assert_eq!((lag.records, age_minutes(&lag)), (2, Some(age)));
+    }
+}
+
+#[tokio::test]
+async fn a_lag_is_unknown_until_the_end_of_a_long_aborted_transaction_is_reached() {
+    let log = format!("rm{}m", "a".repeat(100));
+    let mut fixture = Fixture::start(Kafka::with_log("app", 1, &log)).await;
+
+    assert_eq!(fixture.lag().await.total(), None);
+    assert_eq!(fixture.lag().await.total(), Some(0));
+}
+
+#[tokio::test]
+async fn a_partition_with_only_markers_and_aborted_records_needs_no_commit() {
+    for (log, gap) in [("aaam", None), ("m", None), ("aamr", Some(Gap::NoCommit))] {
+        let reading = Fixture::start(Kafka::with_log("live", NO_COMMIT, log))
+            .await
+            .read()
+            .await;
+        assert_eq!(reading.groups["live"].gap, gap, "{log}");
+    }
+}
+
+#[tokio::test]
+async fn deleted_offsets_are_no_loss_if_the_group_may_have_handled_them() {
+    // The operator has read the log before it was emptied. A command hasn't, and so may not know.
+    for (log, of_operator, of_command) in [
+        ("rrm", 0, None),
+        ("rrr", 0, None),
+        ("rrrm", 0, None),
+        ("rrrr", 2, None),
+        ("rrrrrrr", 5, Some(5)),
+    ] {
+        let mut fixture = Fixture::start(Kafka::with_log("app", 2, log)).await;
+        fixture.read().await;
+        fixture.kafka.lock().unwrap().start = i64::try_from(log.len()).unwrap();
+
+        let lag = fixture.lag().await;
+        assert_eq!((lag.total(), lag.deleted), (Some(0), of_operator), "{log}");
+        assert_eq!(fixture.partitions_of("app").await[0].deleted, of_command, "{log}");
+    }
+}
+
+#[tokio::test]
 async fn a_group_waits_for_a_transaction_only_at_its_first_record() {
     let records = [(10, minutes_ago(9)), (20, minutes_ago(8)), (30, minutes_ago(7))];
 
@@ -387,8 +543,6 @@ async fn a_group_waits_for_a_transaction_only_at_its_first_record() {
 
 #[tokio::test]
 async fn an_assigned_partition_without_a_commit_is_unknown_only_if_it_has_records() {
-    const NO_COMMIT: i64 = -1;
-
     for (offset, start, end, gap) in [
         (NO_COMMIT, 0, 0, None),
         (NO_COMMIT, 500, 500, None),

@@ -57,6 +57,12 @@ fn print_notes(measured: &MeasuredGroup, open: &[Transaction]) {
             "a partition has records, and the group has no offset for it: its member may fail on the first record",
         );
     }
+    if let Some(partition) = partitions.iter().find(|partition| partition.is_at_last_record()) {
+        output::note(plain(format_args!(
+            "the offset in {} is that of the last record, which counts as read: Kafka delivers it again after a restart",
+            partition.id
+        )));
+    }
     if !open.is_empty() {
         output::note(
             "the group waits for an open transaction: look at its producer, because more consumers won't help",
@@ -145,7 +151,8 @@ fn as_text(measured: &MeasuredGroup) -> String {
         [bold("AGE"), times.age()],
         [bold("TIME-LEFT"), times.time_left()],
     ];
-    let deleted = (measured.lag.deleted > 0).then(|| [bold("DELETED-UNREAD"), plain(number(measured.lag.deleted))]);
+    let deleted = (measured.lag.deleted > 0).then(|| number(measured.lag.deleted));
+    let deleted = (deleted.is_some() || measured.lag.lacks_deleted).then(|| [bold("DELETED-UNREAD"), known(deleted)]);
 
     let readers = members_by_partition(group);
     let rows = measured.partitions.iter().map(|partition| {

@@ -32,6 +32,8 @@ pub struct Times {
     /// If this is true, and `secondsLeft` is null, no retention applies.
     seconds_left_complete: bool,
     deleted_unread: i64,
+    /// False if Kafka has deleted offsets that the group may or may not have handled.
+    deleted_unread_complete: bool,
 }
 
 impl Times {
@@ -42,6 +44,7 @@ impl Times {
             seconds_left: lag.seconds_left(now),
             seconds_left_complete: !lag.lacks_expiry,
             deleted_unread: lag.deleted,
+            deleted_unread_complete: !lag.lacks_deleted,
         }
     }
 
@@ -84,7 +87,13 @@ impl MeasuredGroup {
         if self.lag.deleted > 0 {
             let records = count(self.lag.deleted, "record");
             note(format!(
-                "Kafka has deleted {records} unread, so auto.offset.reset applies"
+                "Kafka has deleted {records} unread, so auto.offset.reset applies; the number includes any markers and \
+                 aborted records"
+            ));
+        } else if let Some(partition) = self.partitions.iter().find(|partition| partition.deleted.is_none()) {
+            note(format!(
+                "Kafka has deleted offsets after its commit in {}, but it may have handled all their records",
+                partition.id
             ));
         } else if let Some(partition) = self.out_of_range().next() {
             note(format!(

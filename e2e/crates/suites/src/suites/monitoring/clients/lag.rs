@@ -211,8 +211,8 @@ fn ages(groups: &Groups<'_, '_>) -> Result<()> {
 
     let marker = groups.describe("lag-marker")?;
     ensure!(
-        marker.lag == Some(1) && marker.age_seconds == Some(0),
-        "a marker has an age: {marker:?}"
+        marker.lag == Some(0) && marker.age_seconds == Some(0),
+        "a marker is a lag: {marker:?}"
     );
 
     let path = r#"laggingGroups[?(@.group=="lag-burst")].oldestUnreadAt"#;
