@@ -38,12 +38,28 @@ pub struct GroupDescription {
 }
 
 impl GroupDescription {
-    /// The partitions that the group has an offset for, or that a member reads. Their logs aren't measured yet.
+    /// During a rebalance, Kafka lists the members without their partitions.
+    pub(super) fn is_settled(&self) -> bool {
+        self.state == "Stable" && self.members.is_ok()
+    }
+
+    /// The offsets in topics that the members no longer subscribe to. If nothing tells what they read, there are none.
+    pub fn left_behind(&self) -> GroupOffsets {
+        let in_use = self.topics_in_use();
+        let is_left = |id: &TopicPartition| !in_use.is_empty() && !in_use.contains(id.topic.as_str());
+
+        let left = self.offsets.iter().filter(|(id, _)| is_left(id));
+        left.map(|(id, offset)| (id.clone(), *offset)).collect()
+    }
+
+    /// The partitions that a member reads, and those with an offset that isn't left behind. Their logs aren't measured yet.
     pub fn partitions(&self) -> Vec<PartitionLag> {
         let assigned = self.members.iter().flatten().flat_map(|member| &member.partitions);
         let assigned: BTreeSet<&TopicPartition> = assigned.collect();
         let mut ids: BTreeSet<&TopicPartition> = self.offsets.keys().chain(&self.unreadable).collect();
         ids.extend(&assigned);
+        let left_behind = self.left_behind();
+        ids.retain(|id| !left_behind.contains_key(*id));
 
         let partition = |id: &TopicPartition| {
             let offset = match self.offsets.get(id) {
@@ -63,11 +79,9 @@ impl GroupDescription {
 
     /// The lag before its partitions are added. It is unknown if the group consumes, and nothing tells what.
     pub fn initial_lag(&self) -> GroupLag {
-        // During a rebalance, Kafka lists the members without their partitions.
-        let is_settled = self.state == "Stable" && self.members.is_ok();
         let reads_topics = self.has_members && self.kind != GroupType::Other;
 
-        if reads_topics && !is_settled && self.offsets.is_empty() && self.partitions().is_empty() {
+        if reads_topics && !self.is_settled() && self.offsets.is_empty() && self.partitions().is_empty() {
             return GroupLag::unknown(Gap::NoCommit);
         }
         GroupLag::default()
@@ -196,6 +210,42 @@ impl KafkaClient {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_a_stable_group_leaves_the_offsets_of_other_topics_behind() {
+        let id = |topic: &str| TopicPartition::new(topic, 0);
+
+        for (state, assigned, subscribed, counted) in [
+            ("Stable", vec!["v2"], vec![], vec!["v2"]),
+            ("Stable", vec![], vec!["v2"], vec!["v2"]),
+            ("Stable", vec!["v2"], vec!["v1", "v2"], vec!["v1", "v2"]),
+            ("Stable", vec![], vec![], vec!["v1", "v2"]),
+            ("Reconciling", vec!["v2"], vec![], vec!["v1", "v2"]),
+            ("Empty", vec![], vec![], vec!["v1", "v2"]),
+        ] {
+            let member = Member {
+                id: "m".into(),
+                client_id: "app".into(),
+                host: "10.0.0.1".into(),
+                partitions: assigned.into_iter().map(id).collect(),
+                topics: subscribed.into_iter().map(str::to_owned).collect(),
+            };
+            let group = GroupDescription {
+                name: "shop".into(),
+                kind: GroupType::Consumer,
+                state: state.into(),
+                has_members: state != "Empty",
+                members: Ok(vec![member]),
+                offsets: [(id("v1"), 100), (id("v2"), 5)].into(),
+                unreadable: BTreeSet::new(),
+                unfinished: BTreeMap::new(),
+            };
+
+            let topics: Vec<String> = group.partitions().into_iter().map(|lag| lag.id.topic).collect();
+            assert_eq!(topics, counted, "{group:?}");
+            assert_eq!(group.left_behind().len(), 2 - counted.len(), "{group:?}");
+        }
+    }
 
     #[test]
     fn a_group_without_partitions_has_no_known_lag_only_while_it_rebalances() {

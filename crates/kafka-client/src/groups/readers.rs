@@ -8,14 +8,15 @@ use futures::future::try_join_all;
 use std::collections::BTreeSet;
 
 impl GroupDescription {
-    /// The topics that its members read. During a rebalance, Kafka lists members without their partitions, so the
+    /// The topics that its members subscribe to. During a rebalance, Kafka lists members without their partitions, so the
     /// committed offsets stand in for those.
     pub fn topics_in_use(&self) -> BTreeSet<&str> {
         let assigned = self.members.iter().flatten().flat_map(|member| &member.partitions);
         let mut topics: BTreeSet<&str> = assigned.map(|id| id.topic.as_str()).collect();
+        let subscribed = self.members.iter().flatten().flat_map(|member| &member.topics);
+        topics.extend(subscribed.map(String::as_str));
 
-        let is_settled = self.state == "Stable" && self.members.is_ok();
-        if self.has_members && !is_settled {
+        if self.has_members && !self.is_settled() {
             topics.extend(self.offsets.keys().map(|id| id.topic.as_str()));
         }
         topics

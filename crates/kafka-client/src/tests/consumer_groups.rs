@@ -203,6 +203,7 @@ impl Kafka {
             .with_producer_id(ProducerId(ABORTING_PRODUCER))
             .with_first_offset(self.aborted.start);
         let partition = PartitionData::default()
+            .with_partition_index(request.topics[0].partitions[0].partition)
             .with_aborted_transactions(Some(vec![aborted]))
             .with_high_watermark(self.end)
             .with_last_stable_offset(stable)

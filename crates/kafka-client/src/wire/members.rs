@@ -23,6 +23,8 @@ pub struct Member {
     pub client_id: String,
     pub host: String,
     pub partitions: Vec<TopicPartition>,
+    /// The topics that it subscribes to by name, also those of which it has no partition.
+    pub topics: Vec<String>,
 }
 
 pub(crate) type MembersByGroup = BTreeMap<String, Result<Vec<Member>, BrokerError>>;
@@ -58,6 +60,11 @@ macro_rules! assigned_by_broker {
                     client_id: member.client_id.to_string(),
                     host: host(&member.client_host),
                     partitions,
+                    topics: member
+                        .subscribed_topic_names
+                        .iter()
+                        .map(|name| name.as_str().to_owned())
+                        .collect(),
                 });
             }
 
@@ -125,6 +132,11 @@ impl Api for DescribeClassicGroups {
                 } else {
                     Vec::new()
                 },
+                topics: if reads_topics {
+                    subscription(&member.member_metadata).unwrap_or_default()
+                } else {
+                    Vec::new()
+                },
             });
 
             let outcome = verdict(group.error_code, group.error_message.as_ref());
@@ -140,17 +152,32 @@ fn assignment(mut bytes: &[u8]) -> Option<Vec<TopicPartition>> {
 
     let mut partitions = Vec::new();
     for _ in 0..bytes.try_get_i32().ok()? {
-        let length = usize::from(bytes.try_get_u16().ok()?);
-        if length > MAX_TOPIC_NAME_BYTES {
-            return None;
-        }
-        let topic = std::str::from_utf8(bytes.split_off(..length)?).ok()?;
+        let topic = take_topic(&mut bytes)?;
 
         for _ in 0..bytes.try_get_i32().ok()? {
             partitions.push(TopicPartition::new(topic, bytes.try_get_i32().ok()?));
         }
     }
     Some(partitions)
+}
+
+/// Reads the topics at the start of a `ConsumerProtocolSubscription`.
+fn subscription(mut bytes: &[u8]) -> Option<Vec<String>> {
+    let _version = bytes.try_get_i16().ok()?;
+
+    let mut topics = Vec::new();
+    for _ in 0..bytes.try_get_i32().ok()? {
+        topics.push(take_topic(&mut bytes)?.to_owned());
+    }
+    Some(topics)
+}
+
+fn take_topic<'a>(bytes: &mut &'a [u8]) -> Option<&'a str> {
+    let length = usize::from(bytes.try_get_u16().ok()?);
+    if !(1..=MAX_TOPIC_NAME_BYTES).contains(&length) {
+        return None;
+    }
+    std::str::from_utf8(bytes.split_off(..length)?).ok()
 }
 
 #[cfg(test)]
@@ -169,5 +196,12 @@ mod tests {
             assert_eq!(assignment(&bytes[..length]), None);
         }
         assert_eq!(assignment(b"\0\0\x7f\xff\xff\xff"), None);
+    }
+
+    #[test]
+    fn a_subscription_is_read_whole_or_not_at_all() {
+        let bytes = b"\0\x03\0\0\0\x02\0\x01a\0\x02bc";
+        assert_eq!(subscription(bytes), Some(vec!["a".to_owned(), "bc".to_owned()]));
+        assert!((0..bytes.len()).all(|length| subscription(&bytes[..length]).is_none()));
     }
 }

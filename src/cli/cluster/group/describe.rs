@@ -7,7 +7,7 @@ use crate::cli::error::{CommandError, CommandResult, exit_code};
 use crate::cli::output;
 use crate::cli::output::terminal::{bold, known, plain, table};
 use crate::overview::text::number;
-use productionkafka_kafka_client::groups::group_descriptions::{GroupDescription, Member};
+use productionkafka_kafka_client::groups::group_descriptions::{GroupDescription, GroupType, Member};
 use productionkafka_kafka_client::groups::lag::{Finding, Gap};
 use productionkafka_kafka_client::{AclOperation, TopicPartition};
 use serde_json::{Value, json};
@@ -38,7 +38,9 @@ pub async fn run(mut args: Args) -> CommandResult {
     if args.session.cluster.output.is_json() {
         output::json(&as_json(&measured, &open));
     } else {
-        output::styled(format_args!("{}{}", as_text(&measured), transactions::section(&open)));
+        output::styled(as_text(&measured));
+        output::styled(left_behind_section(&measured.group));
+        output::styled(transactions::section(&open));
     }
 
     print_notes(&measured, &open);
@@ -61,6 +63,17 @@ fn print_notes(measured: &MeasuredGroup, open: &[Transaction]) {
         output::note(plain(format_args!(
             "the offset in {} is that of the last record, which counts as read: Kafka delivers it again after a restart",
             partition.id
+        )));
+    }
+    if !measured.group.left_behind().is_empty() {
+        let tool = match measured.group.kind {
+            GroupType::Share => "kafka-share-groups.sh",
+            GroupType::Streams => "kafka-streams-groups.sh",
+            _ => "kafka-consumer-groups.sh",
+        };
+        output::note(plain(format_args!(
+            "offsets that are left behind count as lag while it has no members: delete them with {tool} \
+             --delete-offsets"
         )));
     }
     if !open.is_empty() {
@@ -127,6 +140,10 @@ fn as_json(measured: &MeasuredGroup, open: &[Transaction]) -> Value {
         with_times(row, &measured.times_of(partition))
     });
 
+    let left_behind = group.left_behind().into_iter();
+    let left_behind =
+        left_behind.map(|(id, offset)| json!({"topic": id.topic, "partition": id.partition, "offset": offset}));
+
     let document = json!({
         "name": group.name,
         "type": group.kind,
@@ -134,9 +151,26 @@ fn as_json(measured: &MeasuredGroup, open: &[Transaction]) -> Value {
         "lag": measured.lag.total(),
         "members": members,
         "partitions": rows.collect::<Vec<_>>(),
+        "leftBehind": left_behind.collect::<Vec<_>>(),
         "openTransactions": open,
     });
     with_times(document, &Times::of(&measured.lag, measured.at))
+}
+
+/// A table after a blank line, or nothing.
+fn left_behind_section(group: &GroupDescription) -> String {
+    let offsets = group.left_behind();
+    if offsets.is_empty() {
+        return String::new();
+    }
+
+    let rows = offsets
+        .iter()
+        .map(|(id, offset)| [plain(&id.topic), plain(id.partition), plain(offset)]);
+    format!(
+        "\n{}",
+        table(Some(["LEFT-BEHIND", "PARTITION", "CURRENT-OFFSET"]), rows)
+    )
 }
 
 fn as_text(measured: &MeasuredGroup) -> String {

@@ -8,6 +8,7 @@ use crate::overview::text::{duration, number};
 use jiff::Timestamp;
 use productionkafka_api::conditions::rfc3339;
 use productionkafka_decisions::planner::users::access::decision::Access;
+use productionkafka_kafka_client::groups::group_descriptions::GroupDescription;
 use productionkafka_kafka_client::groups::lag::GroupLag;
 use productionkafka_kafka_client::log::log_client::{ByLeader, Edge};
 use productionkafka_kafka_client::{
@@ -50,6 +51,8 @@ struct Group {
     state: String,
     /// Otherwise it only has offsets.
     is_reading: bool,
+    /// Its members read only other topics, so it has no lag in this one.
+    is_left_behind: bool,
     /// In this topic.
     lag: Option<i64>,
 }
@@ -102,7 +105,8 @@ async fn in_time<T>(what: &str, request: impl Future<Output = Result<T, KafkaErr
 
 async fn groups_of(kafka: &KafkaClient, topic: &str, gaps: &mut Vec<String>) -> Result<Vec<Group>, KafkaError> {
     let mut groups = lag::describe_all(kafka, gaps).await?;
-    groups.retain(|group| group.partitions().iter().any(|partition| partition.id.topic == topic));
+    let has_left = |group: &GroupDescription| group.left_behind().keys().any(|id| id.topic == topic);
+    groups.retain(|group| has_left(group) || group.partitions().iter().any(|partition| partition.id.topic == topic));
 
     let summary = |measured: MeasuredGroup| {
         let own = measured
@@ -111,6 +115,7 @@ async fn groups_of(kafka: &KafkaClient, topic: &str, gaps: &mut Vec<String>) -> 
             .filter(|partition| partition.id.topic == topic);
         Group {
             lag: GroupLag::default().with(own, measured.at).total(),
+            is_left_behind: has_left(&measured.group),
             is_reading: measured.group.topics_in_use().contains(topic),
             name: measured.group.name,
             state: measured.group.state,
@@ -194,7 +199,11 @@ fn groups_table(groups: &[Group]) -> String {
         [
             plain(&group.name),
             plain(if group.is_reading { "yes" } else { "no" }),
-            known(group.lag.map(number)),
+            if group.is_left_behind {
+                plain("left behind")
+            } else {
+                known(group.lag.map(number))
+            },
             plain(&group.state),
         ]
     });

@@ -134,6 +134,7 @@ fn member(reader: &mut Reader<'_>, sources: &Sources<'_>) -> Option<Member> {
         client_id,
         host,
         partitions,
+        topics: Vec::new(),
     })
 }
 
@@ -182,6 +183,7 @@ mod tests {
             client_id: "app".into(),
             host: "10.0.0.1".into(),
             partitions: vec![TopicPartition::new("in", 1), TopicPartition::new("again", 1)],
+            topics: Vec::new(),
         };
         assert_eq!(read(response.len()).unwrap().groups["g"], Ok(vec![member]));
         assert!((0..response.len()).all(|length| read(length).is_none()));
