@@ -130,6 +130,12 @@ impl PartitionLag {
         }
     }
 
+    /// `None` unless the group is known to be behind.
+    pub(crate) fn unread_from(&self) -> Option<i64> {
+        let records = self.records().ok().filter(|records| *records > 0)?;
+        Some(self.end?.saturating_sub(records))
+    }
+
     /// The timestamp of the oldest record that the group can still read.
     pub fn oldest(&self) -> Finding<Timestamp> {
         if self.records() == Ok(0) {

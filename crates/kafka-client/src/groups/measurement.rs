@@ -1,9 +1,10 @@
 //! Measures the lag of groups: the range of each log, the timestamp of the oldest unread record, and the limits that may
-//! delete it. Nothing is interpolated. What can't be read, or exceeds the budget, stays unknown.
+//! delete it. Only sizes are estimated. What can't be read, or exceeds the budget, stays unknown.
 
-use super::expiry::{Expiry, Limits, scaled};
+use super::expiry::{Expiry, Limits};
 use super::lag::{Finding, Next, PartitionLag, PartitionsByGroup, ranks};
 use super::record_reads::{Tier, Wanted};
+use super::record_sizes::{LocalLog, bytes_from, grid};
 use super::search::{Hit, LagMemory, Place, Search};
 use crate::client::KafkaClient;
 use crate::configs::{ConfigQuery, ConfigResource};
@@ -17,6 +18,13 @@ use futures::future::{join, join_all};
 use jiff::Timestamp;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
+
+/// For each group and partition, at most.
+const SAMPLES_OF_UNREAD: i64 = 32;
+const SAMPLES_OF_READ: i64 = 8;
+/// In the memory, and new ones in one measurement.
+const MAX_SAMPLES: usize = 20_000;
+const MAX_NEW_SAMPLES: usize = 2_000;
 
 /// A log that a group is behind in.
 struct UnreadLog {
@@ -41,21 +49,31 @@ impl UnreadLog {
         }
     }
 
-    fn expiry(&self, offset: i64, oldest: Timestamp, now: Timestamp) -> Finding<Expiry> {
-        let unread_bytes = self.bytes.zip(self.local_start).map(|(bytes, local_start)| {
-            scaled(
-                bytes,
-                self.end.saturating_sub(offset),
-                self.end.saturating_sub(local_start),
-            )
-        });
+    fn expiry(&self, partition: &PartitionLag, memory: &LagMemory) -> Finding<Expiry> {
+        let (Some(limits), Some(offset), Some(oldest)) =
+            (self.limits, partition.unread_from(), partition.oldest.found())
+        else {
+            return Finding::Unknown;
+        };
 
-        match self.limits {
-            Some(limits) if limits.bytes.is_none() || unread_bytes.is_some() => limits
-                .expiry(oldest, unread_bytes.unwrap_or(0), now)
-                .map_or(Finding::Absent, Finding::Found),
-            _ => Finding::Unknown,
-        }
+        let unread_bytes = match limits.bytes {
+            Some(_) => self.unread_bytes(offset, memory),
+            None => Some(0),
+        };
+        unread_bytes.map_or(Finding::Unknown, |bytes| {
+            let expiry = limits.expiry(oldest, bytes, memory.read_at);
+            expiry.map_or(Finding::Absent, Finding::Found)
+        })
+    }
+
+    fn unread_bytes(&self, offset: i64, memory: &LagMemory) -> Option<i64> {
+        let log = LocalLog {
+            offsets: self.local_start?..self.end,
+            bytes: self.bytes,
+        };
+        let samples = memory.samples.range(self.place(0)..=self.place(i64::MAX));
+        let samples: Vec<(i64, i64)> = samples.map(|(place, size)| (place.offset, *size)).collect();
+        bytes_from(offset, &log, &samples)
     }
 }
 
@@ -77,14 +95,38 @@ impl KafkaClient {
         let (local, remote) = join(local, remote).await;
         memory.searches.extend(local.into_iter().chain(remote));
 
-        for (group, partitions) in groups {
+        for (group, partitions) in groups.iter_mut() {
             for partition in partitions {
                 if let Some(log) = logs.get(&partition.id) {
                     fill_in(group, partition, log, &memory, last);
                 }
             }
         }
+
+        memory.samples = self.renew_samples(wanted_samples(groups, &logs, last), last).await;
+        for partition in groups.values_mut().flatten() {
+            if let Some(log) = logs.get(&partition.id) {
+                partition.expiry = log.expiry(partition, &memory);
+            }
+        }
         Ok(memory)
+    }
+
+    /// Reads those of the samples that the last measurement didn't have.
+    async fn renew_samples(&self, wanted: Vec<(Place, &Log)>, last: &LagMemory) -> BTreeMap<Place, i64> {
+        let mut samples = BTreeMap::new();
+        let mut missing = Vec::new();
+        for (place, log) in wanted {
+            if let Some(size) = last.samples.get(&place) {
+                samples.insert(place, *size);
+            } else {
+                missing.push((place, log));
+            }
+        }
+
+        missing.truncate(MAX_NEW_SAMPLES);
+        samples.extend(self.sample_sizes(&missing).await);
+        samples
     }
 
     /// Sets the start and the end of each partition. Returns the logs that a group is behind in.
@@ -151,7 +193,7 @@ impl KafkaClient {
         }
     }
 
-    /// A user who may only consume gets neither the settings nor the sizes.
+    /// A user who may only consume doesn't get the settings, and no team's user gets the sizes.
     async fn read_limits(&self, logs: &mut UnreadLogs) {
         let topics: BTreeSet<ConfigResource> = logs.keys().map(|id| ConfigResource::Topic(id.topic.clone())).collect();
         let query = ConfigQuery {
@@ -254,6 +296,40 @@ fn due_searches<'a>(
     all.filter(|wanted| seen.insert(wanted.place)).collect()
 }
 
+/// The places at which the size of records is sampled. A coarse grid of every log comes before a fine one of any.
+fn wanted_samples<'a>(groups: &PartitionsByGroup, logs: &'a UnreadLogs, last: &LagMemory) -> Vec<(Place, &'a Log)> {
+    let mut wanted = BTreeMap::new();
+    for (group, partitions) in groups {
+        for partition in partitions {
+            let Some(log) = logs.get(&partition.id) else { continue };
+            let (Some(unread), Some(local_start)) = (partition.unread_from(), log.local_start) else {
+                continue;
+            };
+
+            // A group that keeps up would need new samples each time, for the writes of a few seconds.
+            let keeps_up = last.written_after(group, log.place(unread)).is_some();
+            if keeps_up || log.limits.is_none_or(|limits| limits.bytes.is_none()) {
+                continue;
+            }
+
+            let mut points = grid(unread.max(local_start)..log.end, SAMPLES_OF_UNREAD);
+            if log.bytes.is_some() {
+                points.extend(grid(local_start..unread, SAMPLES_OF_READ));
+            }
+            for (rank, offset) in points {
+                wanted.insert((rank, log.place(offset)), &log.log);
+            }
+            while wanted.len() > MAX_SAMPLES {
+                wanted.pop_last();
+            }
+        }
+    }
+
+    let mut seen = BTreeSet::new();
+    let all = wanted.into_iter().map(|((_, place), log)| (place, log));
+    all.filter(|(place, _)| seen.insert(*place)).collect()
+}
+
 fn fill_in(group: &str, partition: &mut PartitionLag, log: &UnreadLog, memory: &LagMemory, last: &LagMemory) {
     let Some(position) = partition.searched_from() else {
         return;
@@ -285,7 +361,6 @@ fn fill_in(group: &str, partition: &mut PartitionLag, log: &UnreadLog, memory: &
             .written_after(group, place)
             .map_or(time, |written| written.max(time));
         partition.oldest = Finding::Found(oldest);
-        partition.expiry = log.expiry(search.next, oldest, memory.read_at);
     }
 }
 

@@ -10,4 +10,5 @@ mod measurement;
 pub mod open_transactions;
 mod readers;
 mod record_reads;
+mod record_sizes;
 pub mod search;

@@ -1,12 +1,16 @@
-//! Reads the oldest unread records, within a budget. They may be on a cold disk or in a bucket, so each read is one small
-//! request, on connections that no other request waits on.
+//! Reads the oldest unread records, and samples of later ones, within a budget. They may be on a cold disk or in a
+//! bucket, so each read is one small request, on connections that no other request waits on.
 
+use super::expiry::scaled;
+use super::record_sizes::SAMPLED_OFFSETS;
 use super::search::{Hit, Place, Search};
 use crate::client::{ClientOptions, KafkaClient};
 use crate::errors::KafkaError;
 use crate::log::log_client::Log;
 use crate::log::{FetchedPartition, LogPosition};
+use crate::records::extent;
 use futures::StreamExt as _;
+use futures::future::join_all;
 use futures::stream::FuturesUnordered;
 use jiff::Timestamp;
 use std::collections::BTreeSet;
@@ -24,6 +28,9 @@ const TIMEOUT: Duration = Duration::from_secs(7);
 const MAX_DURATION: Duration = Duration::from_secs(10);
 const MAX_BYTES: usize = 32 * 1024 * 1024;
 const CONCURRENT_SEARCHES: usize = 8;
+const SAMPLE_KIB: u16 = 16;
+/// For all samples of one measurement.
+const MAX_SAMPLING_DURATION: Duration = Duration::from_secs(2);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Tier {
@@ -57,15 +64,49 @@ pub(super) struct Wanted<'a> {
 }
 
 impl KafkaClient {
-    /// Searches in this order until the budget is spent. A search that fails is left out.
-    pub(super) async fn search_all(&self, wanted: Vec<Wanted<'_>>, tier: Tier, now: Timestamp) -> Vec<(Place, Search)> {
-        let reader = self.sibling(ClientOptions {
+    fn record_reader(&self) -> Self {
+        self.sibling(ClientOptions {
             attempt_timeout: TIMEOUT,
             call_timeout: TIMEOUT + Duration::from_secs(1),
             dial_timeout: TIMEOUT,
             retries: 0,
             ..ClientOptions::default()
-        });
+        })
+    }
+
+    /// Reads the size of the records at these places, in this order until the budget is spent.
+    pub(super) async fn sample_sizes(&self, wanted: &[(Place, &Log)]) -> Vec<(Place, i64)> {
+        let reader = self.record_reader();
+        let deadline = Instant::now() + MAX_SAMPLING_DURATION;
+
+        let mut samples = Vec::new();
+        let mut read_bytes = 0;
+        for chunk in wanted.chunks(CONCURRENT_SEARCHES) {
+            let mut reads = Vec::new();
+            for (place, log) in chunk {
+                reads.push(reader.fetch_part(log, place.offset, SAMPLE_KIB, false));
+            }
+            let Ok(parts) = tokio::time::timeout_at(deadline, join_all(reads)).await else {
+                break;
+            };
+
+            for ((place, _), part) in chunk.iter().zip(parts) {
+                let records = part.map(|part| part.records).unwrap_or_default();
+                read_bytes += records.len();
+                if let Some((bytes, offsets)) = extent(&records) {
+                    samples.push((*place, scaled(bytes, SAMPLED_OFFSETS, offsets)));
+                }
+            }
+            if read_bytes >= MAX_BYTES {
+                break;
+            }
+        }
+        samples
+    }
+
+    /// Searches in this order until the budget is spent. A search that fails is left out.
+    pub(super) async fn search_all(&self, wanted: Vec<Wanted<'_>>, tier: Tier, now: Timestamp) -> Vec<(Place, Search)> {
+        let reader = self.record_reader();
         let deadline = Instant::now() + MAX_DURATION;
 
         let mut waiting = wanted.into_iter();

@@ -62,6 +62,8 @@ pub struct LagMemory {
     /// The groups whose age was known. They had read everything of the logs that aren't in `ends`.
     pub(crate) groups: BTreeSet<String>,
     pub(crate) searches: BTreeMap<Place, Search>,
+    /// The size of the records at some offsets of the logs with `retention.bytes`.
+    pub(crate) samples: BTreeMap<Place, i64>,
 }
 
 impl LagMemory {

@@ -17,4 +17,5 @@ pub use batch::{Batch, Origin, Run};
 pub use coordinator_records::{OffsetCommit, TransactionChange, TransactionStep};
 pub use extract::{Extract, Sizes, extract, extract_before};
 pub use record::{Fields, Record, Unreadable};
+pub(crate) use stored::extent;
 pub use stored::{CommittedBatches, StoredBatch, TransactionPart};

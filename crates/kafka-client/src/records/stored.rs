@@ -11,6 +11,8 @@ use std::ops::ControlFlow;
 
 /// Where all formats have their number.
 const MAGIC_AT: usize = 16;
+/// Where today's format has the difference between the last and the first offset of a batch.
+const DELTA_AT: usize = 23;
 /// The key of the record that aborts a transaction, after its version.
 const ABORT: [u8; 2] = [0, 0];
 /// The record that ends a transaction is smaller than this, in bytes.
@@ -215,6 +217,26 @@ impl StoredBatch {
         }
         Ok(aborts)
     }
+}
+
+/// The bytes and the number of offsets that the batches in a part of a log take. An incomplete batch at the end counts
+/// whole, because a large one is more likely to be cut off.
+pub(crate) fn extent(mut records: &[u8]) -> Option<(i64, i64)> {
+    let first = i64::from_be_bytes(*records.first_chunk()?);
+    let number_at = |batch: &[u8], at: usize| Some(i32::from_be_bytes(*batch.get(at..)?.first_chunk()?));
+
+    let mut bytes: usize = 0;
+    let mut last = None;
+    while let (Some(length), Some(delta)) = (number_at(records, LENGTH_AT), number_at(records, DELTA_AT)) {
+        let has_delta = records.get(MAGIC_AT)?.cast_signed() == MAGIC;
+        let base = i64::from_be_bytes(*records.first_chunk()?);
+        last = base.checked_add(if has_delta { delta.into() } else { 0 });
+
+        let size = usize::try_from(length).ok()?.saturating_add(PREFIX);
+        bytes = bytes.saturating_add(size);
+        records = records.get(size..).unwrap_or_default();
+    }
+    Some((i64::try_from(bytes).ok()?, last?.checked_sub(first)?.checked_add(1)?))
 }
 
 /// The complete batches of a part of a log, in order. It ends after the first one that can't be read.

@@ -17,10 +17,10 @@ use kafka_protocol::messages::offset_fetch_response::{
     OffsetFetchResponseGroup, OffsetFetchResponsePartitions, OffsetFetchResponseTopics,
 };
 use kafka_protocol::messages::{
-    DescribeConfigsRequest, DescribeConfigsResponse, DescribeGroupsRequest, DescribeGroupsResponse, FetchRequest,
-    FetchResponse, FindCoordinatorRequest, FindCoordinatorResponse, GroupId, ListGroupsRequest, ListGroupsResponse,
-    ListOffsetsRequest, ListOffsetsResponse, MetadataRequest, MetadataResponse, OffsetFetchRequest,
-    OffsetFetchResponse, ProducerId, TopicName,
+    DescribeConfigsRequest, DescribeConfigsResponse, DescribeGroupsRequest, DescribeGroupsResponse,
+    DescribeLogDirsRequest, DescribeLogDirsResponse, FetchRequest, FetchResponse, FindCoordinatorRequest,
+    FindCoordinatorResponse, GroupId, ListGroupsRequest, ListGroupsResponse, ListOffsetsRequest, ListOffsetsResponse,
+    MetadataRequest, MetadataResponse, OffsetFetchRequest, OffsetFetchResponse, ProducerId, TopicName,
 };
 
 use super::*;
@@ -48,6 +48,9 @@ struct Kafka {
     markers: Vec<i64>,
     /// Those of `records` that were aborted.
     aborted: Range<i64>,
+    /// From this offset on, a record has 2,000 bytes.
+    large_from: Option<i64>,
+    retention_bytes: Option<i64>,
     start: i64,
     local_start: i64,
     end: i64,
@@ -171,7 +174,9 @@ impl Kafka {
             sequence: 0,
             is_transactional: true,
         });
-        let mut batch = Batch::of_value(b"value", time).encode(origin).to_vec();
+        let is_large = self.large_from.is_some_and(|first| offset >= first);
+        let value = vec![0; if is_large { 2000 } else { 5 }];
+        let mut batch = Batch::of_value(&value, time).encode(origin).to_vec();
 
         // The attributes follow the checksum, which covers the rest.
         if self.markers.contains(&offset) {
@@ -225,11 +230,12 @@ fn metadata() -> MetadataResponse {
     MetadataResponse::default().with_topics(vec![topic])
 }
 
-fn settings() -> DescribeConfigsResponse {
+fn settings(kafka: &Kafka) -> DescribeConfigsResponse {
+    let bytes = kafka.retention_bytes.unwrap_or(-1).to_string();
     let settings = [
         ("cleanup.policy", "delete"),
         ("retention.ms", "3600000"),
-        ("retention.bytes", "-1"),
+        ("retention.bytes", bytes.as_str()),
     ];
     let entries = settings.map(|(name, value)| {
         DescribeConfigsResourceResult::default()
@@ -265,7 +271,7 @@ fn coordinators(request: FindCoordinatorRequest) -> FindCoordinatorResponse {
 impl Fixture {
     async fn start(kafka: Kafka) -> Self {
         let kafka = Arc::new(Mutex::new(kafka));
-        let [for_groups, for_offsets, for_edges, for_records] = [(); 4].map(|()| Arc::clone(&kafka));
+        let [for_groups, for_offsets, for_edges, for_records, for_settings] = [(); 5].map(|()| Arc::clone(&kafka));
 
         let script = Script::new()
             .on::<ListGroupsRequest>(move |_, _| Step::Reply(for_groups.lock().unwrap().groups()))
@@ -275,7 +281,8 @@ impl Fixture {
             .on::<DescribeGroupsRequest>(|request, _| Step::Reply(members(&request)))
             .on::<FindCoordinatorRequest>(|request, _| Step::Reply(coordinators(request)))
             .on::<MetadataRequest>(|_, _| Step::Reply(metadata()))
-            .on::<DescribeConfigsRequest>(|_, _| Step::Reply(settings()));
+            .on::<DescribeLogDirsRequest>(|_, _| Step::Reply(DescribeLogDirsResponse::default()))
+            .on::<DescribeConfigsRequest>(move |_, _| Step::Reply(settings(&for_settings.lock().unwrap())));
 
         Self {
             kafka,
@@ -521,6 +528,29 @@ async fn deleted_offsets_are_no_loss_if_the_group_may_have_handled_them() {
         assert_eq!((lag.total(), lag.deleted), (Some(0), of_operator), "{log}");
         assert_eq!(fixture.partitions_of("app").await[0].deleted, of_command, "{log}");
     }
+}
+
+#[tokio::test]
+async fn the_time_left_by_size_needs_no_size_of_the_log_and_each_sample_is_read_once() {
+    let kafka = Kafka {
+        records: (0..1000).map(|offset| (offset, minutes_ago(1))).collect(),
+        end: 1000,
+        large_from: Some(800),
+        retention_bytes: Some(1_000_000),
+        ..Kafka::with_group(500, &[])
+    };
+    let mut fixture = Fixture::start(kafka).await;
+
+    // 300 batches of 73 bytes, and 200 of 2,070.
+    let expiry = fixture.lag().await.expiry.unwrap();
+    assert!(
+        expiry.is_by_size && (41..=45).contains(&expiry.used_percent),
+        "{expiry:?}"
+    );
+
+    let fetches = fixture.fetches();
+    assert_eq!(fixture.lag().await.expiry.unwrap().used_percent, expiry.used_percent);
+    assert_eq!(fixture.fetches(), fetches);
 }
 
 #[tokio::test]

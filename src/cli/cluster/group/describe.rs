@@ -86,9 +86,7 @@ fn print_notes(measured: &MeasuredGroup, open: &[Transaction]) {
         .iter()
         .filter(|partition| partition.oldest().found().is_some());
     if dated.any(|partition| partition.expiry() == Finding::Unknown) {
-        output::note(
-            "the time left needs DescribeConfigs on the topic and, for retention.bytes, Describe on the cluster",
-        );
+        output::note("the time left is unknown: it needs DescribeConfigs on the topic and, for retention.bytes, Read");
     }
 }
 
