@@ -1,6 +1,7 @@
 //! What clients read from and write to the logs of partitions. This module does no I/O.
 
 mod compacted;
+mod last_write;
 pub mod log_client;
 pub mod metadata_log;
 mod replica_logs;

@@ -51,6 +51,8 @@ struct Kafka {
     /// From this offset on, a record has 2,000 bytes.
     large_from: Option<i64>,
     retention_bytes: Option<i64>,
+    /// Kafka gives none while the newest record isn't replicated.
+    highest_time: Option<i64>,
     start: i64,
     local_start: i64,
     end: i64,
@@ -158,6 +160,7 @@ impl Kafka {
             ListOffsetsPartitionResponse::default()
                 .with_partition_index(asked.partition_index)
                 .with_offset(offset)
+                .with_timestamp(self.highest_time.unwrap_or(-1))
         });
         let topic = ListOffsetsTopicResponse::default()
             .with_name(TopicName(text(TOPIC)))
@@ -590,6 +593,31 @@ async fn an_assigned_partition_without_a_commit_is_unknown_only_if_it_has_record
         let reading = Fixture::start(kafka).await.read().await;
 
         assert_eq!(reading.groups["live"].gap, gap, "{offset} in {start}..{end}");
+    }
+}
+
+#[tokio::test]
+async fn only_the_offsets_tell_that_a_topic_has_no_last_write() {
+    for (start, highest_time, last_record, expected) in [
+        (0, Some(9000), Some(7000), Some(Some(9000))),
+        (0, None, Some(7000), Some(Some(7000))),
+        (500, Some(9000), None, Some(None)),
+        (0, None, Some(-1), None),
+        (0, None, None, None),
+    ] {
+        let kafka = Kafka {
+            start,
+            highest_time,
+            ..Kafka::with_group(0, last_record.map(|time| (499, time)).as_slice())
+        };
+        let fixture = Fixture::start(kafka).await;
+        let client = client_of(&fixture.broker);
+        let log = client.first_log(TOPIC).await.unwrap().unwrap();
+
+        let found = client.last_write(&[log]).await.ok();
+
+        let millis = found.map(|time| time.map(Timestamp::as_millisecond));
+        assert_eq!(millis, expected, "{start} {highest_time:?} {last_record:?}");
     }
 }
 

@@ -65,15 +65,14 @@ enum Source {
 pub async fn run(mut args: Args) -> CommandResult {
     let topic = args.session.cluster.name.take_last_argument(args.topic.take());
     let session = Session::open(&args.session).await?;
-    let (partitions, leaders) = describe_partitions(&session, &topic).await?;
-    let has_all_leaders = partitions.iter().all(|partition| partition.leader.is_some());
+    let partitions = describe_partitions(&session, &topic).await?;
     let ids: Vec<TopicPartition> = partitions
         .iter()
         .map(|partition| TopicPartition::new(&topic, partition.index))
         .collect();
     let (settings, used, open) = futures::join!(
         describe_settings(&session, &topic, &args),
-        users::read(&session, &topic, &leaders, has_all_leaders),
+        users::read(&session, &topic, &ids),
         transactions::open_in(&session.kafka, &ids)
     );
     let open = open?;
@@ -103,7 +102,7 @@ pub async fn run(mut args: Args) -> CommandResult {
     Ok(exit_code(settings.is_err() || lacks_offsets))
 }
 
-async fn describe_partitions(session: &Session, topic: &str) -> Result<(Vec<Partition>, ByLeader), CommandError> {
+async fn describe_partitions(session: &Session, topic: &str) -> Result<Vec<Partition>, CommandError> {
     let mut view = session.kafka.partitions_of_topic(topic).await?;
     if let Some(error) = view.errors.remove(topic) {
         return Err(session.explain_topic(topic, error));
@@ -129,7 +128,7 @@ async fn describe_partitions(session: &Session, topic: &str) -> Result<(Vec<Part
             log_end_offset: range.map(|range| range.end),
         }
     });
-    Ok((all.collect(), leaders))
+    Ok(all.collect())
 }
 
 async fn describe_settings(session: &Session, topic: &str, args: &Args) -> Result<Vec<Setting>, CommandError> {

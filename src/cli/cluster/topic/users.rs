@@ -10,9 +10,8 @@ use productionkafka_api::conditions::rfc3339;
 use productionkafka_decisions::planner::users::access::decision::Access;
 use productionkafka_kafka_client::groups::group_descriptions::GroupDescription;
 use productionkafka_kafka_client::groups::lag::GroupLag;
-use productionkafka_kafka_client::log::log_client::{ByLeader, Edge};
 use productionkafka_kafka_client::{
-    AclBinding, AclFilter, AclOperation, AclResourceType, KafkaAdmin as _, KafkaClient, KafkaError,
+    AclBinding, AclFilter, AclOperation, AclResourceType, KafkaAdmin as _, KafkaClient, KafkaError, TopicPartition,
 };
 use serde::Serialize;
 use std::collections::BTreeSet;
@@ -38,6 +37,8 @@ pub struct TopicUse {
     groups: Option<Vec<Group>>,
     /// Kafka leaves out, without a sign, the groups that a user may not describe.
     may_lack_groups: bool,
+    /// False if Kafka has failed to list or describe a group.
+    groups_complete: bool,
     users: Option<Vec<User>>,
     last_write: Option<LastWrite>,
     #[serde(skip)]
@@ -69,27 +70,24 @@ struct LastWrite {
     timestamp: Option<Timestamp>,
 }
 
-/// `leaders`: of the topic's partitions. `has_all_leaders`: no partition is offline.
-pub async fn read(session: &Session, topic: &str, leaders: &ByLeader, has_all_leaders: bool) -> TopicUse {
+pub async fn read(session: &Session, topic: &str, partitions: &[TopicPartition]) -> TopicUse {
     let kafka = &session.kafka;
     let mut notes = Vec::new();
     let (groups, acls, last_write) = futures::join!(
         in_time("the groups", groups_of(kafka, topic, &mut notes)),
         in_time("the users", kafka.describe_acls(acls_of_topics())),
-        in_time("the last write", last_write(kafka, leaders)),
+        in_time("the last write", last_write(kafka, topic, partitions)),
     );
 
     TopicUse {
+        groups_complete: groups.is_ok() && notes.is_empty(),
         groups: groups.map_err(|why| notes.push(why)).ok(),
         may_lack_groups: session.user.is_some(),
         users: acls
             .map(|acls| users_of(topic, &acls))
             .map_err(|why| notes.push(why))
             .ok(),
-        last_write: last_write
-            .map_err(|why| notes.push(why))
-            .ok()
-            .filter(|_| has_all_leaders),
+        last_write: last_write.map_err(|why| notes.push(why)).ok(),
         notes,
     }
 }
@@ -154,11 +152,16 @@ fn users_of(topic: &str, acls: &[AclBinding]) -> Vec<User> {
     users.filter(|user| !user.operations.is_empty()).collect()
 }
 
-async fn last_write(kafka: &KafkaClient, leaders: &ByLeader) -> Result<LastWrite, KafkaError> {
-    let times = kafka.log_times(Edge::Newest, leaders).await.into_values();
-    let times: Vec<Option<Timestamp>> = times.collect::<Result<_, _>>()?;
+async fn last_write(kafka: &KafkaClient, topic: &str, partitions: &[TopicPartition]) -> Result<LastWrite, KafkaError> {
+    let metadata = kafka.layout(Some(vec![topic.to_owned()])).await?;
+
+    let mut logs = Vec::new();
+    for id in partitions {
+        let no_leader = || KafkaError::missing("Metadata", &format!("the leader of {id}"));
+        logs.push(metadata.log(id).ok_or_else(no_leader)?);
+    }
     Ok(LastWrite {
-        timestamp: times.into_iter().flatten().max(),
+        timestamp: kafka.last_write(&logs).await?,
     })
 }
 
@@ -174,16 +177,17 @@ impl TopicUse {
             None => "the topic has no records".to_owned(),
         });
 
-        let groups = match self.groups.as_deref() {
-            None => "groups: unknown\n".to_owned(),
-            Some([]) if self.may_lack_groups => {
+        let groups = match self.groups.as_deref().unwrap_or_default() {
+            [] if !self.groups_complete => "groups: unknown\n".to_owned(),
+            groups if !self.groups_complete => groups_table(groups) + "more groups may read the topic\n",
+            [] if self.may_lack_groups => {
                 "groups: none that this user may describe; others may read the topic\n".to_owned()
             }
-            Some([]) => "groups: none\n".to_owned(),
-            Some(groups) if self.may_lack_groups => {
+            [] => "groups: none\n".to_owned(),
+            groups if self.may_lack_groups => {
                 groups_table(groups) + "groups that this user may not describe aren't listed\n"
             }
-            Some(groups) => groups_table(groups),
+            groups => groups_table(groups),
         };
         let users = match self.users.as_deref() {
             None => "users with access: unknown\n".to_owned(),
@@ -226,6 +230,20 @@ fn users_table(users: &[User]) -> String {
 mod tests {
     use super::*;
     use productionkafka_kafka_client::{AclPatternType, AclPermission};
+
+    #[test]
+    fn what_could_not_be_read_is_not_shown_as_absent() {
+        let used = TopicUse {
+            groups: Some(Vec::new()),
+            may_lack_groups: false,
+            groups_complete: false,
+            users: None,
+            last_write: None,
+            notes: Vec::new(),
+        };
+
+        assert_eq!(used.text(Timestamp::UNIX_EPOCH).matches(": unknown").count(), 3);
+    }
 
     #[test]
     fn a_user_has_what_its_acls_allow_and_no_deny_takes_away() {
