@@ -107,6 +107,9 @@ rbac:
   # Creates ClusterRoles that add the custom resources to Kubernetes' own roles view, edit and admin. Only the first
   # release in a Kubernetes cluster creates them.
   userRoles: true
+  # Groups that may read the operator's Lease, and nothing else in its namespace. For a team without this, `status` can't
+  # tell whether the operator runs, and says Unknown.
+  leaseReaders: ["system:authenticated"]
 
 # ValidatingAdmissionPolicies. They protect a cluster's data, and clusters with `maintenance.deletionProtection`, from deletion,
 # restrict the operator's service account to its own objects and to unprivileged pods, and allow only the leader to

@@ -22,6 +22,7 @@ use productionkafka_api::NetworkPeer;
 use productionkafka_api::Quantity;
 use productionkafka_decisions::model::quantities;
 use productionkafka_decisions::model::time::timing::Timing;
+use productionkafka_decisions::planner::teams::report::LeaseName;
 use productionkafka_decisions::render::DEFAULT_OPERATOR_IMAGE;
 use productionkafka_decisions::render::labels::MANAGER;
 use productionkafka_runtime::lease::config::{LeaseConfig, LeaseError};
@@ -280,17 +281,13 @@ async fn acquire_leadership(
     shutdown: &CancellationToken,
     heartbeat: Heartbeat,
 ) -> Result<Option<Leadership>, LeaseError> {
-    if !args.leader_elect {
+    let Some(lease) = args.lease_name() else {
         return Ok(None);
-    }
+    };
 
     let config = LeaseConfig {
         announced_in: args.leader_announcement.clone(),
-        ..LeaseConfig::new(
-            args.operator_namespace.as_deref().unwrap_or("default"),
-            &args.lease,
-            &args.identity,
-        )
+        ..LeaseConfig::new(&lease.namespace, &lease.name, &args.identity)
     };
 
     let keep_alive_task = keep_alive(heartbeat);
@@ -298,6 +295,15 @@ async fn acquire_leadership(
     let acquired = election.acquire(shutdown).await;
     keep_alive_task.abort();
     acquired.map(Some)
+}
+
+impl Args {
+    fn lease_name(&self) -> Option<LeaseName> {
+        self.leader_elect.then(|| LeaseName {
+            namespace: self.operator_namespace.as_deref().unwrap_or("default").to_owned(),
+            name: self.lease.clone(),
+        })
+    }
 }
 
 /// Keeps a standby process alive: it has no work queue yet that could report progress.
@@ -334,6 +340,7 @@ fn reconciler_context(
         settings: Settings {
             operator_image: args.image.clone(),
             operator_namespace: args.operator_namespace.clone().filter(|name| !name.is_empty()),
+            lease: args.lease_name(),
             metrics_from: args.metrics_from.clone().map_or_default(|Peers(peers)| peers),
             cluster_domain: args.cluster_domain.clone(),
             may_delete_volumes: args.delete_volumes,

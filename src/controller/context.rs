@@ -9,6 +9,7 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use kube::runtime::events::Recorder;
 use productionkafka_decisions::model::time::timing::Timing;
+use productionkafka_decisions::planner::teams::report::LeaseName;
 use std::ops::Deref;
 use std::sync::Arc;
 
@@ -19,6 +20,8 @@ pub struct Settings {
     pub operator_image: String,
     /// Namespace of the operator's pod; `None` if somebody started the operator by hand.
     pub operator_namespace: Option<String>,
+    /// The Lease that this process renews, if it does.
+    pub lease: Option<LeaseName>,
     /// Who may read the metrics of clusters that name no peers themselves. Empty: the namespace `monitoring`.
     pub metrics_from: Vec<productionkafka_api::NetworkPeer>,
     /// DNS domain of the Kubernetes cluster, for certificates.

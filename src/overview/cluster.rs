@@ -45,7 +45,8 @@ pub fn entry(resource: &ProductionKafka, now: Timestamp) -> Entry {
         known(quorum::fact(status), Topic::Quorum, Runbook::QuorumLoss),
         known(disks_fact(status), Topic::Disks, Runbook::DiskFull),
         known(certificates(status), Topic::Certificates, Runbook::CertificateExpiry),
-        consumers_fact(status, now).map(|fact| explained(fact, Runbook::ConsumerLag)),
+        consumers::fact(&status.lagging_groups, status.lag_unknown.as_deref(), now)
+            .map(|fact| explained(fact, Runbook::ConsumerLag)),
         status.not_ready.as_ref().map(dependents::fact),
         unknown_load(status).map(|fact| explained(fact, Runbook::SlowRequests)),
     ];
@@ -207,22 +208,6 @@ fn certificates(status: &ProductionKafkaStatus) -> Option<Fact> {
         .iter()
         .find(|condition| condition.is(ConditionType::CertificatesValid))?;
     Some(Fact::new(Topic::Certificates, &valid.reason, [valid.message.clone()]))
-}
-
-fn consumers_fact(status: &ProductionKafkaStatus, now: Timestamp) -> Option<Fact> {
-    let groups = status
-        .lagging_groups
-        .iter()
-        .map(|lagging| format!("{}: {}", lagging.group, consumers::behind(lagging, now)));
-
-    if let Some(why) = &status.lag_unknown {
-        return Some(Fact::new(
-            Topic::Consumers,
-            Fact::UNKNOWN,
-            [why.clone()].into_iter().chain(groups),
-        ));
-    }
-    (groups.len() > 0).then(|| Fact::new(Topic::Consumers, "behind", groups))
 }
 
 fn unknown_load(status: &ProductionKafkaStatus) -> Option<Fact> {

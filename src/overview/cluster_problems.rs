@@ -151,15 +151,18 @@ fn invalid_certificates(resource: &ProductionKafka, status: &ProductionKafkaStat
     all.into_iter().map(with_runbook).collect()
 }
 
-/// Nobody can act on a loss that is only possible, except by asking the producers.
 fn data_loss(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
     let message = &status.data_loss.as_ref()?.message;
+    Some(of_loss(message, stored::data_loss::is_certain(status)))
+}
 
+/// Nobody can act on a loss that is only possible, except by asking the producers.
+pub fn of_loss(message: &str, is_certain: bool) -> Diagnosis {
     let mut diagnosis = of_cause(Cause::DataLost, message);
-    if !stored::data_loss::is_certain(status) {
+    if !is_certain {
         diagnosis.health = Health::Warning;
     }
-    Some(diagnosis)
+    diagnosis
 }
 
 fn evicted_pod(status: &ProductionKafkaStatus) -> Option<Diagnosis> {

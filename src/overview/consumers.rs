@@ -1,13 +1,35 @@
-//! How far a consumer group of the status is behind. That is its team's problem, and changes no health.
+//! How far a consumer group is behind, in the same words for the cluster's owner and for its team. It is the team's
+//! problem, and doesn't change the cluster's health.
 
-use super::text::{count, duration, number};
+use super::entry::{Fact, Topic};
+use super::text::{age, count, duration, number};
 use jiff::Timestamp;
 use productionkafka_api::LaggingGroup;
+
+/// `unknown`: why the list may be incomplete or old.
+pub fn fact(groups: &[LaggingGroup], unknown: Option<&str>, now: Timestamp) -> Option<Fact> {
+    let lines = groups.iter().map(|group| line(group, now));
+
+    match unknown {
+        Some(why) => Some(Fact::new(
+            Topic::Consumers,
+            Fact::UNKNOWN,
+            [why.to_owned()].into_iter().chain(lines),
+        )),
+        None => (!groups.is_empty()).then(|| Fact::new(Topic::Consumers, "behind", lines)),
+    }
+}
+
+pub fn line(group: &LaggingGroup, now: Timestamp) -> String {
+    format!("{}: {}", group.group, behind(group, now))
+}
 
 /// `more than 10,000 records, 55 min behind, retention may delete records in 5 min`
 pub fn behind(group: &LaggingGroup, now: Timestamp) -> String {
     let time = |text: Option<&str>| text?.parse::<Timestamp>().ok();
 
+    let waiting = group.waiting_since.as_deref();
+    let waiting = waiting.map(|since| format!("waits for a transaction that has been open for {}", age(since, now)));
     let records = (group.more_than > 0).then(|| format!("more than {} records", number(group.more_than)));
     let age = time(group.oldest_unread_at.as_deref());
     let age = age.map(|oldest| format!("{} behind", duration(now.duration_since(oldest).as_secs())));
@@ -21,7 +43,7 @@ pub fn behind(group: &LaggingGroup, now: Timestamp) -> String {
         None => group.expiring.then(|| "retention may delete records soon".to_owned()),
     };
 
-    let parts: Vec<String> = [records, age, left, deleted].into_iter().flatten().collect();
+    let parts: Vec<String> = [records, age, left, deleted, waiting].into_iter().flatten().collect();
     parts.join(", ")
 }
 
@@ -46,6 +68,10 @@ mod tests {
             (
                 json!({"moreThan": 0, "expiring": true}),
                 "retention may delete records soon",
+            ),
+            (
+                json!({"moreThan": 0, "waitingSince": "2027-01-05T12:49:00Z"}),
+                "waits for a transaction that has been open for 6 min",
             ),
         ] {
             group["group"] = json!("billing");

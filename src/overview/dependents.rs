@@ -232,6 +232,9 @@ pub fn without_cluster(rows: &[&Row], reports: &[(&str, &Report)], now: Timestam
         None => None,
     };
 
+    let details = report.and_then(|(_, report)| report.details.as_ref());
+    let losses = details.map_or_default(|details| team_report::losses(details, now));
+
     let topics = rows
         .iter()
         .filter(|row| row.resource.kind == DependentKind::KafkaTopic)
@@ -239,10 +242,13 @@ pub fn without_cluster(rows: &[&Row], reports: &[(&str, &Report)], now: Timestam
     Some(Entry {
         summary: format!("{}, {}", count(topics, "topic"), count(rows.len() - topics, "user")),
         facts: report.map_or_default(|(namespace, report)| team_report::facts(report, namespace, now)),
+        lagging_groups: details
+            .and_then(|details| details.lagging_groups.clone())
+            .unwrap_or_default(),
         ..Entry::new(
             Kind::TopicsAndUsers,
             &metadata,
-            of_cluster.into_iter().chain([diagnosis]).collect(),
+            of_cluster.into_iter().chain(losses).chain([diagnosis]).collect(),
         )
     })
 }

@@ -2,6 +2,7 @@
 
 use super::dependents::{self, Dependent, Row};
 use super::entry::{Diagnosis, Entry, Health, Kind, Node, RecentEvent};
+use super::operator_lease::{self, Renewals};
 use super::pods::{PodSummary, doubt_health, has_lost_all_brokers, without_ready_brokers};
 use super::runbook::Runbook;
 use super::{cluster, workloads};
@@ -39,6 +40,10 @@ pub enum Observed {
     Unreadable(Box<Entry>),
     /// No operator has a ready pod.
     OperatorDown,
+    /// Why the operator's Deployment can't be seen.
+    OperatorUnknown(String),
+    /// Those that the reports name.
+    Leases(Renewals),
     Note(String),
 }
 
@@ -123,6 +128,8 @@ impl Overview {
         let mut events = Vec::new();
         let mut reports = Vec::new();
         let mut is_outdated = false;
+        let mut operator_unknown = None;
+        let mut renewals = Renewals::new();
         for observation in observed {
             match observation {
                 Observed::Cluster(resource) => {
@@ -143,12 +150,20 @@ impl Overview {
                 Observed::Report(namespace, report) => reports.push((namespace.as_str(), &**report)),
                 Observed::Event(event) => events.push(&**event),
                 Observed::OperatorDown => is_outdated = true,
+                Observed::OperatorUnknown(why) => operator_unknown = Some(why),
+                Observed::Leases(read) => renewals.clone_from(read),
                 Observed::Note(note) => notes.push(note.clone()),
             }
         }
 
         rows.sort_by_cached_key(|row| (row.health, row.resource.full_name()));
         items.extend(without_cluster(&rows, &items, &reports, now));
+
+        // The entry of a team says itself whether the operator runs.
+        let is_for_team = !items.is_empty() && items.iter().all(|entry| entry.kind == Kind::TopicsAndUsers);
+        if let Some(why) = operator_unknown.filter(|_| !is_for_team) {
+            notes.push(format!("it's unknown whether the operator runs: {why}"));
+        }
 
         let workers: Vec<Entry> = items
             .iter()
@@ -163,7 +178,11 @@ impl Overview {
             let of_users = super::dependents::facts_of_users(entry, &rows, now);
             entry.facts.extend(of_users);
             if is_outdated {
-                mark_outdated(entry);
+                mark_outdated(entry, operator_down());
+            } else if let Some(report) = report_behind(entry, &reports)
+                && let Some(doubt) = operator_lease::doubt(report, &renewals, now)
+            {
+                mark_outdated(entry, doubt);
             } else {
                 doubt_health(entry, &pods);
             }
@@ -247,12 +266,23 @@ fn without_cluster(rows: &[Row], entries: &[Entry], reports: &[(&str, &Report)],
         .collect()
 }
 
-fn mark_outdated(entry: &mut Entry) {
+/// The report that the entry of a team comes from.
+fn report_behind<'a>(entry: &Entry, reports: &[(&str, &'a Report)]) -> Option<&'a Report> {
+    let mut all = reports.iter().map(|(_, report)| *report);
+    all.find(|report| {
+        entry.kind == Kind::TopicsAndUsers
+            && report.cluster == entry.name
+            && report.cluster_namespace == entry.namespace
+    })
+}
+
+fn operator_down() -> Diagnosis {
     let message = "no pod of the operator is ready, so nothing is repaired, and the status may be out of date";
-    let last = std::mem::replace(
-        &mut entry.diagnosis,
-        Diagnosis::new(Health::Unknown, "OperatorDown", message).see(Runbook::OperatorDown),
-    );
+    Diagnosis::new(Health::Unknown, "OperatorDown", message).see(Runbook::OperatorDown)
+}
+
+fn mark_outdated(entry: &mut Entry, why: Diagnosis) {
+    let last = std::mem::replace(&mut entry.diagnosis, why);
     if last.health != Health::Healthy {
         entry.also.insert(0, last);
     }

@@ -1,13 +1,16 @@
-//! What a team's status takes from the operator's report: whether the cluster works, and what Kafka has denied.
+//! What a team's status takes from the operator's report: whether the cluster works, which of the team's records
+//! are lost or in danger, and what Kafka has denied.
 
-use super::applications;
+use super::cluster_problems::of_loss;
 use super::entry::{Diagnosis, Fact, Health, Topic};
 use super::runbook::Runbook;
-use super::text::{age, count};
+use super::text::count;
+use super::{applications, consumers};
 use jiff::Timestamp;
 use productionkafka_api::ApplicationsStatus;
 use productionkafka_decisions::planner::capacity::units::Bytes;
-use productionkafka_decisions::planner::teams::report::{Denial, GroupUsage, Report, Service};
+use productionkafka_decisions::planner::cluster::status::loss_message;
+use productionkafka_decisions::planner::teams::report::{Denial, Details, Report, Service};
 
 /// `None` if the cluster works.
 pub fn diagnosis(service: Option<&Service>) -> Option<Diagnosis> {
@@ -47,6 +50,44 @@ pub fn diagnosis(service: Option<&Service>) -> Option<Diagnosis> {
     ))
 }
 
+/// The team's records that are lost, or soon will be. Only the team can send them again, or read them in time.
+pub fn losses(details: &Details, now: Timestamp) -> Vec<Diagnosis> {
+    let groups = details.lagging_groups.iter().flatten();
+    let deleted = groups.clone().find(|group| group.deleted_unread.is_some());
+    let expiring = groups.clone().find(|group| group.expiring);
+
+    let mut all = Vec::from_iter(data_loss(details));
+    for (reason, group) in [("RecordsDeletedUnread", deleted), ("RecordsExpiring", expiring)] {
+        if let Some(group) = group {
+            let message = format!("group {}", consumers::line(group, now));
+            all.push(Diagnosis::new(Health::Warning, reason, message).see(Runbook::ConsumerLag));
+        }
+    }
+    all
+}
+
+pub fn data_loss(details: &Details) -> Option<Diagnosis> {
+    let entries = &details.data_losses;
+    if !entries.is_empty() {
+        let message = loss_message::of(entries, details.has_more_losses);
+        return Some(of_loss(&message, entries.iter().any(|entry| entry.certain)));
+    }
+
+    let message = "Kafka may have lost records of more topics than the operator lists; ask the cluster's owner whether \
+                   yours are among them";
+    details
+        .has_more_losses
+        .then(|| Diagnosis::new(Health::Unknown, "DataLossUnknown", message))
+}
+
+/// `None` if no group is behind.
+pub fn consumers_fact(details: &Details, now: Timestamp) -> Option<Fact> {
+    match &details.lagging_groups {
+        Some(groups) => consumers::fact(groups, details.lag_unknown.as_deref(), now),
+        None => consumers::fact(&[], Some("the report doesn't say which groups are behind"), now),
+    }
+}
+
 pub fn facts(report: &Report, namespace: &str, now: Timestamp) -> Vec<Fact> {
     let (Some(details), Some(usage)) = (&report.details, report.teams.first()) else {
         return Vec::new();
@@ -77,14 +118,11 @@ pub fn facts(report: &Report, namespace: &str, now: Timestamp) -> Vec<Fact> {
         ));
     }
 
-    let groups = details.groups.iter().flatten();
-    let behind: Vec<String> = groups.filter_map(|group| lag(group, now)).collect();
-    if !behind.is_empty() {
-        facts.push(Fact {
-            command,
-            ..Fact::new(Topic::Consumers, "behind", behind)
-        });
-    }
+    facts.extend(consumers_fact(details, now).map(|fact| Fact {
+        runbook: Some(Runbook::ConsumerLag),
+        command,
+        ..fact
+    }));
 
     let of_pods = ApplicationsStatus {
         failed_logins: details.failed_logins.clone(),
@@ -100,18 +138,6 @@ pub fn facts(report: &Report, namespace: &str, now: Timestamp) -> Vec<Fact> {
         });
     }
     facts
-}
-
-/// `None` for a group that has read everything.
-fn lag(group: &GroupUsage, now: Timestamp) -> Option<String> {
-    let records = match group.lag {
-        Some(0) => return None,
-        Some(records) => count(records, "record"),
-        None => "lag unknown".to_owned(),
-    };
-    let oldest = group.oldest_unread_at.as_ref();
-    let age = oldest.map_or_default(|oldest| format!(", {} behind", age(oldest, now)));
-    Some(format!("{}: {records}{age}", group.name))
 }
 
 pub fn denied(denial: &Denial) -> String {

@@ -2,6 +2,7 @@
 
 use super::dependents::{Dependent, DependentKind};
 use super::entry::Kind;
+use super::operator_lease::{self, Renewals};
 use super::pods::PodSummary;
 use super::snapshot::{Observed, Overview};
 use futures::TryStreamExt as _;
@@ -11,11 +12,11 @@ use kube::core::{ApiResource, DynamicObject, GroupVersionKind, ObjectMeta, Selec
 use kube::runtime::watcher;
 use kube::{Api, Client, ResourceExt as _};
 use productionkafka_api::{GROUP, VERSION, json};
-use productionkafka_decisions::planner::teams::report::Report;
+use productionkafka_decisions::planner::teams::report::{LeaseName, Report};
 use productionkafka_decisions::render::labels::{NODE_ID, operator_selector, report_labels};
 use productionkafka_runtime::telemetry::with_causes;
 use productionkafka_runtime::watch_stream;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 use strum::IntoEnumIterator as _;
@@ -26,6 +27,7 @@ const FIRST_LIST_TIMEOUT: Duration = Duration::from_secs(20);
 const RETRY_INTERVAL: Duration = Duration::from_secs(3);
 /// Permissions and definitions rarely change.
 const REJECTED_RETRY_INTERVAL: Duration = Duration::from_secs(300);
+const LEASE_INTERVAL: Duration = Duration::from_secs(10);
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Source {
@@ -55,6 +57,7 @@ struct ListFailure {
 
 pub struct Watches {
     listings: Listings,
+    renewals: watch::Sender<Renewals>,
     _tasks: JoinSet<()>,
 }
 
@@ -93,8 +96,12 @@ impl Watches {
             return Err(format!("list ProductionKafkas: {why}"));
         }
 
+        let renewals = watch::Sender::new(operator_lease::read(client, leases_of_reports(&listings)).await);
+        tasks.spawn(keep_reading_leases(client.clone(), listings.clone(), renewals.clone()));
+
         Ok(Self {
             listings,
+            renewals,
             _tasks: tasks,
         })
     }
@@ -104,6 +111,7 @@ impl Watches {
         let observed: Vec<Observed> = listings
             .iter()
             .flat_map(|(source, listing)| source.listing_observations(listing))
+            .chain([Observed::Leases(self.renewals.borrow().clone())])
             .collect();
 
         let items = listings
@@ -222,8 +230,30 @@ impl Source {
             Self::Reports => return None,
             Self::Events => Observed::Note(format!("events aren't shown: {why}")),
             Self::Pods => Observed::Note(format!("Kubernetes nodes and restarts aren't shown: {why}")),
-            Self::Operators => Observed::Note(format!("it's unknown whether the operator runs: {why}")),
+            Self::Operators => Observed::OperatorUnknown(why.to_owned()),
         })
+    }
+}
+
+fn leases_of_reports(listings: &Listings) -> BTreeSet<LeaseName> {
+    let all = listings.borrow();
+    let items = all
+        .get(&Source::Reports)
+        .into_iter()
+        .flatten()
+        .flat_map(BTreeMap::values);
+    let leases = items.filter_map(|item| match item {
+        Item::Parsed(Observed::Report(_, report)) if report.details.is_some() => report.operator_lease.clone(),
+        _ => None,
+    });
+    leases.collect()
+}
+
+/// A watch would bring an event for each renewal.
+async fn keep_reading_leases(client: Client, listings: Listings, renewals: watch::Sender<Renewals>) {
+    loop {
+        tokio::time::sleep(LEASE_INTERVAL).await;
+        renewals.send_replace(operator_lease::read(&client, leases_of_reports(&listings)).await);
     }
 }
 

@@ -59,6 +59,33 @@ metadata:
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}-leader}
 subjects:
 - {kind: ServiceAccount, name: {{ $account }}, namespace: {{ $.Release.Namespace }}}
+{{- with .Values.rbac.leaseReaders }}
+---
+# The Lease tells a team whether the report in its namespace is current. It only has the name of a pod, and times.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $name }}-lease-reader
+  namespace: {{ $.Release.Namespace }}
+  labels: {{- include "productionkafka.labels" $ | nindent 4 }}
+rules:
+- apiGroups: [coordination.k8s.io]
+  resources: [leases]
+  resourceNames: [{{ $.Values.leaseName }}]
+  verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ $name }}-lease-reader
+  namespace: {{ $.Release.Namespace }}
+  labels: {{- include "productionkafka.labels" $ | nindent 4 }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}-lease-reader}
+subjects:
+{{- range . }}
+- {apiGroup: rbac.authorization.k8s.io, kind: Group, name: {{ quote . }}}
+{{- end }}
+{{- end }}
 {{- if include "productionkafka.clusterScoped" . }}
 ---
 # Cluster-wide objects. The operator only reads them.

@@ -237,6 +237,7 @@ async fn preview_cluster(
     let settings = Settings {
         operator_image: DEFAULT_OPERATOR_IMAGE.to_owned(),
         operator_namespace: None,
+        lease: None,
         metrics_from: flags.metrics_from.clone(),
         cluster_domain: cluster_domain.to_owned(),
         may_delete_volumes: args.delete_volumes || flags.has("--delete-volumes"),

@@ -1,18 +1,21 @@
-//! `usage`: what teams use, beside their budgets. It reads only the operator's reports in one namespace.
+//! `usage`: what teams use, beside their budgets. It reads only the operator's reports in one namespace, and its Lease.
 
 use crate::cli::error::{CommandError, CommandResult, exit_code};
 use crate::cli::flags::{self, KubeFlags, OutputFlag};
 use crate::cli::output::terminal::{Cell, known, plain, table};
 use crate::k8s::request::bounded;
-use crate::overview::team_report::{denied, diagnosis};
-use crate::overview::text::age;
+use crate::overview::entry::Diagnosis;
+use crate::overview::operator_lease;
+use crate::overview::team_report::{consumers_fact, data_loss, denied, diagnosis};
+use crate::overview::text::duration;
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::ListParams;
 use kube::core::{ApiResource, DynamicObject, Selector};
 use kube::{Api, Client, ResourceExt as _};
 use productionkafka_decisions::planner::capacity::units::{Bytes, Rate};
-use productionkafka_decisions::planner::teams::report::{Details, Report, Service, TeamUsage};
+use productionkafka_decisions::planner::cluster::status::lag::MIN_AGE;
+use productionkafka_decisions::planner::teams::report::{Details, GroupUsage, Report, Service, TeamUsage};
 use productionkafka_decisions::render::labels::report_labels;
 
 #[derive(Debug, clap::Args)]
@@ -43,7 +46,18 @@ pub async fn run(args: Args) -> CommandResult {
         )));
     }
 
-    let texts: Vec<String> = reports.iter().map(|report| text(report, Timestamp::now())).collect();
+    let leases = reports.iter().filter_map(|report| report.operator_lease.clone());
+    let renewals = operator_lease::read(&client, leases.collect()).await;
+    let now = Timestamp::now();
+
+    let mut texts = Vec::new();
+    for report in &mut reports {
+        let doubt = operator_lease::doubt(report, &renewals, now);
+        if doubt.is_some() {
+            report.service = Service::Unknown;
+        }
+        texts.push(text(report, doubt, now));
+    }
     args.output
         .styled(&serde_json::json!({"items": reports}), &texts.join("\n"));
     Ok(exit_code(reports.iter().any(|report| report.service != Service::Works)))
@@ -65,8 +79,9 @@ async fn read_reports(client: &Client) -> Result<Vec<Report>, CommandError> {
     listed.iter().map(parse).collect()
 }
 
-fn text(report: &Report, now: Timestamp) -> String {
-    let state = diagnosis(Some(&report.service)).map_or_else(|| "works".to_owned(), |problem| problem.message);
+fn text(report: &Report, doubt: Option<Diagnosis>, now: Timestamp) -> String {
+    let problem = doubt.or_else(|| diagnosis(Some(&report.service)));
+    let state = problem.map_or_else(|| "works".to_owned(), |problem| problem.message);
     let headline = plain(format_args!(
         "cluster {}/{}: {state}",
         report.cluster_namespace, report.cluster
@@ -158,11 +173,10 @@ fn detail_tables(details: &Details, now: Timestamp) -> Vec<String> {
         ]
     });
     let groups = details.groups.iter().flatten().map(|group| {
-        let age = group.oldest_unread_at.as_ref().map(|oldest| age(oldest, now));
         [
             plain(&group.name),
             known(group.lag),
-            if group.lag == Some(0) { plain("-") } else { known(age) },
+            age(group, now),
             plain(group.deleted_unread),
         ]
     });
@@ -171,6 +185,10 @@ fn detail_tables(details: &Details, now: Timestamp) -> Vec<String> {
     parts.extend(unless_empty(["TOPIC", "PARTITIONS", "STORED", "WRITES"], topics));
     parts.extend(unless_empty(["USER", "WRITES", "READS", "THROTTLED"], users));
     parts.extend(unless_empty(["GROUP", "LAG", "AGE", "DELETED-UNREAD"], groups));
+    let behind = consumers_fact(details, now).map_or_default(|fact| fact.details);
+    parts.extend(unless_empty(["CONSUMERS"], behind.iter().map(|line| [plain(line)])));
+    let loss = data_loss(details).map(|loss| [plain(loss.message)]);
+    parts.extend(unless_empty(["DATA LOSS"], loss.into_iter()));
     parts.extend(unless_empty(
         ["DENIED"],
         details.denials.iter().map(|denial| [plain(denied(denial))]),
@@ -185,6 +203,20 @@ fn detail_tables(details: &Details, now: Timestamp) -> Vec<String> {
         ));
     }
     parts
+}
+
+/// The report is up to a minute old, so a shorter age would be mostly that of the report.
+fn age(group: &GroupUsage, now: Timestamp) -> Cell {
+    let oldest = group
+        .oldest_unread_at
+        .as_ref()
+        .and_then(|text| text.parse::<Timestamp>().ok());
+
+    match oldest.map(|oldest| now.duration_since(oldest)) {
+        _ if group.lag == Some(0) => plain("-"),
+        Some(age) if age < MIN_AGE => plain(format_args!("under {}", duration(MIN_AGE.as_secs()))),
+        age => known(age.map(|age| duration(age.as_secs()))),
+    }
 }
 
 fn unless_empty<const N: usize>(header: [&str; N], rows: impl Iterator<Item = [Cell; N]>) -> Option<String> {

@@ -70,6 +70,7 @@ pub async fn renew(
         cluster_namespace: key.namespace.clone(),
         cluster: key.name.clone(),
         service: service.clone(),
+        operator_lease: context.settings.lease.clone(),
         teams,
         details,
     };
@@ -137,6 +138,9 @@ fn measure(
         partitions: view.map(|view| view.partitions.as_slice()),
         rates: &monitors.disk_usage.rates,
         lags: monitors.consumer_lag.of_all_groups().as_deref(),
+        thresholds: &cluster.thresholds,
+        status: observed.cache.status.computed.as_ref(),
+        now: context.now(),
         users: &context.stores.users_of(cluster),
         activity: &observed.users.activity,
         declared: [observed.declared_by_topics, &observed.users.declared],
@@ -148,15 +152,19 @@ async fn write(context: &Context, namespace: &str, report: &Report, is_warming_u
     let key = apply::key_of(namespace, &desired);
 
     let is_of_former_process = context.applied.get(&key).is_none();
-    if is_warming_up && is_of_former_process && stored_service(context, &key).await?.as_ref() == Some(&report.service) {
+    if is_warming_up
+        && is_of_former_process
+        && let Some(stored) = stored_report(context, &key).await?
+        && !report.has_news(&stored)
+    {
         return Ok(());
     }
     apply::child(context, namespace, &desired).await.map(drop)
 }
 
-async fn stored_service(context: &Context, key: &ObjectKey) -> Result<Option<Service>, ReconcileError> {
+async fn stored_report(context: &Context, key: &ObjectKey) -> Result<Option<Report>, ReconcileError> {
     let live = request::get(context, key).await?;
-    Ok(live.and_then(|live| Some(Report::of_object(&live).ok()?.service)))
+    Ok(live.and_then(|live| Report::of_object(&live).ok()))
 }
 
 /// Deletes the cluster's reports in all other namespaces.

@@ -26,6 +26,7 @@ impl Simulation {
         let settings = Settings {
             operator_image: "docker.io/productionkafka/operator:0.1.0".into(),
             operator_namespace: None,
+            lease: None,
             metrics_from: Vec::new(),
             cluster_domain: "cluster.local".into(),
             may_delete_volumes: true,

@@ -21,6 +21,7 @@ use kube::core::PartialObjectMeta;
 use kube::runtime::events::{Recorder, Reporter};
 use kube::runtime::watcher::Event;
 use productionkafka_api::json;
+use productionkafka_decisions::planner::teams::report::LeaseName;
 use productionkafka_decisions::render::ObjectKind;
 use productionkafka_runtime::metrics::Metrics;
 use serde::de::DeserializeOwned;
@@ -69,6 +70,10 @@ impl Operator {
             settings: Settings {
                 operator_image: "docker.io/productionkafka/operator:0.1.0".into(),
                 operator_namespace: Some("operators".into()),
+                lease: Some(LeaseName {
+                    namespace: "operators".into(),
+                    name: "productionkafka".into(),
+                }),
                 metrics_from: Vec::new(),
                 cluster_domain: "cluster.local".into(),
                 may_delete_volumes: true,

@@ -6,8 +6,10 @@ use crate::overview::snapshot::{Observed, Overview};
 use crate::tests::simulation::{Simulation, clock, on_one_thread};
 use crate::tests::users::teams::{edit, minutes, shared};
 use crate::tests::users::topic;
+use jiff::{SignedDuration, Timestamp};
 use productionkafka_decisions::planner::teams::report::Report;
-use productionkafka_kafka_client::groups::lag::GroupLag;
+use productionkafka_kafka_client::groups::expiry::Expiry;
+use productionkafka_kafka_client::groups::lag::{Gap, GroupLag};
 use serde_json::json;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,12 +19,26 @@ fn report(simulation: &Simulation, namespace: &str) -> Option<Report> {
     Some(Report::of_object(&serde_json::from_value(object).unwrap()).unwrap())
 }
 
-/// What `status` shows to the team `shop`.
+/// What `status` shows to the team `shop` while the operator runs.
 fn status(simulation: &Simulation) -> Entry {
+    status_with(simulation, report(simulation, "shop"), &Ok(Some(clock::now())))
+}
+
+fn status_with(simulation: &Simulation, report: Option<Report>, renewal: &Result<Option<Timestamp>, String>) -> Entry {
     let user = serde_json::from_value(simulation.get("kafkausers", "shop/app").unwrap()).unwrap();
-    let mut observed = vec![Observed::Dependent(Arc::new(Dependent::of_user(&user)))];
-    observed.extend(report(simulation, "shop").map(|report| Observed::Report("shop".into(), Arc::new(report))));
+    let leases = report.iter().filter_map(|report| report.operator_lease.clone());
+
+    let mut observed = vec![
+        Observed::Dependent(Arc::new(Dependent::of_user(&user))),
+        Observed::Leases(leases.map(|lease| (lease, renewal.clone())).collect()),
+    ];
+    observed.extend(report.map(|report| Observed::Report("shop".into(), Arc::new(report))));
     Overview::of(&observed, clock::now()).items.remove(0)
+}
+
+fn status_of_owner(simulation: &Simulation) -> Entry {
+    let cluster = productionkafka_api::json::typed(&simulation.get("productionkafkas", "orders").unwrap()).unwrap();
+    crate::overview::cluster::entry(&cluster, clock::now())
 }
 
 fn details(entry: &Entry, topic: Topic) -> String {
@@ -95,7 +111,7 @@ kafka_server_quota_byte_rate{quota="Produce",user="bank-app"} 70000.0"#
         );
         for group in ["shop.checkout", "bank.audit"] {
             let lag = GroupLag {
-                records: 40,
+                records: 40_000,
                 ..GroupLag::default()
             };
             simulation.kafka.state().group_lags.insert(group.into(), lag);
@@ -103,7 +119,10 @@ kafka_server_quota_byte_rate{quota="Produce",user="bank-app"} 70000.0"#
         minutes(&mut simulation).await;
 
         let entry = status(&simulation);
-        assert_eq!(details(&entry, Topic::Consumers), "shop.checkout: 40 records");
+        assert_eq!(
+            details(&entry, Topic::Consumers),
+            "shop.checkout: more than 10,000 records"
+        );
         assert_eq!(
             details(&entry, Topic::Access),
             "user shop-app has no ACL for Write on Topic shop.new"
@@ -128,6 +147,115 @@ kafka_server_quota_byte_rate{quota="Produce",user="bank-app"} 70000.0"#
         });
         minutes(&mut simulation).await;
         assert_eq!(details(&status(&simulation), Topic::Access), "");
+    });
+}
+
+#[test]
+fn a_team_reads_the_same_about_its_group_as_the_owner() {
+    on_one_thread(async {
+        let mut simulation = shared().await;
+        let hour_ago = clock::now() - SignedDuration::from_hours(1);
+        let behind = GroupLag {
+            records: 480,
+            oldest: Some(hour_ago),
+            ..GroupLag::default()
+        };
+        let expiry = Some(Expiry {
+            at: clock::now() + SignedDuration::from_hours(9),
+            is_by_size: false,
+            used_percent: 90,
+        });
+        let deleted = GroupLag {
+            deleted: 990,
+            ..GroupLag::default()
+        };
+        let waits_since = Some(hour_ago);
+
+        for (lag, words, reason) in [
+            (
+                GroupLag { expiry, ..behind },
+                "may delete records in 8 h",
+                "RecordsExpiring",
+            ),
+            (deleted, "990 records deleted unread", "RecordsDeletedUnread"),
+            (GroupLag { waits_since, ..behind }, "waits for a transaction", "Ready"),
+            (GroupLag::unknown(Gap::NoCommit), "has committed no offsets", "Ready"),
+            (behind, "", "Ready"),
+        ] {
+            simulation.kafka.state().group_lags = [("shop.checkout".to_owned(), lag)].into();
+            minutes(&mut simulation).await;
+
+            let entry = status(&simulation);
+            let line = details(&entry, Topic::Consumers);
+            assert_eq!(line, details(&status_of_owner(&simulation), Topic::Consumers));
+            assert!(line.contains(words) && line.is_empty() == words.is_empty(), "{line}");
+            assert_eq!(entry.diagnosis.reason, reason);
+        }
+    });
+}
+
+#[test]
+fn a_team_is_told_of_the_losses_in_its_own_topics() {
+    on_one_thread(async {
+        let mut simulation = shared().await;
+        let entries = ["shop.carts", "bank.accounts"]
+            .map(|topic| json!({"topic": topic, "partitions": [0], "certain": true, "reason": "LogTruncated"}));
+        let loss = json!({"noticedAt": format!("{:.0}", clock::now()), "message": "lost", "entries": entries});
+        simulation.edit("productionkafkas", "orders", |cluster| {
+            cluster["status"]["dataLoss"] = loss
+        });
+        simulation.kill();
+        minutes(&mut simulation).await;
+
+        let diagnosis = status(&simulation).diagnosis;
+        assert_eq!(
+            (diagnosis.health, diagnosis.message.as_str()),
+            (Health::Critical, "Kafka has lost at least shop.carts-0")
+        );
+        assert!(!format!("{:?}", report(&simulation, "shop")).contains("bank"));
+    });
+}
+
+#[test]
+fn a_report_that_no_operator_vouches_for_is_unknown() {
+    on_one_thread(async {
+        let simulation = shared().await;
+        let long_ago = clock::now() - SignedDuration::from_secs(61);
+
+        for (renewal, reason) in [
+            (Ok(Some(long_ago)), "OperatorDown"),
+            (Ok(None), "OperatorDown"),
+            (Err("forbidden".to_owned()), "ReportUnconfirmed"),
+        ] {
+            let diagnosis = status_with(&simulation, report(&simulation, "shop"), &renewal).diagnosis;
+            assert_eq!((diagnosis.health, diagnosis.reason.as_str()), (Health::Unknown, reason));
+        }
+    });
+}
+
+#[test]
+fn a_report_of_the_last_release_is_unknown_until_a_new_operator_replaces_it() {
+    const STORED: &str = r#"{"clusterNamespace":"kafka","cluster":"orders","service":{"state":"Works"},
+        "teams":[{"team":"shop","budget":{},"declared":{},"partitions":3,"storedBytes":1000,"writtenBytesPerSecond":0,
+        "readBytesPerSecond":null,"throttledUsers":0}],"details":{"topics":[],"users":[],"denials":[],"unlisted":0,
+        "groups":[{"name":"shop.checkout","lag":0,"oldestUnreadAt":null,"deletedUnread":990}]}}"#;
+
+    on_one_thread(async {
+        let mut simulation = shared().await;
+        simulation.edit("configmaps", "shop/kafka-report.kafka.orders", |object| {
+            object["data"]["report.json"] = json!(STORED);
+        });
+
+        let entry = status(&simulation);
+        assert_eq!(entry.diagnosis.reason, "ReportUnconfirmed");
+        assert_eq!(
+            details(&entry, Topic::Consumers),
+            "the report doesn't say which groups are behind"
+        );
+
+        simulation.kill();
+        minutes(&mut simulation).await;
+        assert_eq!(status(&simulation).diagnosis.health, Health::Healthy);
     });
 }
 

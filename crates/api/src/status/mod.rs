@@ -83,8 +83,8 @@ pub struct ProductionKafkaStatus {
     pub rebalance: Option<RebalanceStatus>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tiered_storage: Option<TieredStorageStatus>,
-    /// Consumer groups whose lag is above `monitoring.thresholds`, or that lose records to retention, at most 10.
-    /// The metrics have the exact lag.
+    /// Consumer groups whose lag is above `monitoring.thresholds`, that lose records to retention, or that wait for a
+    /// transaction, at most 10. The metrics have the exact lag.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub lagging_groups: Vec<LaggingGroup>,
     /// Why `laggingGroups` may be incomplete or old.
@@ -352,7 +352,7 @@ pub struct TopicShare {
 pub struct LaggingGroup {
     /// Name of the group, at most 249 characters of it.
     pub group: String,
-    /// The highest threshold that its lag is above, in records. 0 if the group is only listed for its retention.
+    /// The highest threshold that its lag is above, in records. 0 if the group is listed for another reason.
     pub more_than: i64,
     /// The timestamp of its oldest unread record (RFC 3339). While the group reads, it is only renewed when the age has
     /// changed by a tenth.
@@ -367,6 +367,9 @@ pub struct LaggingGroup {
     /// Records after its committed offsets that Kafka has deleted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub deleted_unread: Option<i64>,
+    /// Since when the transaction that it waits for is open (RFC 3339), from five minutes on.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub waiting_since: Option<String>,
 }
 
 /// Ready brokers whose load is above `monitoring.thresholds`, or unknown. Needs `monitoring.jmxExporter`.

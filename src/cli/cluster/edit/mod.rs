@@ -159,6 +159,7 @@ async fn preview_edit(
     let settings = Settings {
         operator_image: DEFAULT_OPERATOR_IMAGE.to_owned(),
         operator_namespace: None,
+        lease: None,
         metrics_from: Vec::new(),
         cluster_domain: args.cluster_domain.clone(),
         may_delete_volumes: true,

@@ -6,6 +6,7 @@ use jiff::{SignedDuration, Timestamp};
 use productionkafka_decisions::model::time::age::is_recent;
 use productionkafka_decisions::planner::cluster::snapshot::GroupLags;
 use productionkafka_decisions::planner::cluster::snapshot::kafka::KafkaSnapshot;
+use productionkafka_decisions::planner::cluster::status::lag::gap_message;
 use productionkafka_kafka_client::groups::lag::{Gap, GroupLag, seconds_between};
 use productionkafka_kafka_client::groups::lag_query::{LagQuery, LagReading};
 use productionkafka_kafka_client::groups::search::LagMemory;
@@ -188,7 +189,7 @@ impl Lags {
         let failure = failure
             .map(|(broker, error)| format!("broker {broker} doesn't report its groups: {:.300}", error.explain()));
         let mut problem = failure.or(problem);
-        let all = problem.is_none().then(|| Arc::new(reading.groups.clone()));
+        let is_complete = problem.is_none();
         let mut groups = BTreeMap::new();
         if problem.is_some() {
             groups.clone_from(&self.groups);
@@ -199,15 +200,11 @@ impl Lags {
             let last = self.groups.get(&name).map(|group| group.lag);
             match lag.gap {
                 Some(Gap::Unreadable) => {
-                    problem.get_or_insert_with(|| {
-                        format!("the offsets of group {name:.249}, or the ends of its partitions, can't be read")
-                    });
+                    problem.get_or_insert_with(|| gap_message(&name, Gap::Unreadable));
                 }
                 // A new member takes a few seconds for its first commit.
                 Some(Gap::NoCommit) if last.is_some_and(|last| last.gap == lag.gap) => {
-                    without_commit.get_or_insert_with(|| {
-                        format!("group {name:.249} has committed no offsets for a partition with records")
-                    });
+                    without_commit.get_or_insert_with(|| gap_message(&name, Gap::NoCommit));
                 }
                 _ => {}
             }
@@ -219,6 +216,8 @@ impl Lags {
             groups.insert(name, ReportedGroup { lag, stands_still });
         }
 
+        let all = groups.iter().map(|(name, group)| (name.clone(), group.lag));
+        let all = is_complete.then(|| Arc::new(all.collect()));
         let mut lags = Self {
             at: reading.at,
             groups,

@@ -3,11 +3,12 @@
 
 use super::ledger::Amounts;
 use crate::model::names::ClusterKey;
+use crate::model::validate::is_dns_label;
 use crate::planner::cluster::cause::{Cause, Health};
 use crate::planner::cluster::status::summary;
 use crate::render::{self, DesiredObject};
 use kube::core::DynamicObject;
-use productionkafka_api::{FailedLogin, ProductionKafkaStatus, QuotaField};
+use productionkafka_api::{DataLossEntry, FailedLogin, LaggingGroup, ProductionKafkaStatus, QuotaField};
 use serde::{Deserialize, Serialize};
 
 const KEY: &str = "report.json";
@@ -19,11 +20,27 @@ pub struct Report {
     pub cluster_namespace: String,
     pub cluster: String,
     pub service: Service,
+    /// A report has no time, because an idle cluster causes no writes. It is current while an operator renews this Lease.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub operator_lease: Option<LeaseName>,
     /// One in a team's namespace, and all in the cluster's.
     pub teams: Vec<TeamUsage>,
     /// Only in a team's namespace.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub details: Option<Details>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct LeaseName {
+    pub namespace: String,
+    pub name: String,
+}
+
+impl LeaseName {
+    /// A team can edit its report, and these names become part of a URL.
+    pub fn is_valid(&self) -> bool {
+        is_dns_label(&self.namespace) && self.name.split('.').all(is_dns_label)
+    }
 }
 
 /// Whether the cluster works for applications. It has no free text, which could name what belongs to others.
@@ -119,6 +136,18 @@ pub struct Details {
     pub users: Vec<UserUsage>,
     /// The one that is furthest behind first. `None` if they can't be read.
     pub groups: Option<Vec<GroupUsage>>,
+    /// The team's part of `status.laggingGroups`, with ten places of its own. `None` if the report has no such list.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lagging_groups: Option<Vec<LaggingGroup>>,
+    /// Why that list may be incomplete or old.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lag_unknown: Option<String>,
+    /// The team's part of `status.dataLoss`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub data_losses: Vec<DataLossEntry>,
+    /// The status has no room for all losses, so the team may have more.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_more_losses: bool,
     pub denials: Vec<Denial>,
     /// Topics with no more replicas than the cluster's default for `min.insync.replicas`, and without a `KafkaTopic`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -172,6 +201,20 @@ pub fn name(cluster: &ClusterKey) -> String {
 }
 
 impl Report {
+    /// Whether it says more than new figures. A new process needs minutes for those, but a problem must not wait.
+    pub fn has_news(&self, stored: &Self) -> bool {
+        let has_new_details = self
+            .details
+            .as_ref()
+            .zip(stored.details.as_ref())
+            .is_some_and(|(new, old)| {
+                (new.groups.is_some() && new.lagging_groups != old.lagging_groups)
+                    || new.data_losses != old.data_losses
+                    || new.has_more_losses != old.has_more_losses
+            });
+        self.service != stored.service || self.operator_lease != stored.operator_lease || has_new_details
+    }
+
     pub fn config_map(&self, namespace: &str) -> DesiredObject {
         let cluster = ClusterKey {
             namespace: self.cluster_namespace.clone(),

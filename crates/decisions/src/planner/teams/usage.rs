@@ -6,13 +6,16 @@ use super::report::{Denial, Details, GroupUsage, TeamUsage, TopicFigures, TopicU
 use super::{is_within, owner_of_topic};
 use crate::model::text::first_chars;
 use crate::planner::capacity::rates::{PartitionRate, PartitionRates};
+use crate::planner::cluster::snapshot::GroupLags;
+use crate::planner::cluster::status::lag;
 use crate::planner::users::access::decision::Access;
 use crate::planner::users::applications::activity::{Activity, RatesByUser};
 use crate::planner::users::foreign_access::was_applied;
 use crate::planner::users::principals::{mtls_names, name_of};
+use jiff::Timestamp;
 use kube::ResourceExt as _;
 use productionkafka_api::conditions::rfc3339;
-use productionkafka_api::{KafkaUser, Team, TeamResource};
+use productionkafka_api::{KafkaUser, LaggingGroup, ProductionKafkaStatus, Team, TeamResource, Thresholds};
 use productionkafka_kafka_client::PartitionState;
 use productionkafka_kafka_client::groups::lag::GroupLag;
 use std::cmp::Reverse;
@@ -35,6 +38,10 @@ pub struct UsageInput<'a> {
     /// The names of the topics that have a `KafkaTopic`, whose status says what they are missing.
     pub managed_topics: &'a HashSet<String>,
     pub lags: Option<&'a BTreeMap<String, GroupLag>>,
+    pub thresholds: &'a Thresholds,
+    /// What the cluster's owner is told.
+    pub status: Option<&'a ProductionKafkaStatus>,
+    pub now: Timestamp,
     /// Those that the cluster allows.
     pub users: &'a [Arc<KafkaUser>],
     pub activity: &'a Activity,
@@ -165,6 +172,10 @@ fn details(
     let mut groups = input.lags.map(|lags| groups_of(team, lags));
     let unlisted = shorten(&mut topics) + shorten(&mut users) + groups.as_mut().map_or(0, shorten);
 
+    let loss = input.status.and_then(|status| status.data_loss.as_ref());
+    let losses = loss.into_iter().flat_map(|loss| &loss.entries);
+    let own_losses = losses.filter(|entry| is_within(&entry.topic, &team.topic_prefixes));
+
     let denials = input.activity.denials.get(&team.namespace).into_iter().flatten();
     let failed_logins = input.activity.failed_logins.get(&team.namespace).into_iter().flatten();
     Details {
@@ -172,20 +183,48 @@ fn details(
         topics,
         users,
         groups,
+        lagging_groups: Some(lagging_groups(input, team)),
+        lag_unknown: lag_unknown(input, team),
+        data_losses: own_losses.cloned().collect(),
+        has_more_losses: loss.is_some_and(|loss| loss.has_more),
         denials: denials.map(denial).collect(),
         without_spare_replica,
         unlisted,
     }
 }
 
+fn own_lags<'a>(team: &Team, lags: &'a BTreeMap<String, GroupLag>) -> impl Iterator<Item = (&'a String, &'a GroupLag)> {
+    lags.iter().filter(|(name, _)| is_within(name, &team.group_prefixes))
+}
+
+/// A group that the cluster's status lists has the same times here, and stays while the lag can't be read.
+fn lagging_groups(input: &UsageInput<'_>, team: &Team) -> Vec<LaggingGroup> {
+    let in_status = input.status.into_iter().flat_map(|status| &status.lagging_groups);
+    let own_in_status = in_status.filter(|listed| is_within(&listed.group, &team.group_prefixes));
+    let previous: Vec<LaggingGroup> = own_in_status.cloned().collect();
+
+    let own = input.lags.map(|lags| GroupLags {
+        groups: own_lags(team, lags).map(|(name, lag)| (name.clone(), *lag)).collect(),
+        problem: None,
+    });
+    lag::lagging(own.as_ref(), input.thresholds, &previous, input.now)
+}
+
+/// The reason in the cluster's status may name the group of another team.
+fn lag_unknown(input: &UsageInput<'_>, team: &Team) -> Option<String> {
+    let Some(lags) = input.lags else {
+        return Some("the operator can't read the lag at the moment".to_owned());
+    };
+    own_lags(team, lags).find_map(|(name, of_group)| Some(lag::gap_message(name, of_group.gap?)))
+}
+
 fn groups_of(team: &Team, lags: &BTreeMap<String, GroupLag>) -> Vec<GroupUsage> {
-    let own = lags.iter().filter(|(name, _)| is_within(name, &team.group_prefixes));
-    let mut groups: Vec<GroupUsage> = own
+    let mut groups: Vec<GroupUsage> = own_lags(team, lags)
         .map(|(name, lag)| GroupUsage {
             name: first_chars(name, MAX_GROUP_CHARS),
             lag: lag.total().map(|records| rounded(records.unsigned_abs())),
             oldest_unread_at: lag.oldest.map(rfc3339),
-            deleted_unread: rounded(lag.deleted.unsigned_abs()),
+            deleted_unread: lag.deleted.unsigned_abs(),
         })
         .collect();
 

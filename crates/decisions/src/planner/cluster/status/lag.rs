@@ -1,18 +1,22 @@
-//! The consumer groups that are far behind, or lose records to retention. The lag changes with every record and the age
-//! with every second, so the status has a threshold and points in time.
+//! The consumer groups that are far behind, lose records to retention, or wait for a transaction, for the cluster's status
+//! and for the reports of teams. The lag changes with every record and the age with every second, so both have thresholds
+//! and points in time.
 
 use crate::model::text::first_chars;
 use crate::planner::cluster::snapshot::GroupLags;
 use jiff::{SignedDuration, Timestamp};
 use productionkafka_api::{LaggingGroup, Thresholds};
 use productionkafka_kafka_client::groups::expiry::Expiry;
+use productionkafka_kafka_client::groups::lag::Gap;
 use std::cmp::Reverse;
 
 const MAX_GROUPS: usize = 10;
 /// The oldest record of a group that reads changes with each reading. From this age on, a tenth of it is a minute.
-const MIN_AGE: SignedDuration = SignedDuration::from_mins(10);
+pub const MIN_AGE: SignedDuration = SignedDuration::from_mins(10);
 /// For a group whose age is in the status already.
 const MIN_LISTED_AGE: SignedDuration = SignedDuration::from_mins(9);
+/// As in the alert `KafkaConsumerWaitsForTransaction`.
+const MIN_WAIT: SignedDuration = SignedDuration::from_mins(5);
 
 pub fn lagging(
     lags: Option<&GroupLags>,
@@ -28,7 +32,8 @@ pub fn lagging(
     for (name, lag) in &lags.groups {
         let more_than = limits.into_iter().filter(|limit| lag.records > *limit).max();
         let expiring = lag.expiry.is_some_and(Expiry::is_near);
-        if more_than.is_none() && !expiring && lag.deleted == 0 {
+        let waits_since = lag.waits_since.filter(|since| now.duration_since(*since) > MIN_WAIT);
+        if more_than.is_none() && !expiring && lag.deleted == 0 && waits_since.is_none() {
             continue;
         }
 
@@ -49,6 +54,7 @@ pub fn lagging(
                 .map(|expiry| steady(expiry.at, before.and_then(|before| before.expires_at.as_deref()), now)),
             expiring,
             deleted_unread: (lag.deleted > 0).then_some(lag.deleted),
+            waiting_since: waits_since.map(|since| format!("{since:.0}")),
         });
     }
 
@@ -57,6 +63,14 @@ pub fn lagging(
     listed.sort_by(|left, right| urgency(left).cmp(&urgency(right)).then(left.group.cmp(&right.group)));
     listed.truncate(MAX_GROUPS);
     listed
+}
+
+/// Why the lag of a group is unknown.
+pub fn gap_message(group: &str, gap: Gap) -> String {
+    match gap {
+        Gap::Unreadable => format!("the offsets of group {group:.249}, or the ends of its partitions, can't be read"),
+        Gap::NoCommit => format!("group {group:.249} has committed no offsets for a partition with records"),
+    }
 }
 
 /// The previous time stays until it is wrong by a tenth of the distance from now.
@@ -129,6 +143,18 @@ mod tests {
         assert_eq!(listed(&[("a", since(0, 1))], &[], 590)[0].oldest_unread_at, None);
         assert_eq!(listed(&[("a", since(0, 1))], &before, 590), before);
         assert_ne!(listed(&[("a", since(120, 1))], &before, 1120), before);
+    }
+
+    #[test]
+    fn a_group_that_waits_for_a_transaction_is_listed_after_five_minutes() {
+        let waiting = GroupLag {
+            waits_since: Some(at(0)),
+            ..behind(3)
+        };
+
+        assert_eq!(listed(&[("a", waiting)], &[], 300), []);
+        let all = listed(&[("a", waiting)], &[], 301);
+        assert_eq!(all[0].waiting_since.as_deref(), Some("1970-01-01T00:00:00Z"));
     }
 
     #[test]

@@ -10,7 +10,7 @@ pub mod data_loss;
 mod exceptions;
 pub mod first_start;
 mod hibernation;
-mod lag;
+pub mod lag;
 pub mod loss_message;
 mod no_leader;
 mod nodes;
@@ -149,7 +149,7 @@ fn status_without_conditions(input: &ClusterInput) -> ProductionKafkaStatus {
         rebalance: report.rebalance.clone().or_else(|| old?.rebalance.clone()),
         lagging_groups: lag::lagging(
             lags,
-            &input.resource.spec.monitoring.thresholds,
+            &cluster.thresholds,
             old.map_or(&[], |old| &old.lagging_groups),
             input.now,
         ),

@@ -117,13 +117,10 @@ fn diagnosis(context: &Context, plugin: &Plugin<'_>, shop: &Client<'_>) -> Resul
         plugin.expect("usage", 0, &["shop", "bank"])?
     ));
 
-    for expected in [
-        "the cluster works",
-        "shop.checkout: 900 records",
-        "Topic shop.forbidden",
-    ] {
+    for expected in ["the cluster works", "Topic shop.forbidden"] {
         ensure!(status.contains(expected), "{status}");
     }
+    ensure!(!status.contains("shop.checkout"), "a small lag is listed: {status}");
     // The team's own applications have asked for topics of `bank`.
     let mut lines = usage.lines().chain(status.lines());
     ensure!(lines.all(|line| !line.contains("bank") || line.contains("has no ACL for Describe on Topic bank.")));
