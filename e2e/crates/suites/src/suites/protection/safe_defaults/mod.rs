@@ -2,6 +2,7 @@
 //! lose records, leak them, or give a wrong result.
 
 mod access;
+mod facts;
 mod first_start;
 mod outages;
 mod records;
@@ -19,7 +20,7 @@ pub const SUITE: Suite = Suite {
     nodes: 1,
     kafka: &[DEFAULT_KAFKA],
     operator: true,
-    namespaces: &[NAMESPACE, first_start::NAMESPACE],
+    namespaces: &[NAMESPACE, first_start::NAMESPACE, facts::TEAM],
     run,
     bench: None,
 };
@@ -30,6 +31,7 @@ fn run(context: &Context) -> Result<Report> {
 
     if report.setup("the cluster of the README is Ready", || start(context)) {
         access::tests(context, &mut report)?;
+        facts::tests(context, &mut report)?;
         records::tests(context, &mut report)?;
         report.test("first start: an edit corrects pools that never started", || {
             first_start::corrected_pools(context)

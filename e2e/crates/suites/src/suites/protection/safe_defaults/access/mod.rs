@@ -3,6 +3,7 @@
 mod client_settings;
 mod fixture;
 mod guards;
+pub(super) mod fixture;
 mod leaks;
 mod rejected_edits;
 
