@@ -2,6 +2,7 @@
 //! Secrets and Kafka.
 
 use super::applications::monitor::Monitor;
+use super::pending_deletions::stored_record::StoredRecord;
 use crate::controller::resource::ClusterMissing;
 use jiff::Timestamp;
 use kube::ResourceExt;
@@ -26,6 +27,10 @@ pub struct UsersCache {
     pub snapshot: Option<UsersSnapshot>,
     pub acls: KnownAcls,
     pub deleted_certificates: Record,
+    /// The users that have credentials or ACLs from the operator.
+    pub(super) managed: StoredRecord,
+    /// The users that were deleted while Kafka didn't answer, and those that a removed team has left behind.
+    pub(super) deleted: StoredRecord,
     /// Uids of teams' users whose access is revoked, until their status says so.
     pub revoked: std::collections::HashSet<String>,
     /// Reconciliations in a row that have left new ACLs to a later Job.

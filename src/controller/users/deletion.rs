@@ -1,9 +1,10 @@
 //! Deletes users. Their credentials, quotas and ACLs are deleted first, for all users in the same requests, then the
 //! finalizer is removed. What doesn't belong to the resource stays: if the resource was never applied, that is
-//! everything. If the cluster doesn't exist, `pending_deletions` does that later.
+//! everything. If Kafka doesn't answer, `pending_deletions` does that later.
 
 use super::reconciliation::Reconciliation;
 use super::revoked_certificates::is_recorded;
+use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::queue::requeue::RECHECK_INTERVAL;
 use crate::error::ReconcileError;
 use crate::k8s::finalizers::{self, Finalizer};
@@ -21,7 +22,10 @@ pub(super) fn first_problem(results: Vec<(Arc<KafkaUser>, Result<(), ReconcileEr
 
 /// Removes the finalizers of users that have nothing left in Kafka, and of those whose name in Kafka belongs to another
 /// resource, once their certificates are recorded. A failure for one user doesn't block the others.
-pub(super) async fn remove_finalizers(reconciliation: &mut Reconciliation<'_>) -> Result<(), ReconcileError> {
+pub(super) async fn remove_finalizers(
+    reconciliation: &mut Reconciliation<'_>,
+    handle: &ClusterHandle,
+) -> Result<(), ReconcileError> {
     let users = reconciliation.users();
     let in_use = succession::names_in_use(users);
     let can_go = |user: &&Arc<KafkaUser>| {
@@ -41,8 +45,15 @@ pub(super) async fn remove_finalizers(reconciliation: &mut Reconciliation<'_>) -
         if user.team().is_some() {
             reconciliation.cache.revoked.extend(user.uid());
         }
-        reconciliation.cache.users.remove(&user.full_name());
+
+        // Nothing was revoked for a resource that has lost its status, so its entry stays.
+        let known = reconciliation.cache.users.remove(&user.full_name());
+        if let Some(known) = known.filter(|known| known.ownership.others.is_some()) {
+            reconciliation.cache.managed.record.remove(&known.uid);
+        }
     }
+    let managed = &mut reconciliation.cache.managed;
+    managed.try_to_save(reconciliation.context, &handle.cluster.names).await;
     first_problem(results)?;
 
     if !are_all_released {

@@ -4,6 +4,7 @@
 //! While nothing changes, a reconciliation reads and writes nothing. Once a minute everything is compared with Kafka.
 
 use super::cache::UsersCache;
+use super::pending_deletions::recording;
 use super::reconciliation::{Reconciliation, cluster_facts};
 use super::refresh::Observation;
 use super::{
@@ -15,6 +16,7 @@ use crate::controller::context::Context;
 use crate::controller::not_allowed;
 use crate::controller::queue::finalizers::{self, DueFinalizer};
 use crate::controller::queue::requeue::Requeue;
+use crate::controller::resource::Absence;
 use crate::error::ReconcileError;
 use crate::k8s::finalizers::Finalizer;
 use crate::k8s::resource_cache::{Completeness, Selection};
@@ -129,9 +131,13 @@ async fn run_steps(reconciliation: &mut Reconciliation<'_>, key: &ClusterKey) ->
     secret_updates::rescue(reconciliation).await;
     let Some(handle) = reconciliation.cluster else {
         reconciliation.cache.configured_groups.clear();
-        pending_deletions::release_without_cluster(reconciliation.context, key, &reconciliation.leaving).await?;
+        let mut ready_states = BTreeMap::new();
+        if let Some(absence) = note_absence(reconciliation, key) {
+            recording::release_without_kafka(reconciliation, key, absence).await?;
+            ready_states = report_missing_cluster(reconciliation, key, absence);
+        }
         return Ok(Progress {
-            ready_states: report_missing_cluster(reconciliation, key),
+            ready_states,
             is_full: false,
         });
     };
@@ -157,8 +163,8 @@ async fn run_steps(reconciliation: &mut Reconciliation<'_>, key: &ClusterKey) ->
     Ok(Progress { ready_states, is_full })
 }
 
-/// Reads all that the plan depends on. Also returns the names of users that were deleted without their cluster, and
-/// still have access.
+/// Reads all that the plan depends on. Also returns the names of users whose resource is gone, and that still
+/// have access.
 async fn observe(
     reconciliation: &mut Reconciliation<'_>,
     handle: &ClusterHandle,
@@ -194,6 +200,7 @@ async fn apply(
 
     // Kafka is changed to match the Secrets, and only for users whose status records that they are applied.
     let mut ready_states = secret_updates::prepare(reconciliation, handle, plan.refused(), is_full).await?;
+    recording::record_managed(reconciliation, handle).await;
     // A user's Secret says which names it has in Kafka, and each name gets quotas and ACLs.
     acls::compute_grants(reconciliation, handle, &mut ready_states);
     change::change_kafka(reconciliation, handle, is_full, &mut ready_states).await?;
@@ -211,7 +218,7 @@ async fn apply(
     teams::correct_acls(reconciliation, handle).await?;
 
     // Last, so that it sees what was revoked, which Jobs were started, and which successors have taken over.
-    deletion::remove_finalizers(reconciliation).await?;
+    deletion::remove_finalizers(reconciliation, handle).await?;
     acls::request_observation(reconciliation);
 
     Ok(ready_states)
@@ -232,22 +239,23 @@ fn missing_finalizers(reconciliation: &Reconciliation<'_>) -> Vec<DueFinalizer<K
     without_finalizer.map(due).collect()
 }
 
-/// The states of users whose cluster doesn't exist or can't be reached. Users that are ready aren't reported while
-/// the cluster exists, because they keep everything they have.
-fn report_missing_cluster(reconciliation: &mut Reconciliation<'_>, key: &ClusterKey) -> BTreeMap<String, ReadyState> {
+/// Why no broker answers. `None` while that may be brief, or if no user is concerned.
+fn note_absence(reconciliation: &mut Reconciliation<'_>, key: &ClusterKey) -> Option<Absence> {
     if reconciliation.staying.is_empty() && reconciliation.leaving.is_empty() {
-        return BTreeMap::new();
+        return None;
     }
 
-    let Some(absence) =
-        reconciliation
-            .cache
-            .cluster_missing
-            .note(reconciliation.context, key, &mut reconciliation.requeue)
-    else {
-        return BTreeMap::new();
-    };
+    let missing = &mut reconciliation.cache.cluster_missing;
+    missing.note(reconciliation.context, key, &mut reconciliation.requeue)
+}
 
+/// The states of users whose cluster doesn't exist or can't be reached. Users that are ready aren't reported while
+/// the cluster exists, because they keep everything they have.
+fn report_missing_cluster(
+    reconciliation: &mut Reconciliation<'_>,
+    key: &ClusterKey,
+    absence: Absence,
+) -> BTreeMap<String, ReadyState> {
     let users = reconciliation.staying.iter();
     let ready_states = users
         .filter_map(|user| Some((user.full_name(), absence.stored(key, user.is_ready())?)))

@@ -1,35 +1,37 @@
-//! Keeps the record of certificates and connections that outlive their users (`planner::users::credentials`) in a ConfigMap of the
+//! Keeps the record of certificates and logins that outlive their users (`planner::users::credentials`) in a ConfigMap of the
 //! cluster. The ConfigMap outlives the cluster's resource, like the CA that signed these certificates.
 //!
 //! A user that has had credentials must not be released before the record lists them.
 
 use super::cache::Record;
 use super::credentials;
-use super::reconciliation::Reconciliation;
+use super::reconciliation::{Reconciliation, cluster_facts};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::controller::records::Records;
 use crate::error::ReconcileError;
+use crate::k8s::apply;
 use crate::k8s::apply::applied_cache::ObjectKey;
-use crate::k8s::{apply, request};
 use kube::ResourceExt;
 use productionkafka_api::{KafkaUser, TeamResource, UserAuthenticationType};
 use productionkafka_decisions::model::ClusterNames;
 use productionkafka_decisions::pki;
-use productionkafka_decisions::planner::users::credentials::open_connections;
 use productionkafka_decisions::planner::users::credentials::revoked_certificates::{Certificates, Former};
 use productionkafka_decisions::planner::users::credentials::stored_credentials::CERTIFICATE;
 use productionkafka_decisions::planner::users::deletion::{EXPIRY_MARGIN, certificates_to_revoke, reservation_of};
 use productionkafka_decisions::planner::users::foreign_access::was_applied;
 use productionkafka_decisions::planner::users::ownership::adopted_generation;
+use productionkafka_decisions::planner::users::pending_deletions::PendingDeletion;
 use productionkafka_decisions::planner::users::principals::{name_of, reported_generation};
+use productionkafka_decisions::planner::users::snapshot::UsersSnapshot;
 use productionkafka_decisions::render::{self, ObjectKind};
+use std::sync::Arc;
 use std::time::Duration;
 
 /// How long a certificate counts as valid if neither it nor the cluster's spec can be read.
 const UNKNOWN_LIFETIME: Duration = Duration::from_hours(366 * 24);
 
-/// Records the certificates and connections of users that are being deleted. For the other users, notes whether those of
+/// Records the certificates and logins of users that are being deleted. For the other users, notes whether those of
 /// a deleted user have their name.
 pub(crate) async fn follow_deleted_users(
     reconciliation: &mut Reconciliation<'_>,
@@ -46,7 +48,7 @@ pub(crate) async fn follow_deleted_users(
 
     let leaf_lifetime = handle.cluster.security.leaf_lifetime;
     let mut wanted = reconciliation.cache.deleted_certificates.known();
-    let connection_lifetime = open_connections::lifetime(&handle.cluster);
+    let managed = &reconciliation.cache.managed.record;
     let snapshot = reconciliation.cache.snapshot.as_ref();
     for user in &reconciliation.leaving {
         let Some(cached) = reconciliation.cache.users.get(&user.full_name()) else {
@@ -55,7 +57,7 @@ pub(crate) async fn follow_deleted_users(
         if let Some(certificates) = certificates_to_revoke(user, cached, leaf_lifetime, now) {
             wanted.add(&user.name_any(), certificates);
         }
-        if let Some(reservation) = reservation_of(user, cached, snapshot, connection_lifetime, now) {
+        if let Some(reservation) = reservation_of(user, cached, managed, &cluster_facts(handle), snapshot, now) {
             wanted.reserve(&name_of(user), reservation, now);
         }
     }
@@ -68,6 +70,7 @@ pub(crate) async fn follow_deleted_users(
         };
 
         let name = name_of(user);
+        wanted.note_return(&name, &cached.uid);
         let is_new = cached.ownership.others.is_none();
         cached.succession.unreadable_entry = if is_new {
             wanted.unreadable_of(&name).cloned()
@@ -96,21 +99,40 @@ pub(crate) async fn follow_deleted_users(
             handle.cluster.names.former_users()
         )
     });
-    reconciliation.cache.deleted_certificates.wanted = wanted;
-    // A failure blocks only the deletion of the users that the record is about.
-    if let Err(error) = write(
-        context,
-        &handle.cluster.names,
-        &mut reconciliation.cache.deleted_certificates,
-    )
-    .await
-    {
+    let record = &mut reconciliation.cache.deleted_certificates;
+    record.wanted = wanted;
+    try_to_write(context, &handle.cluster.names, record).await;
+    Ok(())
+}
+
+/// Records the certificates and logins of users whose resource is gone. Returns whether the ConfigMap has them.
+pub(super) async fn reserve_names(
+    reconciliation: &mut Reconciliation<'_>,
+    handle: &ClusterHandle,
+    pending: &[PendingDeletion],
+    snapshot: &UsersSnapshot,
+) -> Result<bool, ReconcileError> {
+    let context = reconciliation.context;
+    let record = &mut reconciliation.cache.deleted_certificates;
+    load(context, &handle.cluster.names, record).await?;
+
+    record.wanted = record.known();
+    for deletion in pending {
+        deletion.reserve_name(&mut record.wanted, &handle.cluster, snapshot, context.now());
+    }
+    Ok(try_to_write(context, &handle.cluster.names, record).await)
+}
+
+/// A failure blocks only the deletion of the users that the record is about.
+async fn try_to_write(context: &Context, names: &ClusterNames, record: &mut Record) -> bool {
+    let written = write(context, names, record).await;
+    if let Err(error) = &written {
         tracing::warn!(
             error = %error.chain(),
             "can't record the credentials of deleted users; these users stay until it works"
         );
     }
-    Ok(())
+    written.is_ok()
 }
 
 /// Whether the record is up to date for this user, so that the user may be released.
@@ -121,24 +143,23 @@ pub fn is_recorded(user: &KafkaUser, record: &Record) -> bool {
         && record.wanted.reservation(&name_in_kafka) == record.stored.reservation(&name_in_kafka)
 }
 
-/// Records the certificates of users that are deleted while their cluster has no resource. A later resource adopts the
-/// cluster state, and with it the CA that has signed them.
-pub async fn record_without_cluster(
+/// Records the certificates of users that are deleted while Kafka doesn't answer. If the cluster has no resource, a later
+/// one adopts the cluster state, and with it the CA that has signed them.
+pub async fn record_without_kafka(
     context: &Context,
     names: &ClusterNames,
-    users: &[&KafkaUser],
+    users: &[Arc<KafkaUser>],
+    record: &mut Record,
 ) -> Result<(), ReconcileError> {
     let is_holder =
-        |user: &&&KafkaUser| user.spec.authentication.kind == UserAuthenticationType::Mtls && was_applied(user);
-    let mut holders = users.iter().filter(is_holder).peekable();
-    let state = ObjectKey::new(ObjectKind::ConfigMap, &names.namespace, &names.identity());
-    if holders.peek().is_none() || request::get(context, &state).await?.is_none() {
+        |user: &&Arc<KafkaUser>| user.spec.authentication.kind == UserAuthenticationType::Mtls && was_applied(user);
+    let holders: Vec<&Arc<KafkaUser>> = users.iter().filter(is_holder).collect();
+    if holders.is_empty() {
         return Ok(());
     }
 
-    let mut record = Record::default();
-    load(context, names, &mut record).await?;
-    record.wanted = record.stored.clone();
+    load(context, names, record).await?;
+    record.wanted = record.known();
 
     for user in holders {
         let own = match credentials::stored(context, user).await {
@@ -164,7 +185,7 @@ pub async fn record_without_cluster(
         );
     }
 
-    write(context, names, &mut record).await
+    write(context, names, record).await
 }
 
 /// Reads the record if its ConfigMap has changed. People may remove a user from it if they know that nobody else has

@@ -272,10 +272,21 @@ impl WatchCache {
 
     /// Whether the namespace is watched, and the current version of each of its KafkaUsers is known.
     pub fn knows_all_users(&self, namespace: &str) -> bool {
+        self.completeness_of_users(namespace) == Completeness::Complete
+    }
+
+    /// Whether the namespace is watched, and some version of each of its applied KafkaUsers is known.
+    pub fn knows_applied_users(&self, namespace: &str) -> bool {
+        self.completeness_of_users(namespace) != Completeness::Unknown
+    }
+
+    fn completeness_of_users(&self, namespace: &str) -> Completeness {
         let watched = lock(&self.namespaces);
-        (watched.is_empty() || watched.contains(namespace))
-            && self.covers(namespace)
-            && self.users.select(namespace, |_| false).completeness == Completeness::Complete
+        if (watched.is_empty() || watched.contains(namespace)) && self.covers(namespace) {
+            self.users.select(namespace, |_| false).completeness
+        } else {
+            Completeness::Unknown
+        }
     }
 
     /// The teams in the cluster's current spec, which may be invalid.

@@ -74,6 +74,11 @@ impl Access {
             }
         }
 
+        // Kafka didn't answer when a user was deleted, and the operator revokes its access once Kafka does.
+        if api.get(&Key::new("configmaps", "orders-deleted-users")).is_some() {
+            return Ok(());
+        }
+
         let works = self.revoked.clone().into_iter().find(|login| match login {
             Login::Password(mechanism, password) => self.opens(kafka, *mechanism, password),
             Login::Certificate(name) => may_read(kafka, name),

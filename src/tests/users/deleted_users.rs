@@ -1,6 +1,6 @@
 //! Deleted users lose their access at once, and no user waits for another one's keys or ACL Job.
 
-use super::{is_ready, put, rights_of, topic, until_ready};
+use super::{is_ready, put, rights_of, topic, until_ready, until_rejected};
 use crate::tests::incidents::created_again;
 use crate::tests::simulation::{CLUSTER, Simulation, clock, on_one_thread};
 use serde_json::json;
@@ -205,6 +205,9 @@ fn users_that_were_deleted_with_their_cluster_lose_their_access_and_can_be_creat
         .await;
         simulation.kill();
         put(&simulation, "app-0", &json!({"acls": [topic("payments", &["Write"])]}));
+        // The old password has worked from the start of the brokers until it was revoked.
+        until_rejected(&mut simulation, "app-0", "NameTaken").await;
+        Simulation::pass_time(3_700);
         until_ready(&mut simulation, "app-0").await;
         simulation.settle().await.unwrap();
 

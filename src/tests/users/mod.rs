@@ -13,6 +13,7 @@ mod key_stores;
 mod many_users;
 mod neighbours;
 mod open_connections;
+mod outliving_logins;
 mod ownership;
 mod partial_specs;
 mod password_from;

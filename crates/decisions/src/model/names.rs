@@ -110,9 +110,14 @@ impl ClusterNames {
         format!("{}-finished-restores", self.cluster)
     }
 
-    /// ConfigMap with the users that were deleted while the cluster had no resource.
+    /// ConfigMap with the users that were deleted while Kafka didn't answer.
     pub fn deleted_users(&self) -> String {
         format!("{}-deleted-users", self.cluster)
+    }
+
+    /// The ConfigMap with the users that the operator has given credentials or ACLs.
+    pub fn managed_users(&self) -> String {
+        format!("{}-managed-users", self.cluster)
     }
 
     /// ConfigMap with the last spec that was accepted.

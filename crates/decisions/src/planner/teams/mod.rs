@@ -34,10 +34,14 @@ pub fn owner_of_topic<'a>(topic: &str, teams: &'a [Team]) -> Option<&'a Team> {
 
 /// The team whose prefixes or namespace include the user with this name in Kafka.
 pub fn owner_of_user<'a>(name: &str, teams: &'a [Team]) -> Option<&'a Team> {
-    match namespace_of_account(name) {
-        Some(namespace) => teams.iter().find(|team| team.namespace == namespace),
-        None => teams.iter().find(|team| is_within(name, &team.user_prefixes)),
-    }
+    teams
+        .iter()
+        .find(|team| has_user(&team.namespace, &team.user_prefixes, name))
+}
+
+/// Whether the team with this namespace and these prefixes includes the user with this name in Kafka.
+pub fn has_user(namespace: &str, prefixes: &[String], name: &str) -> bool {
+    namespace_of_account(name).map_or_else(|| is_within(name, prefixes), |of_account| of_account == namespace)
 }
 
 /// `None` unless this is the name of a ServiceAccount.

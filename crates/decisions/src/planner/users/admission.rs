@@ -80,7 +80,7 @@ fn postponed_adoption(input: &UsersInput<'_>, user: &KafkaUser) -> Option<ReadyS
     is_postponed.then(ready_state::owner_unknown)
 }
 
-/// The state of a user that asks for more than a deleted one of its name has had, whose connections may still be open.
+/// The state of a user that asks for more than a deleted one of its name has had, whose logins may still work.
 fn of_open_connections(input: &UsersInput<'_>, user: &KafkaUser) -> Option<ReadyState> {
     let reservation = input.users.get(user)?.succession.reservation.as_ref()?;
     let name = name_of(user);
@@ -88,14 +88,26 @@ fn of_open_connections(input: &UsersInput<'_>, user: &KafkaUser) -> Option<Ready
         return None;
     }
 
-    let message = format!(
-        "connections of a deleted KafkaUser with the name {name} may be open until {}, so this user gets no further ACLs \
-         before: choose another name, or wait until then; if that user's applications have stopped, remove {} from \
-         ConfigMap {}",
-        reservation.until.strftime("%Y-%m-%d %H:%M UTC"),
+    let names = &input.facts.cluster.names;
+    let release = format!(
+        "remove {} from ConfigMap {}",
         open_connections::key_of(&name),
-        input.facts.cluster.names.former_users()
+        names.former_users()
     );
+    let message = if reservation.has_end() {
+        format!(
+            "connections of a deleted KafkaUser with the name {name} may be open until {}, so this user gets no further \
+             ACLs before: choose another name, or wait until then; if that user's applications have stopped, {release}",
+            reservation.until.strftime("%Y-%m-%d %H:%M UTC")
+        )
+    } else {
+        format!(
+            "tokens or other credentials of a deleted KafkaUser with the name {name} may still be valid, so this user gets \
+             no further ACLs: choose another name; if they have expired, or only this application has them, {release} in \
+             namespace {}",
+            names.namespace
+        )
+    };
     Some(ReadyState::refused(UserReason::NameTaken, &message))
 }
 

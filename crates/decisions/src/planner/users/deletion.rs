@@ -6,12 +6,11 @@ use super::change::{AccessChange, QUOTA_BATCH};
 use super::credentials::open_connections::Reservation;
 use super::credentials::scram::scram_removal;
 use super::foreign_access::Others;
-use super::input::Users;
+use super::input::{ClusterFacts, Users};
 use super::known::{KnownAcls, KnownUser, RunningJob};
 use super::ownership::lasting_acls;
-use super::principals::{
-    bindings_of, has_finalizer, mtls_names, name_of, names_in_kafka, principal_of, reported_generation,
-};
+use super::principals::{has_finalizer, mtls_names, name_of, names_in_kafka, reported_generation};
+use super::record::{RecordedUser, UserRecord};
 use super::snapshot::UsersSnapshot;
 use super::validation;
 use crate::planner::users::acl::batches::PrincipalAcls;
@@ -130,7 +129,7 @@ pub fn is_gone(users: Users<'_>, user: &KafkaUser, snapshot: Option<&UsersSnapsh
     let Some(snapshot) = snapshot else { return false };
 
     // An ACL Job that is running, or that an earlier process may have started, could still write ACLs of the user.
-    if !users.acls.has_listed_jobs || users.acls.jobs.iter().any(|job| may_change(job, user)) {
+    if !users.acls.has_listed_jobs || users.acls.jobs.iter().any(|job| may_change(job, &name_of(user))) {
         return false;
     }
 
@@ -143,12 +142,11 @@ pub fn is_gone(users: Users<'_>, user: &KafkaUser, snapshot: Option<&UsersSnapsh
 }
 
 /// Whether the Job may still write ACLs for a name of the user, also one that Kafka doesn't know yet.
-fn may_change(job: &RunningJob, user: &KafkaUser) -> bool {
-    let own = name_of(user);
+pub(super) fn may_change(job: &RunningJob, own: &str) -> bool {
     let is_own = |principal: &String| {
         principal
             .strip_prefix("User:")
-            .is_some_and(|name| name == own || mtls_names(name, &own))
+            .is_some_and(|name| name == own || mtls_names(name, own))
     };
     job.grants.as_ref().is_none_or(|grants| grants.keys().any(is_own))
 }
@@ -165,40 +163,40 @@ pub fn certificates_to_revoke(
         return None;
     }
 
-    // The user of a removed team has no time of deletion. The nearest hour keeps the record the same meanwhile.
-    let deleted = user
-        .metadata
-        .deletion_timestamp
-        .as_ref()
-        .map(|time| time.0)
-        .or(now.round(jiff::Unit::Hour).ok())?;
-
-    let lifetime = leaf_lifetime.saturating_add(EXPIRY_MARGIN);
     let own = known.secret.credentials.as_ref().map(|own| own.rotation.generation);
-    Some(Certificates {
-        generation: own.unwrap_or_else(|| reported_generation(user)),
-        until: deleted.checked_add(lifetime).unwrap_or(deleted),
-    })
+    let generation = own.unwrap_or_else(|| reported_generation(user));
+    let deleted = user.metadata.deletion_timestamp.as_ref().map(|time| time.0);
+    Some(certificates(generation, deleted, leaf_lifetime, now))
 }
 
-/// What the connections of a SCRAM user that is being deleted may do, and how long if its password is deleted now.
+/// The user of a removed team has no time of deletion, nor has one whose resource is gone. The nearest hour keeps the
+/// record the same meanwhile.
+pub(super) fn certificates(
+    generation: u32,
+    deleted: Option<jiff::Timestamp>,
+    leaf_lifetime: Duration,
+    now: jiff::Timestamp,
+) -> Certificates {
+    let deleted = deleted.or(now.round(jiff::Unit::Hour).ok()).unwrap_or(now);
+    let lifetime = leaf_lifetime.saturating_add(EXPIRY_MARGIN);
+    Certificates {
+        generation,
+        until: deleted.checked_add(lifetime).unwrap_or(deleted),
+    }
+}
+
+/// What the logins of a user that is being deleted may do, and how long if it loses its access now.
 pub fn reservation_of(
     user: &KafkaUser,
     known: &KnownUser,
+    managed: &UserRecord,
+    facts: &ClusterFacts<'_>,
     snapshot: Option<&UsersSnapshot>,
-    lifetime: Duration,
     now: jiff::Timestamp,
 ) -> Option<Reservation> {
-    let has_password = user.spec.authentication.kind == UserAuthenticationType::ScramSha512;
-    if !has_password || known.ownership.others.is_none() || !has_finalizer(user) {
-        return None;
-    }
-
-    let listed = known.access.partial_acls().cloned();
-    let listed = listed.unwrap_or_else(|| bindings_of(user, &name_of(user)));
-    let observed = snapshot.and_then(|snapshot| snapshot.acls.get(&principal_of(user)));
-    let until = now.checked_add(lifetime).ok()?;
-    Some(Reservation::new(known.uid.clone(), &listed, observed, until))
+    let others = known.ownership.others.as_ref().filter(|_| has_finalizer(user))?;
+    let entry = RecordedUser::deleted(user, others, managed, &facts.cluster.teams, facts.metadata_version);
+    entry.reservation(&known.uid, facts.cluster, snapshot, now)
 }
 
 #[cfg(test)]

@@ -23,7 +23,7 @@ pub struct UsersInput<'a> {
     pub prunes: bool,
     /// A resource of the namespace was never read.
     pub has_unread_resource: bool,
-    /// Names in Kafka of users that were deleted without their cluster, and still have access.
+    /// Names in Kafka of users whose resource is gone, and that still have access.
     pub unrevoked: &'a BTreeSet<String>,
 }
 

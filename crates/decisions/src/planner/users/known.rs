@@ -50,6 +50,8 @@ pub struct Ownership {
     pub others: Option<Others>,
     /// Only for a resource that was never applied.
     pub first_seen: Option<FirstSeen>,
+    /// For such a resource: what belonged to others when the operator last managed its name.
+    pub earlier_others: Option<Others>,
 }
 
 /// A generation of a resource, and since when that exists.
@@ -70,7 +72,7 @@ pub struct Succession {
     pub name_blocked_until: Option<Timestamp>,
     /// The key of an entry about a deleted user of this name that can't be read. It blocks the name for a new user.
     pub unreadable_entry: Option<String>,
-    /// Connections of a deleted user with the same name in Kafka may still be open.
+    /// Logins of a deleted user with the same name in Kafka may still work.
     pub reservation: Option<Reservation>,
     /// A deleted user with the same name in Kafka that this one can't take over from.
     pub predecessor: Option<String>,

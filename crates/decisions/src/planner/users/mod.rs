@@ -14,6 +14,7 @@ pub mod ownership;
 pub mod pending_deletions;
 pub mod plan;
 pub mod principals;
+pub mod record;
 pub mod reverts;
 pub mod share_groups;
 pub mod snapshot;

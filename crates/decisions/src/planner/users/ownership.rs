@@ -148,6 +148,15 @@ pub fn access_before(
         others.quotas.retain(|key| kept.quotas.contains(key));
     }
 
+    // The operator has granted the rest to an earlier spec, even if no status says so any more.
+    if let Some(earlier) = users
+        .get(user)
+        .and_then(|known| known.ownership.earlier_others.as_ref())
+    {
+        others.acls.retain(|acl| earlier.acls.contains(acl));
+        others.quotas.retain(|key| earlier.quotas.contains(key));
+    }
+
     // The operator has written these denials for an earlier resource. As ACLs of others, they would never be lifted.
     for resource in [user].into_iter().chain(former) {
         let generated = Reach::of_spec(&resource.spec, &principal_of(user)).denials(&users.acls.neighbours);
@@ -265,8 +274,8 @@ mod tests {
                 at: at(second),
             };
             let ownership = Ownership {
-                others: None,
                 first_seen: Some(first_seen(&user("app", &json!({})), Some(before), at(110))),
+                ..Ownership::default()
             };
             assert_eq!(is_observed(&ownership, Some(&snapshot)), expected, "{before:?}");
         }

@@ -1,92 +1,201 @@
-//! Users that were deleted while their cluster had no resource: their record, and what they still have in Kafka.
+//! Users whose resource is gone although their access wasn't revoked: Kafka didn't answer, or somebody has removed the
+//! finalizer. Decides what a new resource of the same name takes over, and what is deleted from Kafka. Pure.
 
 use super::change::AccessChange;
+use super::credentials::open_connections::hash_of_all;
+use super::credentials::revoked_certificates::Former;
 use super::credentials::scram::scram_removal;
-use super::foreign_access::Others;
-use super::ownership::lasting_acls;
-use super::principals::{name_of, names_with_certificates};
+use super::deletion::{certificates, may_change};
+use super::input::Users;
+use super::known::KnownAcls;
+use super::principals::{bindings_of, has_finalizer, name_of, names_with_certificates};
+use super::record::{RecordedUser, UserRecord};
 use super::snapshot::UsersSnapshot;
-use super::validation;
-use crate::model::principals;
+use super::succession::can_take_over;
+use crate::model::Cluster;
+use crate::planner::teams;
 use crate::planner::users::acl::line;
 use crate::planner::users::quotas as quota;
-use productionkafka_api::{KafkaUser, UserAuthenticationType};
-use productionkafka_kafka_client::AclBinding;
-use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use jiff::Timestamp;
+use productionkafka_api::{KafkaUser, Team, UserAuthenticationType};
+use productionkafka_kafka_client::{AclBinding, AclPermission};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-/// An entry of the ConfigMap. Its key is the uid of the `KafkaUser`.
-#[derive(Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub struct DeletedUser {
-    pub name: String,
-    #[serde(rename = "type")]
-    kind: UserAuthenticationType,
-    /// What the principal had before its resource. It stays.
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    other_acls: BTreeSet<String>,
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    other_quotas: BTreeSet<String>,
+/// What a new resource of the same name takes over.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Handover {
+    Nothing,
+    /// It replaces the password in one step, and may bring one that only an existing user can have.
+    Password,
+    /// It also has the same ACLs, so its applications work without an interruption.
+    Everything,
+    /// It manages the name by now.
+    Done,
 }
 
-impl DeletedUser {
-    /// `None` for a user that was never applied.
-    pub fn of(user: &KafkaUser) -> Option<Self> {
-        let others = Others::recorded(user)?;
-        let name = name_of(user);
-        Some(Self {
-            kind: user.spec.authentication.kind,
-            other_acls: lasting_acls(user, &others, &name).iter().map(line::write).collect(),
-            other_quotas: others.quotas,
-            name,
-        })
+pub struct PendingDeletion {
+    pub uid: String,
+    pub user: RecordedUser,
+    pub handover: Handover,
+}
+
+/// The users in the record `deleted`, and those in `managed` that have no resource. `has_vanished`: whether it's
+/// certain that no resource has this uid.
+pub fn pending_deletions(
+    users: Users<'_>,
+    deleted: &UserRecord,
+    managed: &UserRecord,
+    teams: &[Team],
+    has_vanished: impl Fn(&str, &RecordedUser) -> bool,
+) -> Vec<PendingDeletion> {
+    let leaving = users.leaving.iter().filter(|user| has_finalizer(user));
+    let present = users.staying.iter().chain(leaving);
+    let by_uid: HashMap<&str, &KafkaUser> = present
+        .filter_map(|user| Some((user.metadata.uid.as_deref()?, user.as_ref())))
+        .collect();
+
+    let is_gone = |uid: &str, entry: &RecordedUser| match by_uid.get(uid) {
+        Some(user) => !entry.is_login_of(user),
+        None => has_lost_team(entry, teams) || has_vanished(uid, entry),
+    };
+    let vanished = managed.iter().filter(|(uid, entry)| is_gone(uid, entry));
+    let gone: BTreeMap<&String, &RecordedUser> = vanished.chain(deleted.iter()).collect();
+    if gone.is_empty() {
+        return Vec::new();
     }
 
-    /// Somebody may have edited the entry, so it must have a name that a `KafkaUser` can have.
-    pub fn parse(text: &str) -> Result<Self, String> {
-        let user: Self = serde_json::from_str(text).map_err(|error| error.to_string())?;
+    let mut successors: HashMap<String, Vec<&KafkaUser>> = HashMap::new();
+    for user in users.staying {
+        successors.entry(name_of(user)).or_default().push(user);
+    }
 
-        // The names of the operator's own principals begin with a space.
-        let is_shared = format!("User:{}", user.name) == principals::EVERYONE;
-        if is_shared || user.name.starts_with(' ') || validation::is_built_in(&user.name) {
-            return Err(format!("no KafkaUser can have the name {:?}", user.name));
+    let mut pending = Vec::new();
+    for (uid, entry) in gone {
+        let mut user = entry.clone();
+        // The ACLs of others were under the name of the first certificate.
+        if has_lost_team(entry, teams) || entry.generation > Some(1) {
+            user.other_acls.clear();
         }
-        Ok(user)
+
+        let asking = successors.get(&entry.name).map_or_default(Vec::as_slice);
+        pending.push(PendingDeletion {
+            uid: uid.clone(),
+            handover: handover(users, uid, entry, asking, deleted.get(uid).is_some()),
+            user,
+        });
+    }
+    pending
+}
+
+fn has_lost_team(entry: &RecordedUser, all: &[Team]) -> bool {
+    entry.team.as_ref().is_some_and(|namespace| {
+        let owner = teams::owner_of_user(&entry.name, all);
+        owner.is_none_or(|owner| owner.namespace != *namespace)
+    })
+}
+
+/// `asking`: the resources that ask for the name. `was_deleted`: the operator has seen the deletion.
+fn handover(users: Users<'_>, uid: &str, entry: &RecordedUser, asking: &[&KafkaUser], was_deleted: bool) -> Handover {
+    let manages_name = |user: &&KafkaUser| users.is_applied(user) && user.metadata.uid.as_deref() != Some(uid);
+    if asking.iter().any(manages_name) {
+        return Handover::Done;
+    }
+
+    let [successor] = asking else {
+        return Handover::Nothing;
+    };
+    let Some(known) = users.get(successor) else {
+        return Handover::Nothing;
+    };
+    if known.succession.is_blocked() || !can_take_over(successor, known, entry.kind) {
+        return Handover::Nothing;
+    }
+
+    // A restore from a backup gives the resource another uid, and brings its Secret. After a deletion, the Secret proves
+    // nothing: the user may have been deleted because it has leaked.
+    let is_restored = !was_deleted && known.secret.credentials.is_some();
+    let brings_password = successor.spec.authentication.password_from.is_some();
+    let has_login = match entry.kind {
+        UserAuthenticationType::ScramSha512 | UserAuthenticationType::Mtls => is_restored || brings_password,
+        UserAuthenticationType::ServiceAccount | UserAuthenticationType::External => true,
+    };
+
+    if has_login && entry.acls == Some(hash_of_all(&bindings_of(successor, &entry.name))) {
+        Handover::Everything
+    } else if brings_password {
+        Handover::Password
+    } else {
+        Handover::Nothing
+    }
+}
+
+impl PendingDeletion {
+    pub const fn loses_acls(&self) -> bool {
+        matches!(self.handover, Handover::Nothing | Handover::Password)
+    }
+
+    /// Whether an ACL Job of the former resource could still bring ACLs back.
+    pub fn may_regain_acls(&self, acls: &KnownAcls) -> bool {
+        let may_write = !acls.has_listed_jobs || acls.jobs.iter().any(|job| may_change(job, &self.user.name));
+        self.loses_acls() && may_write
+    }
+
+    /// Adds the certificates and the logins that outlive the user to their record.
+    pub fn reserve_name(&self, former: &mut Former, cluster: &Cluster, snapshot: &UsersSnapshot, now: Timestamp) {
+        let name = &self.user.name;
+        if let Some(reservation) = self.user.reservation(&self.uid, cluster, Some(snapshot), now) {
+            former.reserve(name, reservation, now);
+        }
+
+        if let Some(recorded) = self.user.generation.filter(|_| self.loses_acls()) {
+            let names = self.names(snapshot);
+            let in_kafka = names.iter().filter_map(|name| name.rsplit_once('~')?.1.parse().ok());
+            let generation = in_kafka.fold(recorded, u32::max);
+            former.add(
+                name,
+                certificates(generation, None, cluster.security.leaf_lifetime, now),
+            );
+        }
     }
 
     fn names(&self, snapshot: &UsersSnapshot) -> Vec<String> {
-        match self.kind {
-            UserAuthenticationType::Mtls => names_with_certificates(&self.name, snapshot),
-            UserAuthenticationType::ScramSha512
-            | UserAuthenticationType::ServiceAccount
-            | UserAuthenticationType::External => vec![self.name.clone()],
+        if self.user.kind == UserAuthenticationType::Mtls {
+            return names_with_certificates(&self.user.name, snapshot);
         }
+        vec![self.user.name.clone()]
     }
 }
 
 /// What deleted users still have in Kafka.
 pub struct Leftovers {
     pub change: AccessChange,
+    /// The Allows come first, so that none outlasts its Deny.
     pub acls: Vec<AclBinding>,
     /// The users that have any of it.
-    pub names: Vec<String>,
+    pub names: BTreeSet<String>,
 }
 
-/// What has to be deleted from Kafka. The users in `replaced` keep their password.
-pub fn leftovers(deleted: &[DeletedUser], replaced: &BTreeSet<String>, snapshot: &UsersSnapshot) -> Leftovers {
+/// What has to be deleted from Kafka.
+pub fn leftovers(pending: &[PendingDeletion], snapshot: &UsersSnapshot) -> Leftovers {
     let mut change = AccessChange::default();
     let mut acls: Vec<AclBinding> = Vec::new();
-    let mut names = Vec::new();
+    let mut names = BTreeSet::new();
     let count =
         |change: &AccessChange, acls: &[AclBinding]| change.scram.deletions.len() + change.quotas.len() + acls.len();
 
-    for user in deleted {
+    for deletion in pending.iter().filter(|deletion| deletion.loses_acls()) {
+        let user = &deletion.user;
+        // Kafka rejects a request that names a user twice. Another entry of that name follows in the next one.
+        if names.contains(&user.name) {
+            continue;
+        }
+
         let before = count(&change, &acls);
-        if user.kind == UserAuthenticationType::ScramSha512 && !replaced.contains(&user.name) {
+        if user.kind == UserAuthenticationType::ScramSha512 && deletion.handover == Handover::Nothing {
             change.scram.deletions.extend(scram_removal(&user.name, snapshot));
         }
 
-        for name in user.names(snapshot) {
+        for name in deletion.names(snapshot) {
             let entity = quota::entity(&name);
             let actual = snapshot.quotas.get(&entity);
             change
@@ -101,32 +210,23 @@ pub fn leftovers(deleted: &[DeletedUser], replaced: &BTreeSet<String>, snapshot:
             );
         }
         if count(&change, &acls) > before {
-            names.push(user.name.clone());
+            names.insert(user.name.clone());
         }
     }
 
+    acls.sort_by_key(|acl| acl.permission == AclPermission::Deny);
     Leftovers { change, acls, names }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::planner::users::credentials::scram::GUARD;
-    use crate::planner::users::tests::{World, acl, sha512, topics};
-    use serde_json::json;
+    use crate::planner::users::credentials::credential_rotation::Phase;
+    use crate::planner::users::tests::{World, acl, reading, sha512, stored_password, topics, user};
+    use serde_json::{Value, json};
 
-    #[test]
-    fn an_entry_cannot_name_a_principal_of_the_operator_or_of_kafka() {
-        for (name, expected) in [
-            ("app", true),
-            ("*", false),
-            ("ANONYMOUS", false),
-            (GUARD, false),
-            (" kafka-node@internal", false),
-        ] {
-            let entry = json!({"name": name, "type": "ScramSha512"}).to_string();
-            assert_eq!(DeletedUser::parse(&entry).is_ok(), expected, "{name}");
-        }
+    fn record(entry: &Value) -> UserRecord {
+        UserRecord::read([("former".to_owned(), entry.to_string())].into())
     }
 
     #[test]
@@ -136,26 +236,65 @@ mod tests {
         world.add_to_kafka(acl("app", "by-hand"));
         world.snapshot.scram.insert("app".into(), vec![sha512(5_000)]);
 
-        for (kind, replaced, passwords) in [
-            ("ScramSha512", "other", 1),
-            ("ScramSha512", "app", 0),
-            ("External", "other", 0),
+        for (kind, handover, passwords) in [
+            ("ScramSha512", Handover::Nothing, 1),
+            ("ScramSha512", Handover::Password, 0),
+            ("External", Handover::Nothing, 0),
         ] {
             let entry = json!({"name": "app", "type": kind, "otherAcls": [line::write(&acl("app", "by-hand"))]});
-            let deleted = DeletedUser::parse(&entry.to_string()).unwrap();
+            let twice = ["first", "second"].map(|uid| PendingDeletion {
+                uid: uid.into(),
+                user: RecordedUser::parse(&entry.to_string()).unwrap(),
+                handover,
+            });
 
-            let left = leftovers(&[deleted], &[replaced.to_owned()].into(), &world.snapshot);
+            let left = leftovers(&twice, &world.snapshot);
             assert_eq!(topics(&left.acls), ["carts"]);
-            assert_eq!(left.change.scram.deletions.len(), passwords, "{kind} {replaced}");
+            assert_eq!(left.change.scram.deletions.len(), passwords, "{kind} {handover:?}");
         }
     }
 
     #[test]
-    fn an_entry_of_version_0_5_0_loses_no_key() {
-        for kind in ["ScramSha512", "Mtls", "External"] {
-            let sample = json!({"name": "app", "type": kind, "otherAcls": ["Allow Read on Literal Topic by-hand from *"],
-                "otherQuotas": ["producer_byte_rate"]});
-            assert_eq!(json!(DeletedUser::parse(&sample.to_string()).unwrap()), sample);
+    fn a_resource_that_may_still_exist_keeps_its_access_while_its_team_does() {
+        let world = World::empty();
+        for (team, is_certain, expected) in [("shop", false, 0), ("shop", true, 1), ("removed", false, 1)] {
+            let managed = record(&json!({"name": "shop-app", "type": "Mtls", "team": team}));
+            let none = UserRecord::default();
+            let pending = pending_deletions(world.users(), &none, &managed, &world.cluster.teams, |_, _| is_certain);
+            assert_eq!(pending.len(), expected, "{team} {is_certain}");
+        }
+    }
+
+    #[test]
+    fn only_the_same_acls_with_a_login_are_taken_over() {
+        // The type, the successor's topic, whether it has a Secret, and whether the operator has seen the deletion.
+        for (kind, topic, has_secret, was_deleted, expected) in [
+            ("ServiceAccount", "news", false, true, Handover::Everything),
+            ("ServiceAccount", "salaries", false, true, Handover::Nothing),
+            ("ScramSha512", "news", true, false, Handover::Everything),
+            ("ScramSha512", "news", true, true, Handover::Nothing),
+            ("Mtls", "news", true, false, Handover::Everything),
+            ("Mtls", "news", false, false, Handover::Nothing),
+        ] {
+            let mut patch = reading(topic);
+            patch["spec"]["authentication"] = json!({"type": kind});
+            let successor = user("app", &patch);
+            let acls = hash_of_all(&[acl("app", "news")].into());
+            let entry = json!({"name": name_of(&successor), "type": kind, "acls": acls});
+
+            let mut world = World::empty();
+            world.add_new(successor).secret.credentials = has_secret.then(|| stored_password(Phase::Steady, 1));
+            let deleted = if was_deleted {
+                record(&entry)
+            } else {
+                UserRecord::default()
+            };
+
+            let pending = pending_deletions(world.users(), &deleted, &record(&entry), &[], |_, _| true);
+            assert_eq!(
+                pending[0].handover, expected,
+                "{kind} {topic} {has_secret} {was_deleted}"
+            );
         }
     }
 }

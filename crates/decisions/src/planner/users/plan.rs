@@ -43,8 +43,11 @@ fn remaining_others(input: &UsersInput<'_>, user: &KafkaUser, others: &Others) -
     let mut remaining = ownership::remaining_others(user, others, compared, input.prunes);
 
     // Of the ACLs that a team's user had before its resource, it keeps only those that the team may grant.
-    if let Some(team) = teams::team_of(user, &input.facts.cluster.teams) {
-        remaining.acls.retain(|acl| teams::allows(team, acl));
+    if user.team().is_some() {
+        let team = teams::team_of(user, &input.facts.cluster.teams);
+        remaining
+            .acls
+            .retain(|acl| team.is_some_and(|team| teams::allows(team, acl)));
     }
     remaining
 }

@@ -11,7 +11,7 @@ use crate::planner::ready_state::ReadyState;
 use crate::planner::reasons::{CommonReason, UserReason};
 use kube::ResourceExt;
 use productionkafka_api::{KafkaUser, TeamResource, UserAuthenticationType};
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::{HashMap, HashSet};
 
 /// Failures in a row after which a revocation doesn't wait for a successor any longer.
 const MAX_ATTEMPTS: u32 = 3;
@@ -68,17 +68,7 @@ pub fn names_in_use(users: Users<'_>) -> HashSet<String> {
     applied.map(|user| name_of(user)).collect()
 }
 
-/// Names whose password a user replaces in one step. It may bring one that only an existing user can have.
-pub fn names_with_new_password(users: Users<'_>) -> BTreeSet<String> {
-    let successors = users.staying.iter().filter(|user| {
-        let known = users.get(user);
-        user.spec.authentication.password_from.is_some()
-            && known.is_none_or(|known| can_take_over(user, known, UserAuthenticationType::ScramSha512))
-    });
-    successors.map(|user| name_of(user)).collect()
-}
-
-fn can_take_over(user: &KafkaUser, known: &KnownUser, former: UserAuthenticationType) -> bool {
+pub(super) fn can_take_over(user: &KafkaUser, known: &KnownUser, former: UserAuthenticationType) -> bool {
     let authentication = &user.spec.authentication;
     let has_password = authentication.password_from.is_some() || known.secret.credentials.is_some();
     // One that has only waited for its name is checked once it gets that.

@@ -10,7 +10,7 @@ pub struct UsersReport {
     pub trouble: Option<String>,
     /// The same for the ACLs of clients without a login.
     pub anonymous_problem: Option<String>,
-    /// Why a user that was deleted with the cluster still has access.
+    /// Why a user whose resource is gone still has access.
     pub revocation_problem: Option<String>,
     /// Which entry about a deleted user's credentials can't be read.
     pub unreadable_record: Option<String>,

@@ -1,11 +1,12 @@
-//! Connections that are still open after their SCRAM user was deleted. Kafka checks the password only every
-//! `connections.max.reauth.ms`, but the ACLs of the name on each request. So until then, the next user of that name gets
-//! only ACLs that the deleted one has had. Pure.
+//! Logins that outlive their user. Kafka checks a SCRAM password only every `connections.max.reauth.ms`, and a token or
+//! a credential of an outside provider stays valid for a time that the operator doesn't know. Both get the ACLs of their
+//! name on each request. So meanwhile, the next user of that name gets only ACLs that the deleted one has had. Pure.
 
 use crate::model::Cluster;
 use crate::planner::users::acl::line;
 use crate::render::hash_of;
 use jiff::Timestamp;
+use productionkafka_api::UserAuthenticationType;
 use productionkafka_kafka_client::{AclBinding, AclPermission};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -19,6 +20,9 @@ const MAX_LISTED_ACLS: usize = 50;
 
 /// The value that brokers get unless `tuning.config` has another.
 const DEFAULT_REAUTHENTICATION: Duration = Duration::from_hours(1);
+
+/// The end of a reservation that lasts until somebody releases it.
+const NO_END: Timestamp = Timestamp::MAX;
 
 /// The key of the reservation for this name in Kafka, which may have any characters.
 pub fn key_of(name: &str) -> String {
@@ -34,14 +38,28 @@ pub fn lifetime(cluster: &Cluster) -> Duration {
     milliseconds.map_or(DEFAULT_REAUTHENTICATION, Duration::from_millis)
 }
 
-/// What the connections of a deleted user may do. ACLs are stored as hashes, to keep the record small.
+/// What the logins of a deleted user may do, and for how long.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub struct Reservation {
-    /// When the last connection ends.
+    /// When the last login ends.
     pub until: Timestamp,
     /// Uid of the last deleted `KafkaUser`.
     pub(super) uid: String,
-    /// Hash of all its ACLs. `None` if several users with different ones were deleted.
+    #[serde(flatten)]
+    pub(super) acls: ReservedAcls,
+    /// When a reservation without an end began.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) since: Option<Timestamp>,
+    /// It's also about an earlier resource.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) is_shared: bool,
+}
+
+/// The ACLs of a deleted user. They are stored as hashes, to keep the record small.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReservedAcls {
+    /// Hash of all ACLs of its spec. `None` if several users with different ones were deleted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     all: Option<String>,
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
@@ -54,7 +72,7 @@ fn hash(acl: &AclBinding) -> String {
     hash_of(line::write(acl).as_bytes())
 }
 
-fn hash_of_all(acls: &BTreeSet<AclBinding>) -> String {
+pub fn hash_of_all(acls: &BTreeSet<AclBinding>) -> String {
     let lines: Vec<String> = acls.iter().map(line::write).collect();
     hash_of(lines.join("\n").as_bytes())
 }
@@ -68,74 +86,115 @@ fn hashes<'a>(
         .map(hash)
 }
 
-impl Reservation {
-    /// `listed`: the ACLs of the deleted resource. `observed`: those that Kafka is known to have for it.
-    pub fn new(
-        uid: String,
-        listed: &BTreeSet<AclBinding>,
-        observed: Option<&BTreeSet<AclBinding>>,
-        until: Timestamp,
-    ) -> Self {
-        let had = listed.iter().chain(observed.into_iter().flatten());
-        let reservation = Self {
-            until,
-            uid,
+impl ReservedAcls {
+    /// `listed`: the ACLs of a valid spec. `adopted`: those that the name had before the resource.
+    pub fn of_spec(listed: &BTreeSet<AclBinding>, adopted: &BTreeSet<AclBinding>) -> Self {
+        let had = listed.iter().chain(adopted);
+        let mut acls = Self {
             all: Some(hash_of_all(listed)),
             allowed: hashes(had, AclPermission::Allow).take(MAX_LISTED_ACLS).collect(),
             denied: hashes(listed, AclPermission::Deny).take(MAX_LISTED_ACLS + 1).collect(),
         };
-
-        // Without all its denials, it's unknown what an Allow has allowed.
-        if reservation.denied.len() > MAX_LISTED_ACLS {
-            return reservation.without_lists();
-        }
-        reservation
+        acls.limit_denials();
+        acls
     }
 
-    /// A smaller reservation, which covers only exactly the same ACLs.
-    #[must_use]
-    pub(super) fn without_lists(self) -> Self {
-        Self {
-            allowed: BTreeSet::new(),
-            denied: BTreeSet::new(),
-            ..self
+    /// For a user whose spec is invalid or gone: what Kafka has. `of_last_spec`: the hash of its last valid ACLs.
+    pub fn observed(in_kafka: Option<&BTreeSet<AclBinding>>, of_last_spec: Option<&String>) -> Self {
+        let none = BTreeSet::new();
+        let mut acls = Self::of_spec(in_kafka.unwrap_or(&none), &none);
+        acls.all = of_last_spec.cloned().or(acls.all);
+        acls
+    }
+
+    /// Without all its denials, it's unknown what an Allow has allowed.
+    fn limit_denials(&mut self) {
+        if self.denied.len() > MAX_LISTED_ACLS {
+            self.drop_lists();
         }
     }
 
-    /// Adds a later user of the same name. The connections of both may be open.
+    /// From then on, only exactly the same ACLs are covered.
+    pub(super) fn drop_lists(&mut self) {
+        self.allowed.clear();
+        self.denied.clear();
+    }
+
+    /// The number of ACLs in its lists.
+    pub(super) fn listed(&self) -> usize {
+        self.allowed.len() + self.denied.len()
+    }
+}
+
+impl Reservation {
+    /// For a user that loses its access now. `None` for one with certificates, whose names are never given to another
+    /// user. `lifetime`: see [`lifetime`].
+    pub fn new(
+        uid: String,
+        kind: UserAuthenticationType,
+        acls: ReservedAcls,
+        lifetime: Duration,
+        now: Timestamp,
+    ) -> Option<Self> {
+        let until = match kind {
+            UserAuthenticationType::Mtls => return None,
+            UserAuthenticationType::ScramSha512 => now.checked_add(lifetime).unwrap_or(NO_END),
+            UserAuthenticationType::ServiceAccount | UserAuthenticationType::External => NO_END,
+        };
+        Some(Self {
+            until,
+            uid,
+            acls,
+            since: (until == NO_END).then_some(now),
+            is_shared: false,
+        })
+    }
+
+    /// Whether it ends by itself.
+    pub fn has_end(&self) -> bool {
+        self.until != NO_END
+    }
+
+    /// Adds a later user of the same name. The logins of both may work.
     pub(super) fn merge(&mut self, later: Self) {
         self.until = self.until.max(later.until);
+        self.since = self.since.max(later.since);
         self.uid = later.uid;
-        self.all.take_if(|all| Some(&*all) != later.all.as_ref());
-        self.allowed.retain(|acl| later.allowed.contains(acl));
-        self.denied.extend(later.denied);
+        self.is_shared = true;
 
-        if self.denied.len() > MAX_LISTED_ACLS {
-            *self = self.clone().without_lists();
-        }
+        let acls = &mut self.acls;
+        acls.all.take_if(|all| Some(&*all) != later.acls.all.as_ref());
+        acls.allowed.retain(|acl| later.acls.allowed.contains(acl));
+        acls.denied.extend(later.acls.denied);
+        acls.limit_denials();
     }
 
-    /// Whether these ACLs give the connections nothing new.
+    /// Whether these ACLs give the logins nothing new.
     pub fn covers(&self, acls: &BTreeSet<AclBinding>) -> bool {
         let is_narrower =
-            hashes(acls, AclPermission::Allow).all(|acl| self.allowed.contains(&acl)) && self.has_denials(acls);
-        is_narrower || self.all == Some(hash_of_all(acls))
+            hashes(acls, AclPermission::Allow).all(|acl| self.acls.allowed.contains(&acl)) && self.has_denials(acls);
+        is_narrower || self.acls.all == Some(hash_of_all(acls))
     }
 
     fn has_denials(&self, acls: &BTreeSet<AclBinding>) -> bool {
-        self.denied.is_subset(&hashes(acls, AclPermission::Deny).collect())
+        self.acls.denied.is_subset(&hashes(acls, AclPermission::Deny).collect())
     }
 
-    /// As much of `wanted` as gives the connections nothing new. `present`: the ACLs that the name has now.
+    /// As much of `wanted` as gives the logins nothing new. `present`: the ACLs that the name has now.
     pub fn limit(&self, mut wanted: BTreeSet<AclBinding>, present: &BTreeSet<AclBinding>) -> BTreeSet<AclBinding> {
         if self.covers(&wanted) {
             return wanted;
         }
 
-        wanted.extend(present.iter().filter(|acl| self.denied.contains(&hash(acl))).cloned());
+        wanted.extend(
+            present
+                .iter()
+                .filter(|acl| self.acls.denied.contains(&hash(acl)))
+                .cloned(),
+        );
         let has_denials = self.has_denials(&wanted);
         wanted.retain(|acl| {
-            let was_allowed = present.contains(acl) || self.allowed.contains(&hash(acl));
+            let was_allowed = present.contains(acl) || self.acls.allowed.contains(&hash(acl));
             acl.permission == AclPermission::Deny || (has_denials && was_allowed)
         });
         wanted
@@ -160,7 +219,13 @@ mod tests {
     }
 
     fn reservation(topics: &[&str]) -> Reservation {
-        Reservation::new("uid".into(), &acls(topics), None, at(100))
+        of_acls(&acls(topics))
+    }
+
+    fn of_acls(listed: &BTreeSet<AclBinding>) -> Reservation {
+        let acls = ReservedAcls::of_spec(listed, &BTreeSet::new());
+        let kind = UserAuthenticationType::ServiceAccount;
+        Reservation::new("uid".into(), kind, acls, Duration::ZERO, at(100)).unwrap()
     }
 
     #[test]
@@ -193,9 +258,10 @@ mod tests {
     #[test]
     fn the_same_user_is_covered_however_many_acls_it_has() {
         let many: BTreeSet<AclBinding> = (0..500).map(|number| acl("app", &format!("topic-{number}"))).collect();
-        let reservation = Reservation::new("uid".into(), &many, None, at(100));
+        let mut reservation = of_acls(&many);
         assert!(reservation.covers(&many));
-        assert!(reservation.without_lists().covers(&many));
+        reservation.acls.drop_lists();
+        assert!(reservation.covers(&many));
     }
 
     #[test]

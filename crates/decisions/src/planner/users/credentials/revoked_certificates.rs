@@ -1,6 +1,6 @@
 //! Certificates that are still valid after their user was deleted. Kafka can't revoke a certificate: if a new user
 //! got the name of a deleted one, the old certificate would have access again. So the names of such certificates are
-//! recorded, and no new user gets them. The same record has the [`Reservation`]s for open connections.
+//! recorded, and no new user gets them. The same record has the [`Reservation`]s for other logins.
 //!
 //! Pure: the time is a parameter, and the caller reads and writes the record.
 
@@ -15,9 +15,11 @@ use std::time::Duration;
 /// and an object can have 1.5 MB.
 const MAX_USERS: usize = 5_000;
 
-/// Maximum number of reservations, and of those that list single ACLs. Together they take at most 400 KB.
-const MAX_RESERVATIONS: usize = 1_500;
-const MAX_DETAILED_RESERVATIONS: usize = 100;
+/// Maximum number of reservations, of those among them that have no end, and of the single ACLs that all of them list.
+/// Together they take at most 480 KB.
+const MAX_RESERVATIONS: usize = 2_000;
+const MAX_WITHOUT_END: usize = 1_000;
+const MAX_LISTED_ACLS: usize = 8_000;
 
 /// Added to a reservation, so that it isn't written again in each reconciliation until the password is deleted.
 const RESERVATION_MARGIN: Duration = Duration::from_mins(1);
@@ -83,7 +85,9 @@ impl Former {
         let known = self.certificates.entry(user.to_owned()).or_insert(new);
         known.generation = known.generation.max(new.generation);
         known.until = known.until.max(new.until);
-        limit(&mut self.certificates, MAX_USERS, |certificates| certificates.until);
+        limit(&mut self.certificates, MAX_USERS, |certificates| {
+            Some(certificates.until)
+        });
     }
 
     /// Reserves the name in Kafka of a user that is being deleted. Reservations that have ended are only removed here,
@@ -99,19 +103,39 @@ impl Former {
 
         self.reservations.retain(|_, reservation| reservation.until > now);
         new.until = new.until.checked_add(RESERVATION_MARGIN).unwrap_or(new.until);
-        let is_crowded = self.reservations.len() >= MAX_DETAILED_RESERVATIONS;
+        let listed: usize = self.reservations.values().map(|known| known.acls.listed()).sum();
+        if listed + new.acls.listed() > MAX_LISTED_ACLS {
+            new.acls.drop_lists();
+        }
+
         match self.reservations.get_mut(&key) {
             // Some of the user's ACLs may be deleted by now.
             Some(known) if known.uid == new.uid => known.until = new.until,
             Some(known) => known.merge(new),
-            None => {
-                self.reservations
-                    .insert(key, if is_crowded { new.without_lists() } else { new });
-            }
+            None => drop(self.reservations.insert(key, new)),
         }
-        limit(&mut self.reservations, MAX_RESERVATIONS, |reservation| {
-            reservation.until
+
+        // Those without an end have a limit of their own, or they would displace all others one day.
+        limit(&mut self.reservations, MAX_WITHOUT_END, |reservation| {
+            (!reservation.has_end()).then_some(reservation.since)
         });
+        limit(&mut self.reservations, MAX_RESERVATIONS, |reservation| {
+            Some(reservation.until)
+        });
+    }
+
+    /// Ends what a resource has reserved for itself: it had lost its access with its team, and the logins are its own.
+    pub fn note_return(&mut self, name: &str, uid: &str) {
+        if self.reservation(name).is_none_or(|known| known.uid != uid) {
+            return;
+        }
+
+        let key = key_of(name);
+        match self.reservations.get_mut(&key) {
+            // Its deletion then counts as that of a later user, with the ACLs that it has by then.
+            Some(known) if known.is_shared => known.uid.clear(),
+            _ => drop(self.reservations.remove(&key)),
+        }
     }
 
     /// Removes certificates that have expired.
@@ -155,14 +179,17 @@ impl Former {
     }
 }
 
-/// Removes the entry that ends first if there are more than `most`.
-fn limit<T>(entries: &mut BTreeMap<String, T>, most: usize, end: impl Fn(&T) -> Timestamp) {
+/// Removes the entry with the lowest rank if more than `most` have one.
+fn limit<T, R: Ord>(entries: &mut BTreeMap<String, T>, most: usize, rank: impl Fn(&T) -> Option<R>) {
     if entries.len() <= most {
         return;
     }
 
-    let first_to_end = entries.iter().min_by_key(|(_, entry)| end(entry));
-    if let Some(key) = first_to_end.map(|(key, _)| key.clone()) {
+    let ranked = entries.iter().filter_map(|(key, entry)| Some((rank(entry)?, key)));
+    let ranked: Vec<(R, &String)> = ranked.collect();
+    if ranked.len() > most
+        && let Some(key) = ranked.into_iter().min().map(|(_, key)| key.clone())
+    {
         entries.remove(&key);
     }
 }
@@ -170,8 +197,11 @@ fn limit<T>(entries: &mut BTreeMap<String, T>, most: usize, end: impl Fn(&T) -> 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::planner::users::credentials::open_connections::ReservedAcls;
     use crate::planner::users::tests::acl;
+    use productionkafka_api::UserAuthenticationType::{self, ScramSha512, ServiceAccount};
     use productionkafka_kafka_client::{AclBinding, AclPermission};
+    use std::collections::BTreeSet;
 
     fn at(second: i64) -> Timestamp {
         Timestamp::from_second(second).unwrap()
@@ -180,6 +210,24 @@ mod tests {
     fn certificates(generation: u32, until: i64) -> Certificates {
         let until = at(until);
         Certificates { generation, until }
+    }
+
+    fn reservation(uid: &str, kind: UserAuthenticationType, acls: &BTreeSet<AclBinding>, second: i64) -> Reservation {
+        let acls = ReservedAcls::of_spec(acls, &BTreeSet::new());
+        Reservation::new(uid.into(), kind, acls, Duration::from_hours(1), at(second)).unwrap()
+    }
+
+    #[test]
+    fn a_resource_that_returns_ends_only_its_own_reservation() {
+        for (deleted, is_reserved) in [(&["own"][..], false), (&["other"], true), (&["other", "own"], true)] {
+            let mut former = Former::default();
+            for uid in deleted {
+                former.reserve("app", reservation(uid, ServiceAccount, &BTreeSet::new(), 0), at(0));
+            }
+
+            former.note_return("app", "own");
+            assert_eq!(former.reservation("app").is_some(), is_reserved, "{deleted:?}");
+        }
     }
 
     #[test]
@@ -223,11 +271,21 @@ mod tests {
             permission: [AclPermission::Allow, AclPermission::Deny][number % 2],
             ..acl("app", &number.to_string())
         });
-        let full = Reservation::new("0".repeat(36), &acls.collect(), None, at(10_000));
-        for number in 0..=MAX_RESERVATIONS {
-            former.reserve(&number.to_string(), full.clone(), at(0));
+        let acls = acls.collect();
+        for kind in [ServiceAccount, ScramSha512] {
+            for second in 0..=1_000 {
+                let full = reservation(&"0".repeat(36), kind, &acls, second);
+                former.reserve(&format!("{kind:?}{second}"), full, at(0));
+            }
         }
 
+        for (name, is_kept) in [
+            ("ServiceAccount0", false),
+            ("ServiceAccount1", true),
+            ("ScramSha5121000", true),
+        ] {
+            assert_eq!(former.reservation(name).is_some(), is_kept, "{name}");
+        }
         assert_eq!(former.reservations.len(), MAX_RESERVATIONS);
         assert_eq!(former.certificates.len(), MAX_USERS);
         assert_eq!(former.of(&format!("{:060}", 0)), None, "it ends first");

@@ -6,8 +6,9 @@ use e2e_harness::Context;
 use e2e_harness::objects::{Metadata, Object, Pod};
 
 /// Objects that outlive the resource. Tests must not delete them, because the cluster would lose its identity.
-const SURVIVING: [(&str, &str); 3] = [
+const SURVIVING: [(&str, &str); 4] = [
     ("ConfigMap", "orders-identity"),
+    ("ConfigMap", "orders-managed-users"),
     ("Secret", "orders-cluster-ca"),
     ("Secret", "orders-clients-ca"),
 ];

@@ -21,6 +21,7 @@ pub const SUITE: Suite = Suite {
     kafka: &[DEFAULT_KAFKA],
     operator: true,
     namespaces: &[NAMESPACE, first_start::NAMESPACE, facts::TEAM],
+    namespaces: &[NAMESPACE, first_start::NAMESPACE, access::deleted_users::TEAM],
     run,
     bench: None,
 };

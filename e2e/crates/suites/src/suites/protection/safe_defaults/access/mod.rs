@@ -1,6 +1,7 @@
 //! Generated client settings give right results, and nobody gets what isn't theirs.
 
 mod client_settings;
+pub mod deleted_users;
 mod fixture;
 mod guards;
 pub(super) mod fixture;
@@ -43,5 +44,6 @@ pub fn tests(context: &Context, report: &mut Report) -> Result<()> {
     rejected_edits::tests(context, report);
     // Its last test deletes all Secrets, so that users get new passwords.
     guards::tests(context, report);
+    deleted_users::tests(context, report);
     fixture::clean(context)
 }
