@@ -266,7 +266,8 @@ pub enum RoleType {
     /// Internal topics and group of a Streams application. Add roles for the topics that it reads and writes, even if their
     /// names begin with the `applicationId`.
     Streams,
-    /// A Connect worker: its internal topics `<group>-…`, its group, and the groups of its sinks (`connect-…`).
+    /// A Connect worker: its topics `<group>-configs`, `<group>-offsets` and `<group>-status`, its group, and the
+    /// groups of its sinks (`connect-…`).
     Connect,
     /// Sees topics, groups, settings and ACLs, and changes nothing. It reads records only of `topic`.
     Viewer,

@@ -7,7 +7,6 @@ use productionkafka_api::{KafkaMirror, KafkaUser};
 use productionkafka_decisions::model::principals::ANONYMOUS;
 use productionkafka_decisions::planner::users::acl::bindings::bindings;
 use productionkafka_decisions::planner::users::acl::fence;
-use productionkafka_decisions::planner::users::acl::neighbours::Reach;
 use productionkafka_decisions::planner::users::principals::name_of;
 use productionkafka_kafka_client::{AclBinding, AclFilter, AclResourceType};
 use std::collections::{BTreeSet, HashMap};
@@ -37,17 +36,8 @@ pub async fn still_denied(
     let copies = mirror.spec.copies();
 
     acls.retain(|acl| {
-        let is_unwanted = |user: &KafkaUser| {
-            !bindings(&user.spec, &acl.principal).contains(acl)
-                && !Reach::of_spec(&user.spec, &acl.principal).may_deny(acl)
-        };
-        let is_anonymous = acl.principal == ANONYMOUS
-            && handle
-                .cluster
-                .security
-                .anonymous
-                .as_ref()
-                .is_some_and(|access| !Reach::of_roles(&access.roles, ANONYMOUS).may_deny(acl));
+        let is_unwanted = |user: &KafkaUser| !bindings(&user.spec, &acl.principal).contains(acl);
+        let is_anonymous = acl.principal == ANONYMOUS && handle.cluster.security.anonymous.is_some();
         fence::is_denial(acl, &copies) && (is_anonymous || users.get(&acl.principal).is_some_and(is_unwanted))
     });
     Ok(acls.into_iter().map(|acl| acl.principal).collect())

@@ -11,18 +11,15 @@ use super::reconciliation::{Reconciliation, cluster_facts};
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
 use crate::controller::mirror::read_only_topics;
-use crate::error::{ReconcileError, in_kafka};
+use crate::error::ReconcileError;
 use crate::k8s::apply;
 use crate::k8s::apply::applied_cache::ObjectKey;
-use crate::k8s::resource_cache::Completeness;
 use kube::ResourceExt;
-use productionkafka_api::{Pattern, TeamResource, UserRole};
+use productionkafka_api::{Pattern, TeamResource};
 use productionkafka_decisions::model::names::ClusterKey;
 use productionkafka_decisions::planner::ready_state::ReadyState;
 use productionkafka_decisions::planner::reasons::UserReason;
-use productionkafka_decisions::planner::topics;
 use productionkafka_decisions::planner::users::acl::batches::PrincipalAcls;
-use productionkafka_decisions::planner::users::acl::neighbours::{self, Neighbours};
 use productionkafka_decisions::planner::users::acl::user_acls::{
     OutdatedPrincipals, can_wait_for_more_users, grants_of, is_prunable, missing_acls, orphaned_acls,
 };
@@ -30,7 +27,7 @@ use productionkafka_decisions::planner::users::acl::{AclDocument, bindings, fenc
 use productionkafka_decisions::planner::users::known::RunningJob;
 use productionkafka_decisions::planner::users::principals::principal_of;
 use productionkafka_decisions::render::{self, ObjectKind};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// Wait before the next check of a running Job. Normally an event reports its end; this is for a missed event.
@@ -51,84 +48,6 @@ pub(super) fn close_topics(reconciliation: &mut Reconciliation<'_>, key: &Cluste
         for cached in reconciliation.cache.users.values_mut() {
             cached.status.is_settled = false;
         }
-    }
-}
-
-/// Notes what has the prefix of a role's internal topics.
-pub(super) async fn observe_neighbours(
-    reconciliation: &mut Reconciliation<'_>,
-    handle: &ClusterHandle,
-) -> Result<(), ReconcileError> {
-    let users = reconciliation.staying.iter().chain(&reconciliation.leaving);
-    let mut found = Neighbours {
-        prefixes: neighbours::prefixes(users.map(AsRef::as_ref), &handle.cluster),
-        ..Neighbours::default()
-    };
-    if !found.prefixes.is_empty() {
-        found.declared = declared_topics(reconciliation, handle, &found.prefixes);
-        found.existing = existing_topics(reconciliation.context, handle, reconciliation.cache, &found.prefixes).await?;
-    }
-
-    let cache = &mut *reconciliation.cache;
-    if found == cache.acls.neighbours {
-        return Ok(());
-    }
-    cache.acls.neighbours = found;
-
-    let has_prefix = |role: &UserRole| neighbours::internal_prefix(role).is_some();
-    for user in &reconciliation.staying {
-        if user.spec.roles.iter().any(has_prefix)
-            && let Some(cached) = cache.users.get_mut(&user.full_name())
-        {
-            cached.status.is_settled = false;
-        }
-    }
-    Ok(())
-}
-
-/// The topics with one of these prefixes that have a `KafkaTopic`.
-fn declared_topics(
-    reconciliation: &Reconciliation<'_>,
-    handle: &ClusterHandle,
-    prefixes: &BTreeSet<String>,
-) -> BTreeSet<String> {
-    let selection = reconciliation.context.stores.select_topics(&handle.cluster);
-    let names = selection.objects.iter().map(|topic| topics::name_of(topic));
-    let mut declared: BTreeSet<String> = names.filter(|name| neighbours::has_prefix(name, prefixes)).collect();
-
-    // A topic whose resource can't be read still belongs to somebody.
-    if selection.completeness != Completeness::Complete {
-        declared.extend(reconciliation.cache.acls.neighbours.declared.iter().cloned());
-    }
-    declared
-}
-
-/// The topics with one of these prefixes that Kafka has. It's only asked if the cluster's observation doesn't list them.
-async fn existing_topics(
-    context: &Context,
-    handle: &ClusterHandle,
-    cache: &UsersCache,
-    prefixes: &BTreeSet<String>,
-) -> Result<BTreeSet<String>, ReconcileError> {
-    if let Some(view) = &handle.kafka.partitions {
-        return Ok(neighbours::topics_with_prefix(view, prefixes));
-    }
-
-    let known = &cache.acls.neighbours;
-    let is_known = known.prefixes == *prefixes;
-    let is_due = cache.snapshot.as_ref().is_none_or(|last| last.is_due(context.now()));
-    if is_known && !is_due {
-        return Ok(known.existing.clone());
-    }
-
-    match handle.admin.partitions().await {
-        Ok(view) => Ok(neighbours::topics_with_prefix(&view, prefixes)),
-        Err(error) if is_known => {
-            tracing::warn!(%error, "can't list the topics; the denials of topics stay as they are");
-            Ok(known.existing.clone())
-        }
-        // Without the topics, the next ACL Job would lift their denials.
-        Err(error) => Err(in_kafka("read the topics")(error)),
     }
 }
 

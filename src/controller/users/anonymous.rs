@@ -8,7 +8,7 @@ use crate::error::ReconcileError;
 use kube::ResourceExt;
 use productionkafka_decisions::model::principals::ANONYMOUS;
 use productionkafka_decisions::planner::users::acl::anonymous;
-use productionkafka_decisions::planner::users::acl::neighbours::Reach;
+use productionkafka_decisions::planner::users::acl::neighbours::Grantee;
 use productionkafka_kafka_client::{AclBinding, KafkaAdmin};
 use std::collections::BTreeSet;
 
@@ -19,7 +19,14 @@ pub async fn reconcile(context: &Context, handle: &ClusterHandle, cache: &mut Us
     let wanted = access.map(|access| anonymous::bindings(access, &cache.acls.closed_topics));
     let mut wanted = wanted.unwrap_or_default();
     if let Some(access) = access {
-        wanted.extend(Reach::of_roles(&access.roles, ANONYMOUS).denials(&cache.acls.neighbours));
+        let grantee = Grantee {
+            principal: ANONYMOUS,
+            roles: &access.roles,
+            rules: &[],
+            listed: &wanted,
+        };
+        wanted.extend(grantee.acls(&cache.acls.neighbours));
+
         let connects = context
             .stores
             .connects

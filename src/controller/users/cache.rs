@@ -3,6 +3,7 @@
 
 use super::applications::monitor::Monitor;
 use super::pending_deletions::stored_record::StoredRecord;
+use super::roles::internal_topics::InternalTopicsCache;
 use crate::controller::resource::ClusterMissing;
 use jiff::Timestamp;
 use kube::ResourceExt;
@@ -26,6 +27,7 @@ pub struct UsersCache {
     /// Last observation of Kafka.
     pub snapshot: Option<UsersSnapshot>,
     pub acls: KnownAcls,
+    pub(super) internal_topics: InternalTopicsCache,
     pub deleted_certificates: Record,
     /// The users that have credentials or ACLs from the operator.
     pub(super) managed: StoredRecord,

@@ -1,15 +1,17 @@
 //! Reconciles all `KafkaUser`s of a cluster together: credentials and their Secrets, quotas, ACLs and statuses. One
 //! request to Kafka reads or changes many users. A failure of one user doesn't affect the others.
 //!
-//! While nothing changes, a reconciliation reads and writes nothing. Once a minute everything is compared with Kafka.
+//! While nothing changes, a reconciliation writes nothing, and reads only what `roles` waits for. Once a minute everything
+//! is compared with Kafka.
 
 use super::cache::UsersCache;
 use super::pending_deletions::recording;
 use super::reconciliation::{Reconciliation, cluster_facts};
 use super::refresh::Observation;
+use super::roles::{internal_topics, share_groups};
 use super::{
     acl_job, acls, anonymous, applications, change, deletion, pending_deletions, refresh, reverts, revocation,
-    revoked_certificates, secret_updates, share_groups, status, teams,
+    revoked_certificates, secret_updates, status, teams,
 };
 use crate::controller::cluster::handle::ClusterHandle;
 use crate::controller::context::Context;
@@ -173,13 +175,13 @@ async fn observe(
     let context = reconciliation.context;
 
     acls::close_topics(reconciliation, key);
-    acls::observe_neighbours(reconciliation, handle).await?;
     // Before Kafka is observed, because the ACLs that a running Job changes prove nothing.
     acl_job::state::follow(context, handle, reconciliation.cache).await?;
     // This writes to Kafka. It comes before the observation, so that no new user inherits from a deleted one.
     let unrevoked = Box::pin(pending_deletions::finish(reconciliation, handle)).await?;
     let observation = refresh::observe_kafka(reconciliation, handle).await?;
-    // This writes to Kafka, too. It needs no plan, and no failure of a later step holds it up.
+    // These write to Kafka, too. They need no plan, and no failure of a later step holds them up.
+    Box::pin(internal_topics::follow(reconciliation, handle, observation.is_full)).await?;
     anonymous::reconcile(context, handle, reconciliation.cache, observation.is_full).await;
     revoked_certificates::follow_deleted_users(reconciliation, handle).await?;
 

@@ -193,7 +193,7 @@ pub struct KnownAcls {
     pub has_listed_jobs: bool,
     /// Topics that are copied from another cluster. Users can't write to them.
     pub closed_topics: Vec<Pattern>,
-    /// What has the prefix of a role's internal topics.
+    /// What the prefixes of roles may reach.
     pub neighbours: Neighbours,
 }
 

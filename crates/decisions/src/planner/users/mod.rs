@@ -10,6 +10,7 @@ pub mod deletion;
 pub mod foreign_access;
 pub mod input;
 pub mod known;
+pub mod listings;
 pub mod ownership;
 pub mod pending_deletions;
 pub mod plan;

@@ -3,11 +3,12 @@
 //! them before anything of the user is changed in Kafka.
 
 use super::acl::fence;
-use super::acl::neighbours::Reach;
+use super::acl::neighbours::is_for_internal_topics;
+use super::acl::user_acls::grantee;
 use super::foreign_access::Others;
 use super::input::Users;
 use super::known::{FirstSeen, Ownership};
-use super::principals::{has_finalizer, name_in_generation, name_of, names_in_kafka, principal_of};
+use super::principals::{bindings_of, has_finalizer, name_in_generation, name_of, names_in_kafka, principal_of};
 use super::snapshot::UsersSnapshot;
 use crate::planner::users::quotas;
 use jiff::Timestamp;
@@ -157,10 +158,12 @@ pub fn access_before(
         others.quotas.retain(|key| earlier.quotas.contains(key));
     }
 
-    // The operator has written these denials for an earlier resource. As ACLs of others, they would never be lifted.
+    // The operator has written these ACLs for an earlier resource. As ACLs of others, they would never be removed.
     for resource in [user].into_iter().chain(former) {
-        let generated = Reach::of_spec(&resource.spec, &principal_of(user)).denials(&users.acls.neighbours);
-        others.acls.retain(|acl| !generated.contains(acl));
+        let listed = bindings_of(resource, &name_of(user));
+        let generated = grantee(resource, &principal_of(user), &listed).acls(&users.acls.neighbours);
+        let is_of_role = |acl: &AclBinding| resource.spec.roles.iter().any(|role| is_for_internal_topics(acl, role));
+        others.acls.retain(|acl| !generated.contains(acl) && !is_of_role(acl));
     }
     others
         .acls

@@ -4,17 +4,19 @@ use super::credentials::credentials_input::{rotation_overlap, rotation_request};
 use super::known::{KnownAcls, KnownSecret, KnownUser};
 use super::principals::{bindings_of, mtls_names, name_in_generation, name_of, principal_of};
 use crate::model::names;
+use crate::model::text::short_list;
 use crate::planner::ready_state::ReadyState;
 use crate::planner::reasons::{CommonReason, UserReason};
 use crate::planner::users::acl::batches::PrincipalAcls;
-use crate::planner::users::acl::user_acls::neighbour_denials;
+use crate::planner::users::acl::neighbours::{MAX_INTERNAL_TOPICS, streams_prefix};
+use crate::planner::users::acl::user_acls::{grantee, listed_acls};
 use crate::planner::users::acl::{bindings, line};
 use crate::planner::users::credentials::credential_rotation::Phase;
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::ResourceExt;
 use productionkafka_api::{KafkaUser, KafkaUserStatus, RotationPhase, RotationStatus, UserAuthenticationType};
-use productionkafka_kafka_client::{AclOperation, AclResourceType};
+use std::collections::BTreeSet;
 
 /// Most ACLs that the status lists.
 const MAX_LISTED_ACLS: usize = 50;
@@ -30,8 +32,8 @@ pub fn state_of_grants(acls: &KnownAcls, user: &KafkaUser, known: &KnownUser) ->
             .into_iter()
             .chain(bindings::warning(&user.spec));
         let warnings: String = warnings.map(|text| format!("; warning: {text}")).collect();
-        let denied = denied_topics(acls, user, known).unwrap_or_default();
-        return ReadyState::ready(&format!("credentials and ACLs are in place{denied}{warnings}"));
+        let topics = internal_topics(acls, user, known).unwrap_or_default();
+        return ReadyState::ready(&format!("credentials and ACLs are in place{topics}{warnings}"));
     };
 
     match acls.in_kafka.failure(missing) {
@@ -43,21 +45,32 @@ pub fn state_of_grants(acls: &KnownAcls, user: &KafkaUser, known: &KnownUser) ->
     }
 }
 
-/// Names a few of the topics that have the prefix of a role, and that the user can't use at all.
-fn denied_topics(acls: &KnownAcls, user: &KafkaUser, known: &KnownUser) -> Option<String> {
+/// Counts the topics that the role `Streams` allows, and names a few that it seems to, but doesn't.
+fn internal_topics(acls: &KnownAcls, user: &KafkaUser, known: &KnownUser) -> Option<String> {
     const MAX_NAMES: usize = 5;
 
-    let denials = neighbour_denials(user, known, acls, &principal_of(user));
-    let unusable = denials
-        .iter()
-        .filter(|acl| acl.resource_type == AclResourceType::Topic && acl.operation == AclOperation::All);
-    let names: Vec<String> = unusable.map(bindings::names).take(MAX_NAMES).collect();
-    (!names.is_empty()).then(|| {
-        format!(
-            "; topics such as {} are denied, unless the user gets a role for them",
-            names.join(", ")
-        )
-    })
+    let prefixes = user.spec.roles.iter().filter_map(streams_prefix);
+    let with_prefix: BTreeSet<&str> = prefixes.flat_map(|prefix| acls.neighbours.topics_with(&prefix)).collect();
+    if with_prefix.is_empty() {
+        return None;
+    }
+
+    let principal = principal_of(user);
+    let listed = listed_acls(user, known, &principal);
+    let allowed = grantee(user, &principal, &listed).internal_topics(&acls.neighbours);
+    let count = format!("; internal topics of the role Streams: {}", allowed.len());
+
+    let left_out: Vec<String> = with_prefix.difference(&allowed).map(|name| (*name).to_owned()).collect();
+    if left_out.is_empty() {
+        return Some(count);
+    }
+    let why = if allowed.len() < MAX_INTERNAL_TOPICS {
+        "a longer prefix belongs to another application or team"
+    } else {
+        "it allows no more topics"
+    };
+    let names = short_list(left_out.into_iter(), MAX_NAMES).join(", ");
+    Some(format!("{count}; it leaves out {names}, because {why}"))
 }
 
 /// State of a user while its ACLs are being written to Kafka.

@@ -9,7 +9,6 @@ use crate::model::Cluster;
 use crate::planner::ready_state::ReadyState;
 use crate::planner::teams::ledger::Amounts;
 use crate::planner::teams::{self, budget};
-use crate::planner::users::acl::neighbours::Reach;
 use crate::planner::users::acl::{bindings, fence};
 use jiff::Timestamp;
 use kube::ResourceExt;
@@ -187,11 +186,9 @@ pub fn corrections(
 
             if known.succession.rejection.is_some() || known.retries.stuck_at.is_some() {
                 let own = bindings::bindings(&user.spec, name);
-                let of_neighbours = Reach::of_spec(&user.spec, name).denials(&users.acls.neighbours);
                 let lifted = acls
                     .difference(&own)
-                    .filter(|acl| fence::is_denial(acl, mirrored) && !fence::is_denial(acl, &users.acls.closed_topics))
-                    .filter(|acl| !of_neighbours.contains(*acl));
+                    .filter(|acl| fence::is_denial(acl, mirrored) && !fence::is_denial(acl, &users.acls.closed_topics));
                 corrections.deleted.extend(lifted.cloned());
                 corrections.created.extend(
                     fence::denials(name, acls, &users.acls.closed_topics)

@@ -2,6 +2,7 @@
 
 use super::decision::Access;
 use crate::model::text::{first_chars, short_list};
+use crate::planner::users::acl::neighbours::is_named_like_internal;
 use productionkafka_kafka_client::{AclOperation, AclResourceType};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
@@ -90,7 +91,7 @@ impl<'a> Needs<'a> {
         groups.map(|group| group.name).filter(writes_internal_topic).collect()
     }
 
-    /// A Streams application creates its topics when it starts, so it gets its whole prefix, unless other topics have that, too.
+    /// A Streams application creates its topics when it starts, so it gets the role, unless topics of others look like its own.
     fn add_streams(&mut self, id: &'a str, topics: &BTreeSet<String>, notes: &mut Vec<String>) {
         let is_own = |topic: &str| {
             self.operations
@@ -99,7 +100,7 @@ impl<'a> Needs<'a> {
         };
         let others: Vec<String> = topics
             .iter()
-            .filter(|topic| is_below(topic, id) && !is_own(topic))
+            .filter(|topic| is_below(topic, id) && is_named_like_internal(topic) && !is_own(topic))
             .cloned()
             .collect();
 
@@ -107,6 +108,7 @@ impl<'a> Needs<'a> {
             self.streams.insert(id);
             self.operations.retain(|resource, _| match resource.kind {
                 AclResourceType::Group => resource.name != id,
+                AclResourceType::Topic => !resource.is_internal_topic_of(id),
                 _ => !is_below(resource.name, id),
             });
             return;
@@ -180,7 +182,7 @@ impl<'a> Resource<'a> {
     fn is_internal_topic_of(self, application: &str) -> bool {
         self.kind == AclResourceType::Topic
             && is_below(self.name, application)
-            && (self.name.ends_with("-changelog") || self.name.ends_with("-repartition"))
+            && is_named_like_internal(self.name)
     }
 
     /// The name up to a UUID or a long number, if it has one.

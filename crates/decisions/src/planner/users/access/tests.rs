@@ -93,6 +93,7 @@ fn names_from_clients_stay_text() {
 fn a_streams_application_gets_its_role() {
     let suggestion = suggested(&[
         "Allowed READ Fetch Topic:clicks",
+        "Allowed READ Fetch Topic:totals-input",
         "Allowed READ Heartbeat Group:totals",
         "Allowed WRITE Produce Topic:totals-sums-changelog",
         "Allowed WRITE EndTxn TransactionalId:totals-5f1c-1",
@@ -100,7 +101,7 @@ fn a_streams_application_gets_its_role() {
 
     let spec = &suggestion.user["spec"];
     assert_eq!(spec["roles"], json!([{"type": "Streams", "applicationId": "totals"}]));
-    assert_eq!(spec["acls"], json!([rule("Topic", "clicks", "Read")]));
+    assert_eq!(spec["acls"], json!([rule("Topic", "clicks", "Read"), rule("Topic", "totals-input", "Read")]));
 }
 
 #[test]

@@ -11,6 +11,7 @@ pub mod fence;
 pub mod line;
 pub mod neighbours;
 pub mod partial;
+pub mod prefixes;
 mod report;
 mod roles;
 mod rule;

@@ -2,17 +2,18 @@
 //!
 //! - Producer: Write and Describe on the topic, and on the transactional id if there is one.
 //! - Consumer: Read and Describe on the topic and on the group.
-//! - Streams: Create, Delete, Describe, `DescribeConfigs`, Read and Write on topics `<id>-…`; Read, Describe and
-//!   Delete on group `<id>`; Write and Describe on transactional ids `<id>-…`.
-//! - Connect: Create, Describe, `DescribeConfigs`, Read and Write on topics `<group>-…`; Read and Describe on the group
-//!   and on groups `connect-…`; Write and Describe on transactional ids `connect-cluster-<group>` and `<group>-…`.
+//! - Streams: Create and Describe on topics `<id>-…`; Read, Describe and Delete on group `<id>`; Write and Describe on
+//!   transactional ids `<id>-…`. `neighbours` adds its internal topics by name.
+//! - Connect: Create, Describe, `DescribeConfigs`, Read and Write on the topics `<group>-configs`, `<group>-offsets` and
+//!   `<group>-status`; Read and Describe on the group and on groups `connect-…`; Write and Describe on transactional ids
+//!   `connect-cluster-<group>` and `<group>-…`.
 //! - Admin: Create, Delete, Alter, Describe, `DescribeConfigs` and `AlterConfigs` on all topics; Describe and Delete
 //!   on all groups; Describe on all transactional ids; Describe and `DescribeConfigs` on the cluster.
 //! - Viewer: Describe and `DescribeConfigs` on all topics and groups and on the cluster; Describe on all transactional
 //!   ids; Read on the topic if there is one. Without Read on a group, it can't commit offsets.
 //!
-//! An idempotent producer needs no permission besides Write (KIP-679). A Streams application creates and empties its
-//! repartition and changelog topics, and deletes its group when it is reset. In Connect, `connect-<connector>` is the
+//! An idempotent producer needs no permission besides Write (KIP-679). A Streams application describes a topic
+//! before it creates it, and deletes its group when it is reset. In Connect, `connect-<connector>` is the
 //! group of a sink, `connect-cluster-<group>` the transactional id of workers with exactly-once sources, and
 //! `<group>-<connector>-<task>` that of a source's task (KIP-618).
 
@@ -24,6 +25,8 @@ use productionkafka_kafka_client::AclOperation::{
 use productionkafka_kafka_client::{AclPatternType, AclPermission, AclResourceType};
 
 const CLUSTER: &str = "kafka-cluster";
+/// The prefix of the groups of sink connectors.
+pub const SINK_GROUPS: &str = "connect-";
 
 /// The rules of a role. A missing field results in no rule; the API server rejects a role without a field that it
 /// needs.
@@ -77,11 +80,10 @@ fn rule(
 
 fn streams(id: Option<&str>) -> Vec<Option<AclRule>> {
     let prefix = id.map(|id| (format!("{id}-"), AclPatternType::Prefixed));
-    let topic_operations = [Create, Delete, Describe, DescribeConfigs, Read, Write];
     let group = id.map(|id| (id.to_owned(), AclPatternType::Literal));
 
     vec![
-        rule(AclResourceType::Topic, prefix.clone(), &topic_operations),
+        rule(AclResourceType::Topic, prefix.clone(), &[Create, Describe]),
         rule(AclResourceType::Group, group, &[Read, Describe, Delete]),
         rule(AclResourceType::TransactionalId, prefix, &[Write, Describe]),
     ]
@@ -92,17 +94,19 @@ fn connect_worker_rules(group: Option<&Pattern>) -> Vec<Option<AclRule>> {
 
     let prefix = |text: String| Some((text, AclPatternType::Prefixed));
     let topic_operations = [Create, Describe, DescribeConfigs, Read, Write];
+    let topic = |end: &str| {
+        let name = format!("{}-{end}", group.name);
+        rule(AclResourceType::Topic, Some(literal(&name)), &topic_operations)
+    };
     let named = resource_pattern(group);
     let workers = (format!("connect-cluster-{}", group.name), named.1);
 
     vec![
-        rule(
-            AclResourceType::Topic,
-            prefix(format!("{}-", group.name)),
-            &topic_operations,
-        ),
+        topic("configs"),
+        topic("offsets"),
+        topic("status"),
         rule(AclResourceType::Group, Some(named), &[Read, Describe]),
-        rule(AclResourceType::Group, prefix("connect-".into()), &[Read, Describe]),
+        rule(AclResourceType::Group, prefix(SINK_GROUPS.into()), &[Read, Describe]),
         rule(AclResourceType::TransactionalId, Some(workers), &[Write, Describe]),
         rule(
             AclResourceType::TransactionalId,
@@ -189,7 +193,7 @@ mod tests {
         assert_eq!(
             lines("{type: Streams, applicationId: app}"),
             [
-                "Topic Prefixed app- [Create, Delete, Describe, DescribeConfigs, Read, Write]",
+                "Topic Prefixed app- [Create, Describe]",
                 "Group Literal app [Read, Describe, Delete]",
                 "TransactionalId Prefixed app- [Write, Describe]"
             ]
@@ -197,7 +201,9 @@ mod tests {
         assert_eq!(
             lines("{type: Connect, group: {name: sinks}}"),
             [
-                "Topic Prefixed sinks- [Create, Describe, DescribeConfigs, Read, Write]",
+                "Topic Literal sinks-configs [Create, Describe, DescribeConfigs, Read, Write]",
+"Topic Literal sinks-offsets [Create, Describe, DescribeConfigs, Read, Write]",
+"Topic Literal sinks-status [Create, Describe, DescribeConfigs, Read, Write]",
                 "Group Literal sinks [Read, Describe]",
                 "Group Prefixed connect- [Read, Describe]",
                 "TransactionalId Literal connect-cluster-sinks [Write, Describe]",

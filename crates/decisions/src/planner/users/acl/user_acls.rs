@@ -1,9 +1,9 @@
 //! Decides which ACLs each principal should have, and finds the principals for which Kafka has others.
 
-use crate::model::principals::{self, ACL_JOB, ANONYMOUS, EVERYONE, MIRROR, Principals};
+use crate::model::principals::{self, ACL_JOB, ANONYMOUS, EVERYONE, Principals};
 use crate::planner::teams;
 use crate::planner::users::acl::batches::PrincipalAcls;
-use crate::planner::users::acl::neighbours::{Reach, internal_prefix};
+use crate::planner::users::acl::neighbours::{Grantee, application_prefix};
 use crate::planner::users::acl::{bindings, fence};
 use crate::planner::users::input::{ClusterFacts, Users};
 use crate::planner::users::known::{KnownAcls, KnownUser};
@@ -45,7 +45,7 @@ impl OutdatedPrincipals {
 }
 
 /// The ACLs that the resource lists, and those that were there before it.
-fn listed_acls(user: &KafkaUser, known: &KnownUser, principal: &str) -> BTreeSet<AclBinding> {
+pub(crate) fn listed_acls(user: &KafkaUser, known: &KnownUser, principal: &str) -> BTreeSet<AclBinding> {
     let for_principal = |acl: &AclBinding| AclBinding {
         principal: principal.to_owned(),
         ..acl.clone()
@@ -60,26 +60,42 @@ fn listed_acls(user: &KafkaUser, known: &KnownUser, principal: &str) -> BTreeSet
     all
 }
 
-/// All ACLs that Kafka should have for a principal of the user: the listed ones, and the denials for topics that are
-/// closed or belong to others.
+/// All ACLs that Kafka should have for a principal of the user: the listed ones, those that depend on its neighbours, and
+/// the denials for topics that are closed.
 pub fn wanted_acls(user: &KafkaUser, known: &KnownUser, acls: &KnownAcls, principal: &str) -> BTreeSet<AclBinding> {
     let mut all = listed_acls(user, known, principal);
-    all.extend(neighbour_denials(user, known, acls, principal));
+    if has_application(user) {
+        all.extend(grantee(user, principal, &all).acls(&acls.neighbours));
+    }
     all.extend(fence::denials(principal, &all, &acls.closed_topics));
     all
 }
 
-/// The ACLs that keep the prefixes of the user's roles away from the names of others.
-pub fn neighbour_denials(
-    user: &KafkaUser,
-    known: &KnownUser,
-    acls: &KnownAcls,
-    principal: &str,
-) -> BTreeSet<AclBinding> {
-    if user.spec.roles.iter().all(|role| internal_prefix(role).is_none()) {
-        return BTreeSet::new();
+/// Whether the ACLs of the user depend on its neighbours.
+pub fn has_application(user: &KafkaUser) -> bool {
+    user.spec.roles.iter().any(|role| application_prefix(role).is_some())
+}
+
+pub(crate) fn grantee<'a>(user: &'a KafkaUser, principal: &'a str, listed: &'a BTreeSet<AclBinding>) -> Grantee<'a> {
+    Grantee {
+        principal,
+        roles: &user.spec.roles,
+        rules: &user.spec.acls,
+        listed,
     }
-    Reach::of_user(&user.spec, principal, listed_acls(user, known, principal)).denials(&acls.neighbours)
+}
+
+/// The ACLs of those principals of the user that have the right ones, and that no Job may change.
+pub fn settled_acls(user: &KafkaUser, known: &KnownUser, acls: &KnownAcls) -> AclsByPrincipal {
+    let of_grant = |grant: &PrincipalAcls| {
+        let principal = &grant.principal;
+        let wanted = wanted_acls(user, known, acls, principal);
+
+        let is_free = acls.has_listed_jobs && !acls.jobs.iter().any(|job| job.changes(principal));
+        let is_in_place = *grant == PrincipalAcls::of(principal, &wanted) && acls.in_kafka.has(grant);
+        (is_free && is_in_place).then(|| (principal.clone(), wanted))
+    };
+    known.access.grants.iter().filter_map(of_grant).collect()
 }
 
 /// The user's ACLs under each of its names. A user with certificates has two names during a rotation.
@@ -243,10 +259,7 @@ fn orphaned_principals(
         if [ACL_JOB.subject, ACL_JOB.reserved].contains(&name) {
             return !job_principals.contains(*principal);
         }
-        let is_internal = [MIRROR, principals::BACKUP, principals::RESTORE]
-            .iter()
-            .any(|internal| [internal.subject, internal.reserved].contains(&name));
-        if is_internal {
+        if principals::all().any(|own| own == name) {
             return false;
         }
 
@@ -278,6 +291,7 @@ pub fn can_wait_for_more_users(users: Users<'_>, missing: &OutdatedPrincipals, s
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::model::principals::{MIRROR, OPERATOR};
     use crate::planner::users::tests::{World, acl, login, user};
     use serde_json::json;
 
@@ -292,6 +306,7 @@ mod tests {
             ("tls~2", [true, true]),
             ("unread~2", [false, false]),
             (MIRROR.reserved, [false, false]),
+            (OPERATOR.reserved, [false, false]),
         ] {
             let mut world = World::empty();
             world.add_applied(user("app", &json!({})));
