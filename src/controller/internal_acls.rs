@@ -124,6 +124,12 @@ pub async fn replace(
     delete(admin, &denied).await
 }
 
+/// Creates the ACL unless Kafka has it. The other ACLs of its principal stay.
+pub async fn ensure(admin: &dyn KafkaAdmin, acl: AclBinding) -> Result<(), ReconcileError> {
+    let existing = acls_of(admin, acl.principal.clone()).await?.into_iter().collect();
+    create_missing(admin, &existing, &[acl].into()).await
+}
+
 async fn delete(admin: &dyn KafkaAdmin, acls: &[AclBinding]) -> Result<(), ReconcileError> {
     for batch in acls.chunks(MAX_ACLS_PER_REQUEST) {
         first_error(admin.delete_acls(batch.to_vec()).await.map_err(failed)?)?;

@@ -13,6 +13,7 @@ use productionkafka_api::{
     KafkaUser, KafkaUserSpec, PasswordFrom, PatternType, Quotas, UserAuthentication, UserAuthenticationType,
 };
 use productionkafka_decisions::model::principals;
+use productionkafka_decisions::planner::topics::probe_topic;
 use productionkafka_kafka_client::topics::internal_topics::is_internal;
 use productionkafka_kafka_client::{AclBinding, BrokerError, QuotaEntity, QuotaName, QuotaValues};
 use serde::Serialize;
@@ -120,7 +121,7 @@ fn import_topics(snapshot: &Snapshot, cluster: &str, namespace: &str, imported: 
 
 fn import_users(snapshot: &Snapshot, cluster: &str, namespace: &str, imported: &mut ImportedResources) {
     let mut names: BTreeSet<String> = snapshot.passwords.clone();
-    for acl in &snapshot.acls {
+    for acl in snapshot.acls.iter().filter(|acl| **acl != probe_topic::denial()) {
         match acl.principal.strip_prefix("User:") {
             Some("*") => imported.notes.push(format!(
                 "an ACL of User:* ({}) is nobody's: it stays as it is",

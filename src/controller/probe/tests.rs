@@ -6,11 +6,12 @@ use super::metrics;
 use super::registry::Probes;
 use super::targets::Targets;
 use bytes::Bytes;
+use kafka_protocol::messages::create_acls_response::AclCreationResult;
 use kafka_protocol::messages::fetch_response::{FetchableTopicResponse, PartitionData};
 use kafka_protocol::messages::metadata_response::{MetadataResponsePartition, MetadataResponseTopic};
 use kafka_protocol::messages::produce_response::{PartitionProduceResponse, TopicProduceResponse};
 use kafka_protocol::messages::{
-    BrokerId, DeleteTopicsRequest, DeleteTopicsResponse, DescribeConfigsRequest, DescribeConfigsResponse, FetchRequest,
+    BrokerId, CreateAclsRequest, CreateAclsResponse, DeleteTopicsRequest, DeleteTopicsResponse, DescribeAclsRequest, DescribeAclsResponse, DescribeConfigsRequest, DescribeConfigsResponse, FetchRequest,
     FetchResponse, MetadataRequest, MetadataResponse, ProduceRequest, ProduceResponse, TopicName,
 };
 use kafka_protocol::protocol::StrBytes;
@@ -53,6 +54,10 @@ async fn broker(id: i32, leader: &Arc<AtomicI32>) -> ScriptedBroker {
             let partition = PartitionData::default().with_records(Some(Bytes::from_static(b"batch")));
             let topic = FetchableTopicResponse::default().with_partitions(vec![partition]);
             Step::Reply(FetchResponse::default().with_responses(vec![topic]))
+        })
+        .on::<DescribeAclsRequest>(|_, _| Step::Reply(DescribeAclsResponse::default()))
+        .on::<CreateAclsRequest>(|_, _| {
+            Step::Reply(CreateAclsResponse::default().with_results(vec![AclCreationResult::default()]))
         })
         .on::<DescribeConfigsRequest>(|_, _| Step::Reply(DescribeConfigsResponse::default()))
         .on::<DeleteTopicsRequest>(|_, _| Step::Reply(DeleteTopicsResponse::default()));
@@ -131,6 +136,18 @@ async fn more_records_are_written_than_measured_only_while_pods_are_restarted() 
 
     probe.shared.is_restarting.send_replace(true);
     until(|| unread() >= 5).await;
+}
+
+#[tokio::test]
+async fn a_topic_that_exists_without_its_denial_gets_it_once() {
+    let (_probe, brokers) = start(true).await;
+    let creations = || -> usize {
+        let counts = brokers.iter().map(|broker| broker.asked::<CreateAclsRequest>().len());
+        counts.sum()
+    };
+
+    until(|| creations() > 0 && brokers[1].asked::<FetchRequest>().len() >= 2).await;
+    assert_eq!(creations(), 1);
 }
 
 #[tokio::test]

@@ -1,7 +1,9 @@
 //! Reads the leaders of the probe's topic, and applies `planner::topics::probe_topic`.
 
 use super::state::{Shared, State};
-use productionkafka_decisions::planner::topics::probe_topic::{ProbeTopic, TopicChange};
+use crate::controller::internal_acls;
+use crate::error::ReconcileError;
+use productionkafka_decisions::planner::topics::probe_topic::{ProbeTopic, TopicChange, denial};
 use productionkafka_kafka_client::probe::client::ProbeClient;
 use productionkafka_kafka_client::topics::internal_topics::PROBE_TOPIC;
 use productionkafka_kafka_client::{
@@ -16,6 +18,8 @@ const SHORTEST_INTERVAL: Duration = Duration::from_millis(200);
 const PROPAGATION_TIME: Duration = Duration::from_secs(2);
 /// After this time, a rejected change is reported, and a partition without a leader is taken as lost.
 const LASTING: Duration = Duration::from_mins(1);
+/// A denial that somebody has deleted is put back after this time.
+const DENIAL_INTERVAL: Duration = Duration::from_mins(1);
 const TOPIC_DELETION_DISABLED: ErrorCode = ErrorCode(73);
 
 /// If the probe is off, this ends once the topic is gone.
@@ -26,6 +30,7 @@ pub async fn run(shared: Arc<Shared>, is_on: bool) {
         may_delete: true,
         leaderless_since: None,
         rejected_since: None,
+        denied_at: None,
     };
 
     loop {
@@ -74,6 +79,8 @@ struct Keeper<'a> {
     /// Since when a partition has had no leader although all brokers are ready.
     leaderless_since: Option<Duration>,
     rejected_since: Option<Duration>,
+    /// When Kafka was last known to deny the topic to applications.
+    denied_at: Option<Duration>,
 }
 
 impl Keeper<'_> {
@@ -81,6 +88,15 @@ impl Keeper<'_> {
     async fn keep(&mut self, client: &ProbeClient, partitions: Vec<PartitionState>) -> bool {
         let change = self.next_change(&partitions);
         self.shared.state().partitions = partitions;
+
+        // An application must not see the topic at any time.
+        if let Err(error) = self.keep_denial(client).await {
+            tracing::debug!(error = error.chain(), "can't deny the probe's topic to applications");
+            if matches!(change, Some(TopicChange::Create(_))) {
+                self.report(Some(format!("topic {PROBE_TOPIC} isn't created: {}", error.chain())));
+                return false;
+            }
+        }
 
         let Some(change) = change else {
             self.report(None);
@@ -104,6 +120,17 @@ impl Keeper<'_> {
             tokio::time::sleep(PROPAGATION_TIME).await;
         }
         result.is_ok()
+    }
+
+    async fn keep_denial(&mut self, client: &ProbeClient) -> Result<(), ReconcileError> {
+        let now = self.shared.now().elapsed;
+        if !self.is_on || self.denied_at.is_some_and(|at| now < at + DENIAL_INTERVAL) {
+            return Ok(());
+        }
+
+        internal_acls::ensure(&client.admin, denial()).await?;
+        self.denied_at = Some(now);
+        Ok(())
     }
 
     fn next_change(&mut self, partitions: &[PartitionState]) -> Option<TopicChange> {

@@ -2,6 +2,10 @@
 //!
 //! No other planner sees this topic, so it holds up nothing. In turn, it has to follow the brokers by itself.
 
+use crate::model::principals::EVERYONE;
+use crate::planner::users::acl::bindings::topic_denial;
+use productionkafka_kafka_client::topics::internal_topics::PROBE_TOPIC;
+use productionkafka_kafka_client::{AclBinding, AclOperation};
 use productionkafka_kafka_client::{PartitionState, TopicId, TopicPartition};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -109,6 +113,11 @@ impl ProbeTopic {
         };
         (0..ring.len()).map(replicas_from).collect()
     }
+}
+
+/// Hides the topic from all applications, which a pattern such as `.*` would subscribe to it. The probe is a super user.
+pub fn denial() -> AclBinding {
+    topic_denial(EVERYONE, PROBE_TOPIC, AclOperation::All)
 }
 
 #[cfg(test)]

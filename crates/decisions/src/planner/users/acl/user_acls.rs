@@ -2,6 +2,7 @@
 
 use crate::model::principals::{self, ACL_JOB, ANONYMOUS, EVERYONE, Principals};
 use crate::planner::teams;
+use crate::planner::topics::probe_topic;
 use crate::planner::users::acl::batches::PrincipalAcls;
 use crate::planner::users::acl::neighbours::{Grantee, application_prefix};
 use crate::planner::users::acl::{bindings, fence};
@@ -160,7 +161,7 @@ pub fn missing_acls(users: Users<'_>, is_full: bool) -> OutdatedPrincipals {
     missing
 }
 
-/// ACLs that stay in Kafka when their resource is deleted, by principal.
+/// ACLs that stay in Kafka without a resource, by principal.
 fn kept_acls(users: Users<'_>) -> AclsByPrincipal {
     let kept_of_user = |user: &Arc<KafkaUser>| {
         let others = users.others_of(user)?;
@@ -169,7 +170,10 @@ fn kept_acls(users: Users<'_>) -> AclsByPrincipal {
         (!kept.is_empty()).then(|| (format!("User:{name}"), kept))
     };
 
-    users.leaving.iter().filter_map(kept_of_user).collect()
+    let mut kept: AclsByPrincipal = users.leaving.iter().filter_map(kept_of_user).collect();
+    let of_everyone = kept.entry(EVERYONE.to_owned()).or_default();
+    of_everyone.insert(probe_topic::denial());
+    kept
 }
 
 /// Whether a cluster that prunes may delete the ACLs of this principal. `knows_all_users`: of a team's namespace.
@@ -319,6 +323,19 @@ mod tests {
                 !orphaned_principals(world.users(), &world.snapshot, |_| prunes, Principals::default()).is_empty()
             };
             assert_eq!([false, true].map(is_orphaned), expected, "{name}");
+        }
+    }
+
+    #[test]
+    fn pruning_leaves_everyone_only_the_denial_of_the_probe() {
+        let remaining = PrincipalAcls::of(EVERYONE, &[probe_topic::denial()].into());
+        for (acl, expected) in [(probe_topic::denial(), vec![]), (acl("*", "open"), vec![remaining])] {
+            let mut world = World::empty();
+            world.add_to_kafka(acl);
+
+            let kept = kept_acls(world.users());
+            let orphaned = orphaned_acls(world.users(), &world.facts(), &world.snapshot, &kept, |_| true);
+            assert_eq!(orphaned, expected);
         }
     }
 
