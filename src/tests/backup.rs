@@ -160,7 +160,7 @@ fn a_restore_may_write_only_between_its_dry_run_and_its_end() {
 }
 
 #[test]
-fn backups_and_restores_are_exempt_from_the_default_quotas_unless_they_have_their_own() {
+fn all_principals_of_the_operator_are_exempt_from_the_default_quotas_unless_they_have_their_own() {
     on_one_thread(async {
         let simulation = &mut Simulation::ready().await;
         let backup = quotas::entity(principals::BACKUP.reserved);
@@ -177,7 +177,10 @@ fn backups_and_restores_are_exempt_from_the_default_quotas_unless_they_have_thei
         simulation.settle().await.unwrap();
 
         let quotas = simulation.kafka.state().quotas.clone();
-        assert!(quotas[&backup]["consumer_byte_rate"] > 1e12);
+        for names in principals::ALL {
+            let rate = quotas[&quotas::entity(names.reserved)]["consumer_byte_rate"];
+            assert!(rate > 1e12, "{names:?}");
+        }
         assert!(quotas[&restore]["producer_byte_rate"] < 1e7);
         simulation.stay_quiet().await.unwrap();
     });

@@ -18,31 +18,27 @@ pub struct Names {
     pub reserved: &'static str,
 }
 
-pub const NODE: Names = Names {
-    subject: "CN=kafka-node,O=productionkafka",
-    reserved: " kafka-node@internal",
-};
-pub const OPERATOR: Names = Names {
-    subject: "CN=kafka-operator,O=productionkafka",
-    reserved: " kafka-operator@internal",
-};
-pub const ACL_JOB: Names = Names {
-    subject: "CN=kafka-acl-sync,O=productionkafka",
-    reserved: " kafka-acl-sync@internal",
-};
-pub const MIRROR: Names = Names {
-    subject: "CN=kafka-mirror,O=productionkafka",
-    reserved: " kafka-mirror@internal",
-};
+/// Defines each component together with [`ALL`], so that none can be missing there.
+macro_rules! components {
+    ($($constant:ident = $name:literal),+ $(,)?) => {
+        $(pub const $constant: Names = Names {
+            subject: concat!("CN=", $name, ",O=productionkafka"),
+            reserved: concat!(" ", $name, "@internal"),
+        };)+
 
-pub const BACKUP: Names = Names {
-    subject: "CN=kafka-backup,O=productionkafka",
-    reserved: " kafka-backup@internal",
-};
-pub const RESTORE: Names = Names {
-    subject: "CN=kafka-restore,O=productionkafka",
-    reserved: " kafka-restore@internal",
-};
+        /// Every component that has a principal.
+        pub const ALL: &[Names] = &[$($constant),+];
+    };
+}
+
+components! {
+    NODE = "kafka-node",
+    OPERATOR = "kafka-operator",
+    ACL_JOB = "kafka-acl-sync",
+    MIRROR = "kafka-mirror",
+    BACKUP = "kafka-backup",
+    RESTORE = "kafka-restore",
+}
 
 /// Kafka's name for every client without a login.
 pub const ANONYMOUS: &str = "User:ANONYMOUS";
@@ -57,8 +53,7 @@ impl Names {
 
 /// All subjects and reserved names. No KafkaUser may have one of them.
 pub fn all() -> impl Iterator<Item = &'static str> {
-    let names = [NODE, OPERATOR, ACL_JOB, MIRROR, BACKUP, RESTORE];
-    names.into_iter().flat_map(|names| [names.subject, names.reserved])
+    ALL.iter().flat_map(|names| [names.subject, names.reserved])
 }
 
 /// Which of the names a cluster accepts. A node forwards a request together with the principal name by which it knows
@@ -138,7 +133,7 @@ mod tests {
 
     #[test]
     fn no_client_can_log_in_under_a_reserved_name() {
-        for names in [NODE, OPERATOR, ACL_JOB, MIRROR, BACKUP, RESTORE] {
+        for names in ALL {
             let reserved = names.reserved;
             assert!(reserved.starts_with(' ') && reserved.contains('@'), "{reserved:?}");
             let name = names

@@ -6,6 +6,8 @@ use crate::tests::histories::records::produce;
 use crate::tests::simulation::kafka::replication;
 use crate::tests::simulation::{Fault, Simulation, on_one_thread};
 use productionkafka_decisions::planner::cluster::disks::disk_protection::denial;
+use productionkafka_decisions::model::principals::MIRROR;
+use productionkafka_decisions::planner::users::quotas;
 use serde_json::json;
 use std::collections::BTreeMap;
 
@@ -303,6 +305,11 @@ fn producers_are_only_throttled_while_the_volumes_last() {
         assert_eq!(simulation.gauge("writes_throttled"), "1");
         let first = rate(&simulation);
         assert!(throttles(&simulation).contains(&first));
+
+        // A mirror is exempt from the default quota, but not from the throttle.
+        let mirror = quotas::entity(MIRROR.reserved);
+        assert!(before[&mirror]["producer_byte_rate"] > 1e12);
+        assert!(simulation.kafka.state().quotas[&mirror]["producer_byte_rate"] <= first);
 
         fill_for_two_minutes(&mut simulation, 2 << 30).await;
         assert!(rate(&simulation) < first / 3.0);

@@ -4,7 +4,7 @@ use super::credentials::scram::{SCRAM_BATCH, ScramChange, scram_change};
 use super::input::{ClusterFacts, Users};
 use super::known::KnownUser;
 use super::snapshot::UsersSnapshot;
-use crate::model::principals::{BACKUP, NODE, RESTORE};
+use crate::model::principals;
 use crate::planner::teams;
 use crate::planner::users::acl::batches::PrincipalAcls;
 use crate::planner::users::quotas as quota;
@@ -57,11 +57,10 @@ fn default_quota_changes(facts: &ClusterFacts<'_>, snapshot: &UsersSnapshot) -> 
     let actual = snapshot.quotas.get(&entity);
     changes.extend(quota::change(entity, Some(wanted), actual, &BTreeSet::new()));
 
-    // A backup has to read what all applications write, so the limit of one would keep it behind for ever.
-    // With tiered storage, the brokers are clients of the topic with its metadata.
-    let nodes = facts.cluster.tiered_storage.is_some().then_some(NODE);
-    for names in [BACKUP, RESTORE].into_iter().chain(nodes) {
-        for principal in facts.principals.of(names) {
+    // A mirror or a backup copies what all applications write, so the limit of one would keep it behind for ever. The
+    // operator creates the topics of all of them. `protectDisks` lowers these quotas like any others.
+    for names in principals::ALL {
+        for principal in facts.principals.of(*names) {
             let user = principal.trim_start_matches("User:");
             let actual = snapshot.quotas.get(&quota::entity(user));
             changes.extend(quota::exemption(user, wanted, actual));
