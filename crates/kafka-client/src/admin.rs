@@ -249,6 +249,12 @@ pub trait KafkaAdmin: Send + Sync {
     /// The groups whose members read these topics. A topic without any is left out.
     fn readers(&self, topics: BTreeSet<String>) -> AdminFuture<'_, Readers>;
 
+    /// The share groups that these brokers coordinate. Those of a broker that doesn't answer at once are left out.
+    fn share_groups(&self, brokers: Vec<i32>) -> BoxFuture<'_, BTreeSet<String>>;
+
+    /// How many offsets that a topic still has lie before the group's position. A topic without any is left out.
+    fn passed_offsets(&self, group: String) -> AdminFuture<'_, BTreeMap<String, i64>>;
+
     /// The high watermarks of partitions that this broker leads, with its leader epochs.
     fn high_watermarks(&self, leader: i32, partitions: Vec<TopicPartition>) -> AdminFuture<'_, LogEnds>;
 

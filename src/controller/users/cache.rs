@@ -4,6 +4,7 @@
 use super::applications::monitor::Monitor;
 use super::pending_deletions::stored_record::StoredRecord;
 use super::roles::internal_topics::InternalTopicsCache;
+use super::roles::share_groups::ShareGroupsCache;
 use crate::controller::resource::ClusterMissing;
 use jiff::Timestamp;
 use kube::ResourceExt;
@@ -39,8 +40,7 @@ pub struct UsersCache {
     pub job_delays: u8,
     /// The ACLs of clients without a login that were written last.
     pub anonymous: BTreeSet<AclBinding>,
-    /// Groups that need no settings for share consumers any more.
-    pub configured_groups: BTreeSet<String>,
+    pub(super) share_groups: ShareGroupsCache,
     /// No documents of finished Jobs are left.
     pub is_clean: bool,
     pub applications: Monitor,

@@ -132,7 +132,7 @@ async fn run_steps(reconciliation: &mut Reconciliation<'_>, key: &ClusterKey) ->
     // Secrets come before Kafka: Kubernetes deletes one from a backup within seconds.
     secret_updates::rescue(reconciliation).await;
     let Some(handle) = reconciliation.cluster else {
-        reconciliation.cache.configured_groups.clear();
+        reconciliation.cache.share_groups = share_groups::ShareGroupsCache::default();
         let mut ready_states = BTreeMap::new();
         if let Some(absence) = note_absence(reconciliation, key) {
             recording::release_without_kafka(reconciliation, key, absence).await?;
@@ -208,7 +208,7 @@ async fn apply(
     change::change_kafka(reconciliation, handle, is_full, &mut ready_states).await?;
 
     // Before the ACLs, without which no consumer can start a group.
-    share_groups::configure(reconciliation, handle).await;
+    Box::pin(share_groups::configure(reconciliation, handle)).await;
     let put_back = of_acls(
         reconciliation.users(),
         &cluster_facts(handle),

@@ -351,6 +351,14 @@ impl KafkaAdmin for KafkaClient {
         self.find_readers(topics).boxed()
     }
 
+    fn share_groups(&self, brokers: Vec<i32>) -> futures::future::BoxFuture<'_, BTreeSet<String>> {
+        self.list_share_groups(brokers).boxed()
+    }
+
+    fn passed_offsets(&self, group: String) -> AdminFuture<'_, BTreeMap<String, i64>> {
+        self.count_passed_offsets(group).boxed()
+    }
+
     fn high_watermarks(&self, leader: i32, partitions: Vec<TopicPartition>) -> AdminFuture<'_, LogEnds> {
         let query = wire::log_ends::OffsetQuery::HighWatermark;
         async move { self.list_ends(leader, query, &partitions).await }.boxed()

@@ -12,3 +12,4 @@ mod readers;
 mod record_reads;
 mod record_sizes;
 pub mod search;
+mod share_groups;

@@ -9,7 +9,7 @@ use kafka_protocol::messages::{
 };
 
 use super::logs::READ_COMMITTED;
-use super::{by_topic, topic_name, verdict};
+use super::{by_topic, text, topic_name, verdict};
 use crate::client::call::{Api, Refusal, Repeat};
 use crate::connection::sizes::check_names;
 use crate::errors::{BrokerError, ProtocolFault};
@@ -79,6 +79,9 @@ const FIRST_WITH_LOCAL_START: i16 = 8;
 /// Reads the names of the groups that the broker coordinates.
 pub(crate) struct ListGroups;
 
+/// The same for share groups only.
+pub(crate) struct ListShareGroups;
+
 /// Reads the end or start offsets of these partitions. The broker must be their leader.
 pub(crate) struct LogOffsets {
     pub edge: Edge,
@@ -114,6 +117,22 @@ impl Api for ListGroups {
             }
         });
         Ok(groups.collect())
+    }
+}
+
+impl Api for ListShareGroups {
+    const NAME: &'static str = ListGroups::NAME;
+    const REPEAT: Repeat = Repeat::Safe;
+    const NEWEST: i16 = ListGroups::NEWEST;
+    type Request = ListGroupsRequest;
+    type Output = Vec<ListedGroup>;
+
+    fn request(&self, _version: i16) -> Result<ListGroupsRequest, ProtocolFault> {
+        Ok(ListGroupsRequest::default().with_types_filter(vec![text("share")]))
+    }
+
+    fn read(&self, response: ListGroupsResponse) -> Result<Vec<ListedGroup>, Refusal> {
+        ListGroups.read(response)
     }
 }
 

@@ -778,6 +778,19 @@ impl KafkaAdmin for Admin {
         })
     }
 
+    fn share_groups(&self, _: Vec<i32>) -> BoxFuture<'_, BTreeSet<String>> {
+        let listed = self.ask(Target::Brokers, |kafka| -> BTreeSet<String> {
+            kafka.state().share_groups.keys().cloned().collect()
+        });
+        listed.map(Result::unwrap_or_default).boxed()
+    }
+
+    fn passed_offsets(&self, group: String) -> AdminFuture<'_, BTreeMap<String, i64>> {
+        self.ask(Target::Brokers, move |kafka| {
+            kafka.state().share_groups.get(&group).cloned().unwrap_or_default()
+        })
+    }
+
     fn high_watermarks(&self, leader: i32, partitions: Vec<TopicPartition>) -> AdminFuture<'_, LogEnds> {
         self.ask(Target::Brokers, move |kafka| {
             let state = kafka.state();

@@ -85,6 +85,8 @@ pub struct KafkaState {
     pub broker_configs: BTreeMap<i32, BTreeMap<String, String>>,
     /// Settings of single groups.
     pub group_configs: BTreeMap<String, BTreeMap<String, String>>,
+    /// The offsets that each share group has passed, by topic.
+    pub share_groups: BTreeMap<String, BTreeMap<String, i64>>,
     /// Reassignments in progress, and their age in steps.
     pub moving: BTreeMap<TopicPartition, (Reassignment, usize)>,
     pub replication: replicas::Replication,
