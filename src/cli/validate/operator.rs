@@ -210,6 +210,9 @@ impl<'a> Check<'a> {
                     self.problems.add(id, Severity::Warning, "spec.topicName", warning);
                 }
 
+                if let Some(warning) = topics::changelog::warning(topic, &topic.spec.config) {
+                    self.problems.add_finding(id, Severity::Warning, &warning);
+                }
                 if let Some(warning) = group
                     .cluster
                     .and_then(|cluster| topics::spare_replica::warning(topic, cluster))

@@ -548,11 +548,13 @@ fn mistakes_that_show_only_later_get_a_warning() {
     let topic =
         |name: &str, in_kafka: &str| resource("KafkaTopic", name, &format!("cluster: orders, topicName: {in_kafka}"));
     let colliding = [PRODUCTION, &topic("dot", "a.b"), &topic("underscore", "a_b")].concat();
+    let changelog = [PRODUCTION, &topic("counts", "stock-counts-changelog")].concat();
     let without_spare_replica =
         include_str!("../../../examples/dev.yaml").replace("Partitions: Restart", "Partitions: Wait");
 
     for (file, text, expected) in [
         ("a.yaml", colliding.as_str(), "rejects topic a_b once a.b exists"),
+        ("a.yaml", &changelog, "a changelog of Kafka Streams without compaction"),
         ("a.yaml", &without_spare_replica, "block every restart"),
         ("a.YAML", PRODUCTION, "kubectl skips this file"),
     ] {

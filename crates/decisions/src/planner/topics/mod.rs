@@ -2,6 +2,7 @@
 //! state is reported. Pure.
 
 pub mod applied;
+pub mod changelog;
 pub mod config_edit;
 pub mod internal_topics;
 pub mod probe_topic;
@@ -311,7 +312,7 @@ fn new_topic(topic: &KafkaTopic, cluster: &Cluster) -> NewTopic {
         name: name_of(topic),
         partitions: Some(topic.spec.partitions.unwrap_or_else(|| default_partitions(cluster))),
         replication_factor: i16::try_from(factor(topic, cluster)).ok(),
-        config: topic.spec.config.clone(),
+        config: changelog::initial_config(topic),
     }
 }
 
@@ -354,6 +355,7 @@ fn state_in_place(
         spare_replica::warning(topic, cluster).map(|warning| format!("; warning: {warning}")),
         retention_below_segment(config, cluster),
         unclean_elections(config),
+        changelog::warning(topic, config).map(|warning| format!("; warning: {warning}")),
         topic_tiering::warning(config, cluster),
     ];
     let warning: String = warnings.into_iter().flatten().collect();
