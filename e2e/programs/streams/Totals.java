@@ -5,6 +5,7 @@ import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.streams.KafkaStreams;
 import org.apache.kafka.streams.StreamsBuilder;
 import org.apache.kafka.streams.StreamsConfig;
+import org.apache.kafka.streams.errors.StreamsUncaughtExceptionHandler.StreamThreadExceptionResponse;
 import org.apache.kafka.streams.kstream.Materialized;
 import org.apache.kafka.streams.state.Stores;
 
@@ -39,6 +40,11 @@ public final class Totals {
                 .to("sums");
 
         KafkaStreams streams = new KafkaStreams(builder.build(), settings);
+        // A thread may read a new internal topic before the operator has allowed that.
+        streams.setUncaughtExceptionHandler(error -> {
+            System.out.println("replacing a thread after " + error);
+            return StreamThreadExceptionResponse.REPLACE_THREAD;
+        });
         Runtime.getRuntime().addShutdownHook(new Thread(streams::close));
         streams.start();
     }

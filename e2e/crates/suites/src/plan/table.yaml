@@ -464,7 +464,7 @@ suites:
     harness: [setups/manual_manifests.rs]
     sources: [README.md, charts/productionkafka/templates, crates/decisions/src/planner/topics, e2e/inputs/safe-defaults,
       crates/decisions/src/planner/users, crates/decisions/src/render/settings/client_properties.rs, e2e/inputs/safe-defaults,
-      docs/backup.md, docs/connect.md, docs/mirrors.md, docs/troubleshooting.md]
+      e2e/programs/streams, docs/backup.md, docs/connect.md, docs/mirrors.md, docs/troubleshooting.md]
 
   scale:
     # The tests take seven minutes. The rest is the compilation of an optimised operator.

@@ -104,38 +104,16 @@ pub fn streams_role(context: &Context) -> Result<()> {
     cannot_read(&java, CARDS, STREAMS)?;
     let topics = tool("topics", STREAMS);
     let deletion = java.attempt(60, &format!("{topics} --delete --topic {CARDS}"))?;
-    deletion.refused_with(&["does not exist", "TopicAuthorizationException"])?;
+    deletion.refused_with(&["does not exist", "TopicAuthorizationException", "Authorization failed"])?;
     ensure!(
         java.run(60, &read(CARDS, OWNER))?.contains("card "),
         "the topic is lost"
     );
 
     let internal = "--topic trial-billing-totals-changelog";
-    java.run(
-        90,
-        &format!("{topics} --create {internal} && {topics} --delete {internal}"),
-    )
-    .map(drop)
-}
-
-pub fn streams_neighbours(context: &Context) -> Result<()> {
-    const SHOP: &str = "trial-shop";
-    const EUROPE: &str = "trial-shop-eu";
-    const CHANGELOG: &str = "trial-shop-eu-totals-changelog";
-    const UNDECLARED: &str = "trial-shop-cards";
-    for id in [EUROPE, SHOP] {
-        create(context, &user(id, &json!([{"type": "Streams", "applicationId": id}])))?;
-    }
-    let java = java_pod(context, &[SHOP, EUROPE])?;
-
-    let creation = |user: &str, topic: &str| format!("{} --create --topic {topic}", tool("topics", user));
-    java.run(60, &creation(EUROPE, CHANGELOG))?;
-    cannot_read(&java, CHANGELOG, SHOP)?;
-
-    // Kafka's ACLs can't keep the application from creating such a topic. It's denied once the operator has seen it.
-    java.run(60, &creation(SHOP, UNDECLARED))?;
-    context.wait_until("the topic without a resource is denied", TIME_LIMIT, || {
-        cannot_read(&java, UNDECLARED, SHOP).map(Some)
+    java.run(60, &format!("{topics} --create {internal}"))?;
+    context.wait_until("the application may delete its topic", TIME_LIMIT, || {
+        java.run(60, &format!("{topics} --delete {internal}")).map(|_| Some(()))
     })
 }
 

@@ -1,5 +1,6 @@
 //! Generated client settings give right results, and nobody gets what isn't theirs.
 
+mod by_name;
 mod client_settings;
 pub mod deleted_users;
 mod fixture;
@@ -28,9 +29,7 @@ pub fn tests(context: &Context, report: &mut Report) -> Result<()> {
     report.test("access: the role Streams doesn't reach a declared topic", || {
         leaks::streams_role(context)
     });
-    report.test("access: the role Streams reaches no other application", || {
-        leaks::streams_neighbours(context)
-    });
+    by_name::tests(context, report);
     report.test("access: a removed role takes effect beside an invalid rule", || {
         leaks::invalid_rule(context)
     });
