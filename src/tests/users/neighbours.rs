@@ -88,7 +88,9 @@ fn a_new_internal_topic_is_allowed_by_the_next_reconciliation_and_without_a_job(
 fn the_topics_of_a_deleted_application_go_to_no_other() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
-        teams::edit(&simulation, |spec| spec["security"]["authorization"]["prune"] = json!(true));
+        teams::edit(&simulation, |spec| {
+            spec["security"]["authorization"]["prune"] = json!(true)
+        });
         for id in ["shop", "shop-eu"] {
             put(&simulation, id, &streams(id));
             until_ready(&mut simulation, id).await;

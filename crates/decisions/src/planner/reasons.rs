@@ -163,8 +163,8 @@ pub enum UserReason {
     ListenerNotReady,
     /// The spec is invalid: correct the field that the message names.
     Invalid,
-    /// Another `KafkaUser`, or the access, certificate or connections of a deleted one, have this name in Kafka: choose
-    /// another name, or wait for what the message names.
+    /// Another `KafkaUser`, or the access, certificate or logins of a deleted one, have this name in Kafka: choose
+    /// another name, or wait or [release the name](users.md#deleting-a-user) as the message says.
     NameTaken,
     /// The password that the resource names is missing or isn't acceptable: correct what the message names.
     PasswordUnusable,

@@ -23,7 +23,12 @@ impl KafkaClient {
         let mut names = BTreeSet::new();
         for answer in join_all(requests).await {
             if let Ok(Ok(groups)) = answer {
-                names.extend(groups.into_iter().filter(|group| group.is_share).map(|group| group.name));
+                names.extend(
+                    groups
+                        .into_iter()
+                        .filter(|group| group.is_share)
+                        .map(|group| group.name),
+                );
             }
         }
         names
@@ -47,7 +52,9 @@ impl KafkaClient {
         let mut starts = self.log_offsets(Edge::Start, &by_leader(&logs)).await;
 
         for (id, offset) in description.offsets {
-            let start = starts.remove(&id).ok_or_else(|| KafkaError::missing("ListOffsets", &id))??;
+            let start = starts
+                .remove(&id)
+                .ok_or_else(|| KafkaError::missing("ListOffsets", &id))??;
             if offset > start {
                 let sum: &mut i64 = passed.entry(id.topic).or_default();
                 *sum = sum.saturating_add(offset.saturating_sub(start));

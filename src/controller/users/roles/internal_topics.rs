@@ -131,7 +131,11 @@ async fn change_acls(reconciliation: &mut Reconciliation<'_>, admin: &dyn KafkaA
             let wanted = wanted_acls(user, known, &cache.acls, &principal);
             let grant = PrincipalAcls::of(&principal, &wanted);
             if let Err(error) = internal_acls::replace(admin, &before, &wanted).await {
-                tracing::warn!(principal, error = error.chain(), "can't change the ACLs of internal topics");
+                tracing::warn!(
+                    principal,
+                    error = error.chain(),
+                    "can't change the ACLs of internal topics"
+                );
                 cache.acls.in_kafka.changing(&grant);
                 return;
             }

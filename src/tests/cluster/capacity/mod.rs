@@ -7,8 +7,8 @@ mod rebalance;
 
 use crate::tests::simulation::{CLUSTER, Simulation, clock};
 use productionkafka_decisions::model::principals::EVERYONE;
-use productionkafka_kafka_client::topics::internal_topics::PROBE_TOPIC;
 use productionkafka_decisions::model::tiered_storage::METADATA_TOPIC;
+use productionkafka_kafka_client::topics::internal_topics::PROBE_TOPIC;
 use serde_json::{Value, json};
 
 const CLAIMS: &str = "persistentvolumeclaims";
@@ -45,7 +45,10 @@ pub fn overflow_second_volume(simulation: &Simulation, broker: i32) {
 /// The topics that nobody may write to.
 pub fn denied_topics(simulation: &Simulation) -> Vec<String> {
     let kafka = simulation.kafka.state();
-    let acls = kafka.acls.iter().filter(|acl| acl.principal == EVERYONE && acl.resource_name != PROBE_TOPIC);
+    let acls = kafka
+        .acls
+        .iter()
+        .filter(|acl| acl.principal == EVERYONE && acl.resource_name != PROBE_TOPIC);
     let names = acls.map(|acl| acl.resource_name.clone());
     names.filter(|name| name != METADATA_TOPIC).collect()
 }

@@ -101,7 +101,7 @@ fn exceptions(simulation: &Simulation) -> Value {
     simulation.get(CLUSTER.0, CLUSTER.1).unwrap()["status"]["exceptions"].take()
 }
 
-async fn open_cluster() -> Simulation {
+pub async fn open_cluster() -> Simulation {
     let mut simulation = Simulation::new(None);
     simulation.create();
     simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {

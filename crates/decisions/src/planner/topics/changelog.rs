@@ -18,7 +18,9 @@ fn is_undecided(topic: &KafkaTopic, config: &BTreeMap<String, String>) -> bool {
 pub fn initial_config(topic: &KafkaTopic) -> BTreeMap<String, String> {
     let mut config = topic.spec.config.clone();
     if is_undecided(topic, &config) {
-        config.entry("retention.ms".to_owned()).or_insert_with(|| "-1".to_owned());
+        config
+            .entry("retention.ms".to_owned())
+            .or_insert_with(|| "-1".to_owned());
     }
     config
 }

@@ -97,7 +97,9 @@ pub fn late_start_warning(group: &str, passed: Option<&BTreeMap<String, i64>>) -
     let skipped = match passed {
         Some(passed) if passed.is_empty() => return None,
         Some(passed) => {
-            let counts = passed.iter().map(|(topic, count)| format!("up to {count} records of topic {topic}"));
+            let counts = passed
+                .iter()
+                .map(|(topic, count)| format!("up to {count} records of topic {topic}"));
             short_list(counts, MAX_TOPICS).join(", ")
         }
         None => "an unknown number of records".to_owned(),

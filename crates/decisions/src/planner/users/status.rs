@@ -50,7 +50,9 @@ fn internal_topics(acls: &KnownAcls, user: &KafkaUser, known: &KnownUser) -> Opt
     const MAX_NAMES: usize = 5;
 
     let prefixes = user.spec.roles.iter().filter_map(streams_prefix);
-    let with_prefix: BTreeSet<&str> = prefixes.flat_map(|prefix| acls.neighbours.topics_with(&prefix)).collect();
+    let with_prefix: BTreeSet<&str> = prefixes
+        .flat_map(|prefix| acls.neighbours.topics_with(&prefix))
+        .collect();
     if with_prefix.is_empty() {
         return None;
     }
@@ -60,7 +62,10 @@ fn internal_topics(acls: &KnownAcls, user: &KafkaUser, known: &KnownUser) -> Opt
     let allowed = grantee(user, &principal, &listed).internal_topics(&acls.neighbours);
     let count = format!("; internal topics of the role Streams: {}", allowed.len());
 
-    let left_out: Vec<String> = with_prefix.difference(&allowed).map(|name| (*name).to_owned()).collect();
+    let left_out: Vec<String> = with_prefix
+        .difference(&allowed)
+        .map(|name| (*name).to_owned())
+        .collect();
     if left_out.is_empty() {
         return Some(count);
     }

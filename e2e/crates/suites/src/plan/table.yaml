@@ -462,7 +462,8 @@ suites:
     estimated: true
     code: [protection/safe_defaults]
     harness: [setups/manual_manifests.rs]
-    sources: [README.md, charts/productionkafka/templates, crates/decisions/src/planner/topics, e2e/inputs/safe-defaults,
+    sources: [crates/kafka-client/src/groups, crates/decisions/src/planner/teams,
+      README.md, charts/productionkafka/templates, crates/decisions/src/planner/topics, e2e/inputs/safe-defaults,
       crates/decisions/src/planner/users, crates/decisions/src/render/settings/client_properties.rs, e2e/inputs/safe-defaults,
       e2e/programs/streams, docs/backup.md, docs/connect.md, docs/mirrors.md, docs/troubleshooting.md]
 

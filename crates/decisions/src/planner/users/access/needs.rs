@@ -180,9 +180,7 @@ impl<'a> Needs<'a> {
 
 impl<'a> Resource<'a> {
     fn is_internal_topic_of(self, application: &str) -> bool {
-        self.kind == AclResourceType::Topic
-            && is_below(self.name, application)
-            && is_named_like_internal(self.name)
+        self.kind == AclResourceType::Topic && is_below(self.name, application) && is_named_like_internal(self.name)
     }
 
     /// The name up to a UUID or a long number, if it has one.

@@ -101,7 +101,10 @@ fn a_streams_application_gets_its_role() {
 
     let spec = &suggestion.user["spec"];
     assert_eq!(spec["roles"], json!([{"type": "Streams", "applicationId": "totals"}]));
-    assert_eq!(spec["acls"], json!([rule("Topic", "clicks", "Read"), rule("Topic", "totals-input", "Read")]));
+    assert_eq!(
+        spec["acls"],
+        json!([rule("Topic", "clicks", "Read"), rule("Topic", "totals-input", "Read")])
+    );
 }
 
 #[test]

@@ -119,7 +119,11 @@ impl Grantee<'_> {
 
     /// The topics that its roles `Streams` allow.
     pub fn internal_topics<'n>(&self, neighbours: &'n Neighbours) -> BTreeSet<&'n str> {
-        let prefixes = self.roles.iter().filter(|role| self.has(role)).filter_map(streams_prefix);
+        let prefixes = self
+            .roles
+            .iter()
+            .filter(|role| self.has(role))
+            .filter_map(streams_prefix);
         let topics = prefixes.flat_map(|prefix| neighbours.topics_of(&prefix));
         topics.take(MAX_INTERNAL_TOPICS).collect()
     }
@@ -127,7 +131,8 @@ impl Grantee<'_> {
     /// A team's budget takes away only Create, and the application keeps running on the topics that it has.
     fn has(&self, role: &UserRole) -> bool {
         let acls = self.acls_of(role);
-        acls.iter().all(|acl| acl.operation == Create || self.listed.contains(acl))
+        acls.iter()
+            .all(|acl| acl.operation == Create || self.listed.contains(acl))
     }
 
     fn acls_of(&self, role: &UserRole) -> Vec<AclBinding> {
@@ -266,7 +271,10 @@ mod tests {
             ("billing-totals-changelog", true),
             ("billing-KSTREAM-AGGREGATE-STATE-STORE-0000000003-repartition", true),
             ("billing-join-subscription-response-topic", true),
-            ("billing-KTABLE-FK-JOIN-SUBSCRIPTION-REGISTRATION-0000000006-topic", true),
+            (
+                "billing-KTABLE-FK-JOIN-SUBSCRIPTION-REGISTRATION-0000000006-topic",
+                true,
+            ),
         ] {
             assert_eq!(is_named_like_internal(topic), expected, "{topic}");
         }
@@ -298,7 +306,10 @@ mod tests {
         let neighbours = neighbours("shop-", "shop-a-changelog");
         let roles = json!([streams("shop")]);
 
-        assert_eq!(readable(&added(&roles, &neighbours, |acl| acl.resource_type != Group)), "");
+        assert_eq!(
+            readable(&added(&roles, &neighbours, |acl| acl.resource_type != Group)),
+            ""
+        );
         assert_eq!(
             readable(&added(&roles, &neighbours, |acl| acl.operation != Create)),
             "shop-a-changelog"

@@ -202,8 +202,8 @@ mod tests {
             lines("{type: Connect, group: {name: sinks}}"),
             [
                 "Topic Literal sinks-configs [Create, Describe, DescribeConfigs, Read, Write]",
-"Topic Literal sinks-offsets [Create, Describe, DescribeConfigs, Read, Write]",
-"Topic Literal sinks-status [Create, Describe, DescribeConfigs, Read, Write]",
+                "Topic Literal sinks-offsets [Create, Describe, DescribeConfigs, Read, Write]",
+                "Topic Literal sinks-status [Create, Describe, DescribeConfigs, Read, Write]",
                 "Group Literal sinks [Read, Describe]",
                 "Group Prefixed connect- [Read, Describe]",
                 "TransactionalId Literal connect-cluster-sinks [Write, Describe]",

@@ -4,9 +4,8 @@ use super::fixture::{TIME_LIMIT, create, input, java_pod, kubectl, tool, topic, 
 use super::leaks::{cannot_read, read};
 use anyhow::{Result, ensure};
 use e2e_harness::client_pod::Client;
-use e2e_harness::report::say;
 use e2e_harness::setups::manual_manifests::{NAMESPACE, TARGET as CLUSTER};
-use e2e_harness::{Context, Report, resources};
+use e2e_harness::{Context, Report, resources, say};
 use local_cluster::build::test_programs::streams;
 use serde_json::{Value, json};
 

@@ -4,8 +4,8 @@ mod by_name;
 mod client_settings;
 pub mod deleted_users;
 mod fixture;
-mod guards;
 pub(super) mod fixture;
+mod guards;
 mod leaks;
 mod rejected_edits;
 
