@@ -323,13 +323,13 @@ fn a_longer_retention_reaches_the_pods_although_another_field_is_rejected() {
             put(simulation, "KafkaBackup", spec);
             assert!(
                 simulation
-                    .until(|simulation| schedule(simulation)["retention"] == retention)
+                    .until(|simulation| schedule(simulation)["leastRetention"] == retention)
                     .await
             );
             assert_eq!(schedule(simulation)["interval"], "PT5M");
 
             let message = says(simulation, BACKUPS, "all", "InvalidSpec").await;
-            assert!(message.contains(field), "{message}");
+            assert!(message.contains(&format!("these changes wait: {field}")), "{message}");
         }
         simulation.settle().await.unwrap();
         simulation.stay_quiet().await.unwrap();

@@ -76,7 +76,7 @@ fn two_hundred_connectors_start_beside_hanging_validations_and_then_cause_no_wri
 }
 
 #[test]
-fn the_state_and_the_tasks_of_a_connector_with_rejected_settings_follow_its_spec() {
+fn a_connector_with_rejected_settings_stops_but_does_not_resume() {
     with_connector(async |simulation| {
         let by_plugin = json!({"invalid": "hunter2 is wrong", "password": "${secret:db:password}"});
         let by_operator = json!({"name": "another"});
@@ -97,12 +97,20 @@ fn the_state_and_the_tasks_of_a_connector_with_rejected_settings_follow_its_spec
                 let message = says(simulation, CONNECTORS, "one", reason).await;
                 assert!(message.contains(words), "{message}");
 
-                let kept = json!({"name": "pipes.one", "connector.class": "Sink", "tasks.max": tasks.to_string()});
-                let follows = |simulation: &Simulation| {
-                    let live = simulation.kafka.state().connect.all["pipes.one"].clone();
-                    live.state == state.to_uppercase() && live.config == kept
-                };
-                assert!(simulation.until(follows).await, "{reason} {state}");
+                for _ in 0..20 {
+                    simulation.tick().await;
+                }
+                let live = simulation.kafka.state().connect.all["pipes.one"].clone();
+                let kept = json!({"name": "pipes.one", "connector.class": "Sink", "tasks.max": "1"});
+                assert_eq!(
+                    (live.state.as_str(), live.config),
+                    ("STOPPED", kept),
+                    "{reason} {state}"
+                );
+
+                let message = says(simulation, CONNECTORS, "one", reason).await;
+                assert!(message.contains("spec.tasks"), "{message}");
+                assert_eq!(message.ends_with("spec.state"), state == "Running", "{message}");
             }
         }
     });
@@ -245,26 +253,40 @@ fn a_rejected_spec_leaves_the_workers_and_their_connectors_alone() {
 }
 
 #[test]
-fn egress_acls_and_replicas_follow_a_spec_with_a_mistake() {
+fn workers_with_a_mistake_get_no_further_access_but_can_be_stopped() {
     with_connector(async |simulation| {
-        let template = simulation.get("statefulsets", "connect-pipes").unwrap()["spec"]["template"].take();
+        let pods = |simulation: &Simulation| simulation.get("statefulsets", "connect-pipes").unwrap()["spec"].take();
+        let roles =
+            |simulation: &Simulation| simulation.get("kafkausers", "connect-pipes").unwrap()["spec"]["roles"].take();
+        let valid = simulation.get("kafkaconnects", "pipes").unwrap()["spec"].take();
+        let before = pods(simulation);
+
+        let mut spec = valid.clone();
         let role = json!({"type": "Producer", "topic": {"name": "invoices"}});
-        let spec = json!({"cluster": "orders", "version": "4.0.0", "replicas": 1, "egress": [{"ports": [5432]}], "roles": [role]});
+        let changes = json!({"version": "4.0.0", "replicas": 3, "egress": [{"ports": [5432]}], "roles": [role]});
+        json_patch::merge(&mut spec, &changes);
         simulation.put_spec("KafkaConnect", "pipes", &spec);
         says(simulation, "kafkaconnects", "pipes", "InvalidSpec").await;
 
-        let set = simulation.get("statefulsets", "connect-pipes").unwrap();
-        assert_eq!(
-            (&set["spec"]["replicas"], &set["spec"]["template"]),
-            (&json!(1), &template)
-        );
+        assert_eq!(pods(simulation), before);
         let policy = simulation.get("networkpolicies", "connect-pipes").unwrap();
-        assert!(policy["spec"]["egress"].to_string().contains("5432"));
-        let may_write = |simulation: &Simulation| {
-            let kafka = simulation.kafka.state();
-            kafka.acls.iter().any(|acl| acl.resource_name == "invoices")
-        };
-        assert!(simulation.until(may_write).await);
+        assert!(!policy["spec"]["egress"].to_string().contains("5432"));
+        assert!(!roles(simulation).to_string().contains("invoices"));
+
+        spec["version"] = valid["version"].clone();
+        spec.as_object_mut().unwrap().retain(|_, value| !value.is_null());
+        simulation.put_spec("KafkaConnect", "pipes", &spec);
+        assert!(
+            simulation
+                .until(|simulation| roles(simulation).to_string().contains("invoices"))
+                .await
+        );
+
+        json_patch::merge(&mut spec, &json!({"version": "4.0.0", "replicas": 0, "roles": []}));
+        simulation.put_spec("KafkaConnect", "pipes", &spec);
+        says(simulation, "kafkaconnects", "pipes", "InvalidSpec").await;
+        assert_eq!(pods(simulation)["replicas"], 0);
+        assert!(!roles(simulation).to_string().contains("invoices"));
     });
 }
 

@@ -233,7 +233,7 @@ fn a_pod_beyond_the_quota_replaces_none_that_runs() {
 }
 
 #[test]
-fn a_rejected_pod_holds_back_neither_a_retention_nor_the_number_of_workers() {
+fn a_rejected_pod_holds_back_everything_but_a_longer_retention() {
     with_all_pods(async |simulation| {
         let backup = json!({"resources": too_much_memory(), "retention": "90d"});
         edit(simulation, "kafkabackups", "all", &backup);
@@ -242,9 +242,10 @@ fn a_rejected_pod_holds_back_neither_a_retention_nor_the_number_of_workers() {
         wait_a_minute(simulation).await;
 
         let settings = simulation.get("configmaps", "backup-all").unwrap();
-        assert!(settings["data"]["spec.json"].as_str().unwrap().contains("90d"));
+        let settings = settings["data"]["settings.json"].as_str().unwrap();
+        assert!(settings.contains(r#""leastRetention":"PT2160H""#), "{settings}");
         assert_eq!(uids(simulation).len(), PODS.len());
-        assert!(simulation.get("pods", "connect-pipes-1").is_some());
+        assert!(simulation.get("pods", "connect-pipes-1").is_none());
     });
 }
 

@@ -317,30 +317,6 @@ fn a_rejected_change_does_not_stop_reconciliation() {
 
 /// An accepted spec stays accepted if its surroundings change. A cluster that needs no new volume needs no
 /// StorageClass.
-/// Version 0.5.0 has left `false` out of the stored spec.
-#[test]
-fn a_rejected_spec_can_turn_protect_disks_off() {
-    on_one_thread(async {
-        let mut simulation = Simulation::ready().await;
-        let writes = |simulation: &Simulation| {
-            let cluster = simulation.get(CLUSTER.0, CLUSTER.1).unwrap();
-            cluster["status"]["capacity"]["writes"].clone()
-        };
-        assert_eq!(writes(&simulation), "Open");
-
-        simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
-            cluster["spec"]["capacity"]["protectDisks"] = json!(false);
-            cluster["spec"]["maintenance"]["canarySoak"] = json!("soon");
-        });
-
-        assert!(simulation.until(|simulation| writes(simulation).is_null()).await);
-        assert_eq!(
-            simulation.condition(CLUSTER.0, CLUSTER.1, "Stalled")["reason"],
-            "InvalidSpec"
-        );
-    });
-}
-
 #[test]
 fn a_deleted_storage_class_does_not_stop_reconciliation() {
     on_one_thread(async {

@@ -1,4 +1,4 @@
-//! Removed lines and invalid fields. Neither may shorten what Kafka keeps, nor delay the other fields of a resource.
+//! Removed lines and invalid fields. Neither may shorten what Kafka keeps, nor delay a longer retention.
 
 use crate::tests::connect::says;
 use crate::tests::simulation::{CLUSTER, Simulation, on_one_thread};
@@ -50,7 +50,11 @@ fn a_topic_keeps_a_removed_retention_until_the_cluster_keeps_as_much() {
         let removal = json!({"config": {"retention.ms": null, "segment.ms": 600_000}});
         let message = edit_topic(simulation, removal, "WouldDeleteRecords").await;
         assert!(message.contains("default of 604800000"), "{message}");
-        assert_eq!(of_topic(simulation, "segment.ms").unwrap(), "600000");
+        assert!(
+            message.ends_with("wait: spec.config.segment.ms, spec.config.retention.ms"),
+            "{message}"
+        );
+        assert_eq!(of_topic(simulation, "segment.ms"), None);
 
         // The cluster's status lists the topic a little later.
         Simulation::pass_time(600);
@@ -65,7 +69,7 @@ fn a_topic_keeps_a_removed_retention_until_the_cluster_keeps_as_much() {
 }
 
 #[test]
-fn a_field_of_a_topic_that_cannot_be_applied_delays_no_other() {
+fn a_field_of_a_topic_that_cannot_be_applied_delays_no_longer_retention() {
     on_one_thread(async {
         let simulation = &mut Simulation::ready().await;
 
@@ -111,10 +115,11 @@ fn a_setting_that_deletes_records_waits_for_one_that_kafka_rejects() {
         let simulation = &mut Simulation::ready().await;
         edit_topic(simulation, json!({"config": {"cleanup.policy": "compact"}}), "Ready").await;
 
-        let misspelt = json!({"config": {"cleanup.policy": "delete", "no.such.key": -1}});
+        let misspelt = json!({"config": {"cleanup.policy": "delete", "retention.ms": "365d"}, "partitions": 9});
         edit_topic(simulation, misspelt, "KafkaRefused").await;
 
         assert_eq!(of_topic(simulation, "cleanup.policy").unwrap(), "compact");
+        assert_eq!(simulation.kafka.state().topics[TOPIC].replicas.len(), 6);
     });
 }
 
@@ -127,7 +132,7 @@ fn a_cluster_keeps_a_removed_retention_until_a_value_is_written() {
         let removal = json!({"log.retention.hours": null, "message.max.bytes": "2000000"});
         edit_cluster(simulation, settings(&removal)).await;
         assert!(stalled(simulation).contains("would delete older records"));
-        assert_eq!(of_brokers(simulation, "message.max.bytes").unwrap(), "2000000");
+        assert_eq!(of_brokers(simulation, "message.max.bytes"), None);
         simulation.stay_quiet().await.unwrap();
         assert_eq!(of_brokers(simulation, "log.retention.ms").unwrap(), "31536000000");
 
@@ -136,6 +141,32 @@ fn a_cluster_keeps_a_removed_retention_until_a_value_is_written() {
             assert_eq!(of_brokers(simulation, "log.retention.ms").as_deref(), expected);
         }
         simulation.assert_no_violations();
+    });
+}
+
+#[test]
+fn compacted_topics_get_no_retention_that_nobody_wrote() {
+    on_one_thread(async {
+        let simulation = &mut Simulation::ready().await;
+        edit_cluster(simulation, settings(&json!({"log.cleanup.policy": "compact"}))).await;
+
+        for (retention, words) in [(json!("365d"), "365d"), (Value::Null, "the cleanup policy gets")] {
+            let edit = json!({"log.cleanup.policy": "compact,delete", "log.retention.ms": retention});
+            edit_cluster(simulation, settings(&edit)).await;
+            assert!(stalled(simulation).contains(words));
+            assert_eq!(of_brokers(simulation, "log.cleanup.policy").unwrap(), "compact");
+        }
+
+        edit_topic(
+            simulation,
+            json!({"config": {"cleanup.policy": "delete"}}),
+            "WouldDeleteRecords",
+        )
+        .await;
+        assert_eq!(of_topic(simulation, "cleanup.policy"), None);
+
+        edit_cluster(simulation, settings(&json!({"log.retention.hours": "8760"}))).await;
+        assert_eq!(of_brokers(simulation, "log.cleanup.policy").unwrap(), "compact,delete");
     });
 }
 
@@ -156,7 +187,7 @@ fn a_resource_that_adopts_a_cluster_must_write_its_long_retention() {
 }
 
 #[test]
-fn an_invalid_field_of_a_cluster_delays_only_its_own_part() {
+fn an_invalid_field_of_a_cluster_delays_everything_but_a_longer_retention() {
     on_one_thread(async {
         let simulation = &mut Simulation::ready().await;
         let brokers = |simulation: &Simulation| simulation.get("statefulsets", "orders-brokers-103").is_some();
@@ -166,11 +197,15 @@ fn an_invalid_field_of_a_cluster_delays_only_its_own_part() {
             cluster["spec"]["nodePools"][1]["replicas"] = json!(4);
         });
         edit_cluster(simulation, settings(&json!({"log.retention.ms": "-1"}))).await;
-        assert!(stalled(simulation).contains("port"));
-        assert!(brokers(simulation));
+        let message = stalled(simulation);
+        assert!(
+            message.ends_with("wait: spec.listeners[scram].port, spec.nodePools[brokers].replicas"),
+            "{message}"
+        );
+        assert!(!brokers(simulation));
         assert_eq!(of_brokers(simulation, "log.retention.ms").unwrap(), "-1");
 
-        // What was applied is the last valid value now, also for another process.
+        // Kafka's default doesn't come back, also not with another process.
         simulation.kill();
         edit_cluster(simulation, settings(&json!({"log.retention.ms": "never"}))).await;
         assert_eq!(of_brokers(simulation, "log.retention.ms").unwrap(), "-1");

@@ -1,4 +1,4 @@
-//! One field of a user that can't be applied holds back none of the others.
+//! Of a user's rejected edit, only what takes access away is applied.
 
 use super::application::Application;
 use super::{put, rights_of, told, topic, until_ready, until_rejected};
@@ -12,7 +12,7 @@ async fn narrow_despite(simulation: &mut Simulation, name: &str, reason: &str, m
         let mut denial = topic("cards", &["Read"]);
         denial["permission"] = json!("Deny");
         spec["roles"] = json!([]);
-        spec["acls"] = json!([topic("news", &["Read"]), denial]);
+        spec["acls"] = json!([topic("news", &["Read"]), denial, topic("waits", &["Read"])]);
         spec["quotas"] = json!({"requestPercentage": 50});
         mistake(spec);
     });

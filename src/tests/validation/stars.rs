@@ -47,10 +47,12 @@ fn a_user_that_adds_a_deny_with_a_misplaced_star_is_denied_and_told() {
 }
 
 #[test]
-fn a_backup_with_a_misplaced_star_runs_but_is_not_complete_and_a_restore_does_not_begin() {
+fn a_backup_with_a_misplaced_star_keeps_its_last_spec_and_a_restore_does_not_begin() {
     on_one_thread(async {
         let simulation = &mut Simulation::ready().await;
         let [spec, _] = specs();
+        backup::put(simulation, "KafkaBackup", json!({}));
+        says(simulation, "kafkabackups", "all", "Starting").await;
         backup::put(simulation, "KafkaBackup", json!({"groups": spec["groups"]}));
         backup::put(simulation, "KafkaRestore", json!({"groups": spec["groups"]}));
 

@@ -5,7 +5,7 @@ use crate::model::settings::retention::{RETENTION_SETTINGS, RetentionSetting};
 use crate::model::text::changed_fields;
 use crate::model::validate::maintenance;
 use crate::model::{Cluster, Findings, MaintenancePolicy, ValidationFacts};
-use productionkafka_api::ProductionKafkaSpec;
+use productionkafka_api::{ProductionKafkaSpec, Reclaim};
 
 const MAINTENANCE: &str = "spec.maintenance";
 const TEAMS: &str = "spec.teams";
@@ -19,7 +19,7 @@ pub struct RejectedEdit<'a> {
     pub findings: &'a Findings,
 }
 
-impl RejectedEdit<'_> {
+impl<'a> RejectedEdit<'a> {
     /// `cluster` is that of the valid spec.
     pub fn pass_safe_changes(self, cluster: &mut Cluster) {
         let edited = self.edited;
@@ -28,6 +28,12 @@ impl RejectedEdit<'_> {
         for setting in &RETENTION_SETTINGS {
             if let Some(value) = self.longer_retention(setting) {
                 cluster.config.insert(setting.broker_key.to_owned(), value);
+            }
+        }
+
+        for pool in &mut cluster.pools {
+            if self.retaining_pools().any(|name| *name == pool.name) {
+                pool.reclaim = Reclaim::Retain;
             }
         }
 
@@ -64,9 +70,21 @@ impl RejectedEdit<'_> {
             }
         }
 
+        passed.extend(
+            self.retaining_pools()
+                .map(|name| format!("spec.nodePools[{name}].storage.reclaim")),
+        );
+
         let mut changed = changed_fields::paths_between_specs(valid, edited);
         changed.retain(|path| !passed.iter().any(|start| path.starts_with(start)));
         changed
+    }
+
+    /// The pools whose PVCs are to stay.
+    fn retaining_pools(self) -> impl Iterator<Item = &'a String> {
+        let pools = self.edited.node_pools.iter();
+        let retaining = pools.filter(|pool| pool.storage.reclaim == Reclaim::Retain);
+        retaining.map(|pool| &pool.name)
     }
 
     fn is_valid(self, path: &str) -> bool {
