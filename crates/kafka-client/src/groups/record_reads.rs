@@ -91,7 +91,7 @@ impl KafkaClient {
             };
 
             for ((place, _), part) in chunk.iter().zip(parts) {
-                let records = part.map(|part| part.records).unwrap_or_default();
+                let records = part.map_or_default(|part| part.records);
                 read_bytes += records.len();
                 if let Some((bytes, offsets)) = extent(&records) {
                     samples.push((*place, scaled(bytes, SAMPLED_OFFSETS, offsets)));

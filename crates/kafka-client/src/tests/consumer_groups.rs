@@ -606,8 +606,8 @@ async fn only_the_offsets_tell_that_a_topic_has_no_last_write() {
         (0, None, None, None),
     ] {
         let kafka = Kafka {
-            start,
             highest_time,
+            start,
             ..Kafka::with_group(0, last_record.map(|time| (499, time)).as_slice())
         };
         let fixture = Fixture::start(kafka).await;

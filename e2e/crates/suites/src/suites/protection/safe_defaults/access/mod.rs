@@ -3,7 +3,6 @@
 mod by_name;
 mod client_settings;
 pub mod deleted_users;
-mod fixture;
 pub(super) mod fixture;
 mod guards;
 mod leaks;
