@@ -18,7 +18,7 @@ use productionkafka_decisions::model::ClusterNames;
 use productionkafka_decisions::pki;
 use productionkafka_decisions::planner::users::credentials::revoked_certificates::{Certificates, Former};
 use productionkafka_decisions::planner::users::credentials::stored_credentials::CERTIFICATE;
-use productionkafka_decisions::planner::users::deletion::{EXPIRY_MARGIN, certificates_to_revoke, reservation_of};
+use productionkafka_decisions::planner::users::deletion::{EXPIRY_MARGIN, certificates_to_revoke, logins_to_reserve};
 use productionkafka_decisions::planner::users::foreign_access::was_applied;
 use productionkafka_decisions::planner::users::ownership::adopted_generation;
 use productionkafka_decisions::planner::users::pending_deletions::PendingDeletion;
@@ -57,7 +57,9 @@ pub(crate) async fn follow_deleted_users(
         if let Some(certificates) = certificates_to_revoke(user, cached, leaf_lifetime, now) {
             wanted.add(&user.name_any(), certificates);
         }
-        if let Some(reservation) = reservation_of(user, cached, managed, &cluster_facts(handle), snapshot, now) {
+        if let Some(entry) = logins_to_reserve(user, cached, managed, &cluster_facts(handle))
+            && let Some(reservation) = entry.reservation(&cached.uid, &handle.cluster, snapshot, now)
+        {
             wanted.reserve(&name_of(user), reservation, now);
         }
     }

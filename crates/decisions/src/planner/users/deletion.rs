@@ -3,7 +3,6 @@
 
 use super::acl::user_acls::wanted_acls;
 use super::change::{AccessChange, QUOTA_BATCH};
-use super::credentials::open_connections::Reservation;
 use super::credentials::scram::scram_removal;
 use super::foreign_access::Others;
 use super::input::{ClusterFacts, Users};
@@ -185,18 +184,16 @@ pub(super) fn certificates(
     }
 }
 
-/// What the logins of a user that is being deleted may do, and how long if it loses its access now.
-pub fn reservation_of(
+/// What the logins of a user that is being deleted may do. `None` if it has no access to lose.
+pub fn logins_to_reserve(
     user: &KafkaUser,
     known: &KnownUser,
     managed: &UserRecord,
     facts: &ClusterFacts<'_>,
-    snapshot: Option<&UsersSnapshot>,
-    now: jiff::Timestamp,
-) -> Option<Reservation> {
+) -> Option<RecordedUser> {
     let others = known.ownership.others.as_ref().filter(|_| has_finalizer(user))?;
     let entry = RecordedUser::deleted(user, others, managed, &facts.cluster.teams, facts.metadata_version);
-    entry.reservation(&known.uid, facts.cluster, snapshot, now)
+    Some(entry)
 }
 
 #[cfg(test)]

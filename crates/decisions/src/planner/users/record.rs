@@ -135,7 +135,7 @@ impl RecordedUser {
     }
 
     /// What its logins may do after it has lost its access now.
-    pub(super) fn reservation(
+    pub fn reservation(
         &self,
         uid: &str,
         cluster: &Cluster,
