@@ -32,7 +32,7 @@ pub struct GroupDescription {
     pub members: Result<Vec<Member>, KafkaError>,
     pub offsets: GroupOffsets,
     /// The partitions of a share group for which Kafka reports an error instead of an offset.
-    pub(super) unreadable: BTreeSet<TopicPartition>,
+    pub unreadable: BTreeSet<TopicPartition>,
     /// The records that a share group hasn't finished, in the partitions for which Kafka knows that.
     unfinished: BTreeMap<TopicPartition, i64>,
 }

@@ -17,7 +17,7 @@ use productionkafka_decisions::planner::users::acl::batches::PrincipalAcls;
 use productionkafka_decisions::planner::users::acl::neighbours::Neighbours;
 use productionkafka_decisions::planner::users::acl::prefixes::{self, ClaimedPrefixes};
 use productionkafka_decisions::planner::users::acl::user_acls::{has_application, settled_acls, wanted_acls};
-use productionkafka_decisions::planner::users::listings::{ListedTopics, MISSING_TIME};
+use productionkafka_decisions::planner::users::roles::listings::{ListedTopics, MISSING_TIME};
 use productionkafka_kafka_client::KafkaAdmin;
 use std::collections::BTreeSet;
 

@@ -10,8 +10,8 @@ use crate::controller::resource::is_older;
 use crate::controller::users::reconciliation::{Reconciliation, cluster_facts};
 use jiff::Timestamp;
 use kube::Resource as _;
-use productionkafka_decisions::planner::users::listings::share_group_interval;
-use productionkafka_decisions::planner::users::share_groups::{
+use productionkafka_decisions::planner::users::roles::listings::share_group_interval;
+use productionkafka_decisions::planner::users::roles::share_groups::{
     JoinableGroups, SETTINGS, START, edits, late_start_warning,
 };
 use productionkafka_kafka_client::{ConfigChange, ConfigQuery, ConfigResource, KafkaAdmin, KafkaError};

@@ -2,10 +2,10 @@
 //! group skips the first records of each new partition, and reads aborted transactions. Kafka has both only as settings
 //! of a single group, without a default for the cluster (`GroupConfig`). Other types of groups ignore them. Pure.
 
-use super::input::{ClusterFacts, Users};
-use super::known::KnownUser;
 use crate::model::text::{first_chars, short_list};
 use crate::planner::teams;
+use crate::planner::users::input::{ClusterFacts, Users};
+use crate::planner::users::known::KnownUser;
 use productionkafka_api::{AclOperation, AclPermission, AclResourceType, KafkaUser, PatternType, RoleType, UserRole};
 use productionkafka_kafka_client::{ConfigEntry, ConfigOp, ConfigSource};
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,7 +1,7 @@
 //! How often Kafka is asked for the topics and groups that applications create, and what is kept of its answers. Pure.
 
-use super::acl::neighbours::is_named_like_internal;
 use crate::model::time::age::is_recent;
+use crate::planner::users::acl::neighbours::is_named_like_internal;
 use jiff::{SignedDuration, Timestamp};
 use productionkafka_kafka_client::PartitionsView;
 use std::collections::{BTreeMap, BTreeSet};
