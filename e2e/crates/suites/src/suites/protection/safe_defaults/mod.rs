@@ -20,8 +20,12 @@ pub const SUITE: Suite = Suite {
     nodes: 1,
     kafka: &[DEFAULT_KAFKA],
     operator: true,
-    namespaces: &[NAMESPACE, first_start::NAMESPACE, facts::TEAM],
-    namespaces: &[NAMESPACE, first_start::NAMESPACE, access::deleted_users::TEAM],
+    namespaces: &[
+        NAMESPACE,
+        first_start::NAMESPACE,
+        access::deleted_users::TEAM,
+        facts::TEAM,
+    ],
     run,
     bench: None,
 };
