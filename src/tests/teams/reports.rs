@@ -202,7 +202,7 @@ fn a_team_is_told_of_the_losses_in_its_own_topics() {
             .map(|topic| json!({"topic": topic, "partitions": [0], "certain": true, "reason": "LogTruncated"}));
         let loss = json!({"noticedAt": format!("{:.0}", clock::now()), "message": "lost", "entries": entries});
         simulation.edit("productionkafkas", "orders", |cluster| {
-            cluster["status"]["dataLoss"] = loss
+            cluster["status"]["dataLoss"] = loss;
         });
         simulation.kill();
         minutes(&mut simulation).await;

@@ -25,7 +25,7 @@ pub enum Command {
 
 pub async fn run(command: Command) -> CommandResult {
     match command {
-        Command::Describe(args) => describe::run(args).await,
+        Command::Describe(args) => Box::pin(describe::run(args)).await,
         Command::Consume(args) => consume::run(args).await,
         Command::Empty(args) => empty::run(args).await,
         Command::Produce(args) => produce::run(args).await,
