@@ -89,7 +89,7 @@ fn the_topics_of_a_deleted_application_go_to_no_other() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
         teams::edit(&simulation, |spec| {
-            spec["security"]["authorization"]["prune"] = json!(true)
+            spec["security"]["authorization"]["prune"] = json!(true);
         });
         for id in ["shop", "shop-eu"] {
             put(&simulation, id, &streams(id));
