@@ -3,7 +3,6 @@
 
 use super::dice::Dice;
 use super::schemas::{SCHEMAS, admitted, fits, is_required};
-use crate::cli::manifests::yaml;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,10 +19,7 @@ struct Words {
     maps: BTreeMap<String, BTreeMap<String, Vec<Value>>>,
 }
 
-static WORDS: LazyLock<Words> = LazyLock::new(|| {
-    let words: Value = yaml::from_str(include_str!("words.yaml")).unwrap();
-    serde_json::from_value(words).unwrap()
-});
+static WORDS: LazyLock<Words> = LazyLock::new(|| super::read_yaml("words.yaml"));
 
 fn by_longest_end<'a, T>(table: &'a BTreeMap<String, T>, path: &str) -> Option<&'a T> {
     let matching = table.iter().filter(|(end, _)| path.ends_with(end.as_str()));

@@ -4,6 +4,7 @@
 use super::kafka::authoriser::{self, Acl, Request, is_named};
 use super::kafka::retention::{Config, Retention};
 use super::specs::condition;
+use crate::tests::simulation::kafka::settings::Settings;
 use crate::tests::simulation::{KafkaState, Key, State, secrets};
 use productionkafka_kafka_client::{AclBinding, AclPatternType, AclPermission, ScramMechanism};
 use serde_json::{Value, json};
@@ -202,7 +203,7 @@ fn acl(binding: &AclBinding) -> Acl {
 
 fn topics(kafka: &KafkaState) -> BTreeMap<String, TopicEffects> {
     let registered = kafka.registered.iter().filter_map(|id| kafka.settings.get(id));
-    let brokers: Vec<Config> = registered.map(|settings| settings.in_force()).collect();
+    let brokers: Vec<Config> = registered.map(Settings::in_force).collect();
 
     let of_applications = kafka.topics.iter().filter(|(name, _)| !name.starts_with("__"));
     let effects = of_applications.filter_map(|(name, topic)| {

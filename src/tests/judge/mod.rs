@@ -25,8 +25,14 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use steps::{Author, Step};
 use world::World;
 
+const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/tests/judge");
 /// Histories in every run of the tests.
 const SAMPLE: u64 = 60;
+
+fn read_yaml<T: serde::de::DeserializeOwned>(file: &str) -> T {
+    let text = std::fs::read_to_string(format!("{FOLDER}/{file}")).unwrap();
+    serde_json::from_value(crate::cli::manifests::yaml::from_str(&text).unwrap()).unwrap()
+}
 
 fn number(variable: &str) -> Option<u64> {
     std::env::var(variable).ok()?.parse().ok()
@@ -140,8 +146,7 @@ fn no_edit_does_what_nobody_wrote() {
 #[test]
 fn the_judge_shares_no_code_with_the_decisions() {
     let forbidden = ["productionkafka", "decisions"].join("_");
-    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/src/tests/judge");
-    let entries = walkdir::WalkDir::new(folder).into_iter().map(Result::unwrap);
+    let entries = walkdir::WalkDir::new(FOLDER).into_iter().map(Result::unwrap);
     let files: Vec<_> = entries.filter(|entry| entry.file_type().is_file()).collect();
 
     assert!(files.len() > 10);

@@ -3,7 +3,6 @@
 use super::edits::{Change, Editor};
 use super::effects::APPLICATIONS_TOPICS;
 use super::world::World;
-use crate::cli::manifests::yaml;
 use crate::tests::simulation::Key;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -39,10 +38,7 @@ struct Manifest {
     spec: Value,
 }
 
-static MANIFESTS: LazyLock<Vec<Manifest>> = LazyLock::new(|| {
-    let manifests: Value = yaml::from_str(include_str!("manifests.yaml")).unwrap();
-    serde_json::from_value(manifests).unwrap()
-});
+static MANIFESTS: LazyLock<Vec<Manifest>> = LazyLock::new(|| super::read_yaml("manifests.yaml"));
 
 #[derive(Clone)]
 pub enum Event {

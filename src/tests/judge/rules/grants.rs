@@ -126,43 +126,43 @@ pub fn acls_of(spec: &Value, creators: &Creators) -> Vec<Acl> {
 
 /// Without the operations that only describe or create.
 fn rules_of(role: &Value, creators: &Creators) -> Vec<Value> {
-    let rule = |resource_type: &str, pattern: &Value, operations: &[&str]| {
+    let allow = |resource_type: &str, pattern: &Value, operations: &[&str]| {
         let resource = json!({"type": resource_type, "name": pattern["name"], "patternType": pattern["patternType"]});
         (!pattern.is_null()).then(|| json!({"resource": resource, "operations": operations}))
     };
     let named = |name: &str| json!({"name": name});
 
-    let rules = match role["type"].as_str().unwrap() {
+    let all = match role["type"].as_str().unwrap() {
         "Producer" => vec![
-            rule("Topic", &role["topic"], &["Write"]),
-            rule("TransactionalId", &role["transactionalId"], &["Write"]),
+            allow("Topic", &role["topic"], &["Write"]),
+            allow("TransactionalId", &role["transactionalId"], &["Write"]),
         ],
         "Consumer" => vec![
-            rule("Topic", &role["topic"], &["Read"]),
-            rule("Group", &role["group"], &["Read"]),
+            allow("Topic", &role["topic"], &["Read"]),
+            allow("Group", &role["group"], &["Read"]),
         ],
-        "Viewer" => vec![rule("Topic", &role["topic"], &["Read"])],
+        "Viewer" => vec![allow("Topic", &role["topic"], &["Read"])],
         "Admin" => vec![
-            rule("Topic", &named("*"), &["Delete", "Alter", "AlterConfigs"]),
-            rule("Group", &named("*"), &["Delete"]),
+            allow("Topic", &named("*"), &["Delete", "Alter", "AlterConfigs"]),
+            allow("Group", &named("*"), &["Delete"]),
         ],
         "Streams" => {
             let id = role["applicationId"].as_str().unwrap();
             let own = APPLICATIONS_TOPICS
                 .iter()
                 .filter(|topic| creators.is_internal_topic_of(topic, id));
-            own.map(|topic| rule("Topic", &named(topic), &["Read", "Write", "Delete"]))
-                .chain([rule("Group", &named(id), &["Read", "Delete"])])
+            own.map(|topic| allow("Topic", &named(topic), &["Read", "Write", "Delete"]))
+                .chain([allow("Group", &named(id), &["Read", "Delete"])])
                 .collect()
         }
         "Connect" => {
             let offsets = format!("{}-offsets", role["group"]["name"].as_str().unwrap());
             vec![
-                rule("Topic", &named(&offsets), &["Read", "Write"]),
-                rule("Group", &role["group"], &["Read"]),
+                allow("Topic", &named(&offsets), &["Read", "Write"]),
+                allow("Group", &role["group"], &["Read"]),
             ]
         }
         other => panic!("the judge doesn't know the role {other}"),
     };
-    rules.into_iter().flatten().collect()
+    all.into_iter().flatten().collect()
 }
