@@ -419,7 +419,7 @@ mod tests {
         change.hold_back_if_rejected();
 
         assert_eq!(change.changes, ["config.retention.ms (not set) → -1"]);
-        assert!(change.destructive.is_empty());
+        assert_eq!(change.destructive, [""; 0]);
         assert!(change.waiting.concat().contains("config.retention.bytes"), "{change:?}");
     }
 

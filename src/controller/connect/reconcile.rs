@@ -11,7 +11,6 @@ use crate::controller::status::finish_status;
 use crate::controller::watch::kinds;
 use crate::controller::workload::{self, Pods, Secrets};
 use crate::error::ReconcileError;
-use crate::k8s::apply;
 use kube::ResourceExt;
 use productionkafka_api::{KafkaConnect, KafkaConnectStatus};
 use productionkafka_decisions::model::listeners::ports;
@@ -200,7 +199,7 @@ impl Reconciliation<'_> {
         let secrets = &cache.workload.secrets;
         if let Err(state) = checked {
             user::take_access_away(context, self.connect, cluster, group, &mut cache.user).await?;
-            workload::keep_template(context, group, Some(self.connect.spec.replicas), secrets).await?;
+            workload::keep_template(context, group, Some(self.connect.spec.pods.replicas), secrets).await?;
             return Err(state);
         }
 

@@ -17,7 +17,6 @@ use productionkafka_decisions::model::names;
 use productionkafka_decisions::planner::cluster::snapshot::users::SecretsReport;
 use productionkafka_decisions::planner::ready_state::ReadyState;
 use productionkafka_decisions::planner::reasons::UserReason;
-use productionkafka_decisions::planner::reasons::UserReason;
 use productionkafka_decisions::planner::users::credentials::credentials_input::ObservedUser;
 use productionkafka_decisions::planner::users::credentials::due_secrets::{
     DueInput, due_secrets, first_outdated_secret, in_place_since,

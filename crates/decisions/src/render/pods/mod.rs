@@ -5,7 +5,7 @@ pub mod cloud_identity;
 pub(super) mod containers;
 pub(super) mod environment;
 pub(crate) mod file_paths;
-pub(crate) mod helper_pod;
+pub mod helper_pod;
 pub(super) mod local_storage;
 pub(super) mod node_pod;
 pub(super) mod pod_additions;

@@ -85,7 +85,7 @@ fn is_deny(acl: &AclBinding) -> bool {
 fn overlap(left: &AclBinding, right: &AclBinding) -> bool {
     let reaches = |wider: &AclBinding, other: &AclBinding| match wider.pattern_type {
         AclPatternType::Prefixed => other.resource_name.starts_with(&wider.resource_name),
-        _ => wider.resource_name == "*" || wider.resource_name == other.resource_name,
+        AclPatternType::Literal => wider.resource_name == "*" || wider.resource_name == other.resource_name,
     };
     let has_all = left.operation == AclOperation::All || right.operation == AclOperation::All;
 
