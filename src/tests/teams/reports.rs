@@ -68,6 +68,14 @@ fn a_team_is_only_told_healthy_while_the_cluster_works() {
         simulation.kafka.state().dead.clear();
         simulation.kill();
         simulation.settle().await.unwrap();
+
+        // The outage has ended with an unclean election, which the team sees until the owner acknowledges it.
+        assert_eq!(status(&simulation).diagnosis.reason, "DataLost");
+        simulation.edit("productionkafkas", "orders", |cluster| {
+            let noticed_at = cluster["status"]["dataLoss"]["noticedAt"].clone();
+            cluster["metadata"]["annotations"][productionkafka_api::ACKNOWLEDGE_DATA_LOSS] = noticed_at;
+        });
+        minutes(&mut simulation).await;
         assert_eq!(
             status(&simulation).diagnosis.health,
             Health::Healthy,
