@@ -3,8 +3,6 @@
 
 use super::applications::monitor::Monitor;
 use super::pending_deletions::stored_record::StoredRecord;
-use super::roles::internal_topics::InternalTopicsCache;
-use super::roles::share_groups::ShareGroupsCache;
 use crate::controller::resource::ClusterMissing;
 use jiff::Timestamp;
 use kube::ResourceExt;
@@ -15,6 +13,7 @@ use productionkafka_decisions::planner::users::foreign_access::Others;
 use productionkafka_decisions::planner::users::known::{KnownAcls, KnownUser};
 use productionkafka_decisions::planner::users::ownership;
 use productionkafka_decisions::planner::users::plan::UsersPlan;
+use productionkafka_decisions::planner::users::roles::listings::ListedTopics;
 use productionkafka_decisions::planner::users::snapshot::UsersSnapshot;
 use productionkafka_kafka_client::AclBinding;
 use std::collections::{BTreeSet, HashMap};
@@ -46,6 +45,23 @@ pub struct UsersCache {
     pub applications: Monitor,
     /// What the cluster's status says about its users.
     pub report: UsersReport,
+}
+
+/// What was last read of the internal topics of Streams.
+#[derive(Default)]
+pub(super) struct InternalTopicsCache {
+    pub topics: ListedTopics,
+    /// The prefixes that Kafka has a record of; `None` if that isn't known.
+    pub recorded: Option<BTreeSet<String>>,
+}
+
+#[derive(Default)]
+pub(super) struct ShareGroupsCache {
+    /// Groups that need no settings any more.
+    pub configured: BTreeSet<String>,
+    /// The share groups behind a prefix that Kafka has listed last.
+    pub listed: BTreeSet<String>,
+    pub listed_at: Option<Timestamp>,
 }
 
 impl UsersCache {

@@ -4,7 +4,7 @@
 //! While nothing changes, a reconciliation writes nothing, and reads only what `roles` waits for. Once a minute everything
 //! is compared with Kafka.
 
-use super::cache::UsersCache;
+use super::cache::{ShareGroupsCache, UsersCache};
 use super::pending_deletions::recording;
 use super::reconciliation::{Reconciliation, cluster_facts};
 use super::refresh::Observation;
@@ -132,7 +132,7 @@ async fn run_steps(reconciliation: &mut Reconciliation<'_>, key: &ClusterKey) ->
     // Secrets come before Kafka: Kubernetes deletes one from a backup within seconds.
     secret_updates::rescue(reconciliation).await;
     let Some(handle) = reconciliation.cluster else {
-        reconciliation.cache.share_groups = share_groups::ShareGroupsCache::default();
+        reconciliation.cache.share_groups = ShareGroupsCache::default();
         let mut ready_states = BTreeMap::new();
         if let Some(absence) = note_absence(reconciliation, key) {
             recording::release_without_kafka(reconciliation, key, absence).await?;

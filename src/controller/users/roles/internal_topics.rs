@@ -21,14 +21,6 @@ use productionkafka_decisions::planner::users::roles::listings::{ListedTopics, M
 use productionkafka_kafka_client::KafkaAdmin;
 use std::collections::BTreeSet;
 
-/// What was last read of Kafka.
-#[derive(Default)]
-pub struct InternalTopicsCache {
-    topics: ListedTopics,
-    /// The prefixes that Kafka has a record of; `None` if that isn't known.
-    recorded: Option<BTreeSet<String>>,
-}
-
 /// Reads the topics, records the prefixes, and changes the ACLs that depend on them. No user may get its ACLs after a
 /// failure: its application would lose its topics, or get those of another.
 pub async fn follow(

@@ -7,8 +7,8 @@ use crate::controller::context::Context;
 use crate::controller::events::publish_warning;
 use crate::controller::queue::requeue::RECHECK_INTERVAL;
 use crate::controller::resource::is_older;
+use crate::controller::users::cache::ShareGroupsCache;
 use crate::controller::users::reconciliation::{Reconciliation, cluster_facts};
-use jiff::Timestamp;
 use kube::Resource as _;
 use productionkafka_decisions::planner::users::roles::listings::share_group_interval;
 use productionkafka_decisions::planner::users::roles::share_groups::{
@@ -22,15 +22,6 @@ use std::time::Duration;
 const MAX_GROUPS: usize = 1_000;
 /// The same for those that may have run already, each of which takes several requests.
 const MAX_LISTED_GROUPS: usize = 10;
-
-#[derive(Default)]
-pub struct ShareGroupsCache {
-    /// Groups that need no settings any more.
-    configured: BTreeSet<String>,
-    /// The share groups behind a prefix that Kafka has listed last.
-    listed: BTreeSet<String>,
-    listed_at: Option<Timestamp>,
-}
 
 pub async fn configure(reconciliation: &mut Reconciliation<'_>, handle: &ClusterHandle) {
     let joinable = JoinableGroups::of(reconciliation.users(), &cluster_facts(handle));
