@@ -244,17 +244,17 @@ fn a_pattern_and_a_group_outside_of_the_teams_prefixes_get_a_note() {
 }
 
 #[test]
-fn a_streams_application_gets_no_prefix_that_other_topics_have() {
+fn a_streams_application_gets_no_role_that_would_reach_the_topics_of_others() {
     let mut observations = observed(&[
         "Allowed READ Heartbeat Group:stock",
         "Allowed WRITE Produce Topic:stock-a-changelog",
     ]);
-    observations.topics = ["stock-prices".to_owned()].into();
+    observations.topics = ["stock-eu-a-changelog", "stock-prices"].map(str::to_owned).into();
 
     let suggestion = suggest(&valid_resource(), &observations, BTreeSet::new()).remove(0);
 
     assert_eq!(suggestion.user["spec"]["roles"], Value::Null);
-    assert!(suggestion.notes[0].ends_with("stock-prices"));
+    assert!(suggestion.notes[0].ends_with("topics: stock-eu-a-changelog"));
 }
 
 #[test]
