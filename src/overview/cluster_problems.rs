@@ -1,6 +1,6 @@
 //! Finds what is wrong with a cluster, and how urgent it is.
 
-use super::entry::{Diagnosis, Health, command};
+use super::entry::{Diagnosis, Health, command, of_cause, of_loss};
 use super::runbook::Runbook;
 use super::text::{brokers, count};
 use super::{blocked_start, dependents, quorum, readiness};
@@ -156,15 +156,6 @@ fn data_loss(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
     Some(of_loss(message, stored::data_loss::is_certain(status)))
 }
 
-/// Nobody can act on a loss that is only possible, except by asking the producers.
-pub fn of_loss(message: &str, is_certain: bool) -> Diagnosis {
-    let mut diagnosis = of_cause(Cause::DataLost, message);
-    if !is_certain {
-        diagnosis.health = Health::Warning;
-    }
-    diagnosis
-}
-
 fn evicted_pod(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
     let evicted = condition(status, ConditionType::PodEvicted).filter(|found| found.status == ConditionStatus::True)?;
     Some(Diagnosis::new(Health::Warning, &evicted.reason, &evicted.message))
@@ -253,14 +244,6 @@ fn next_action(status: &ProductionKafkaStatus) -> Option<Diagnosis> {
             (None, None) => Diagnosis::new(Health::Healthy, &ready.reason, &ready.message),
         },
     )
-}
-
-fn of_cause(cause: Cause, message: &str) -> Diagnosis {
-    let properties = cause.properties();
-    Diagnosis {
-        runbook: properties.runbook,
-        ..Diagnosis::new(properties.health, cause.into(), message)
-    }
 }
 
 /// A condition that is false. A more urgent cause, such as an invalid spec, can hide it in `nextAction`.

@@ -3,6 +3,7 @@
 use super::runbook::Runbook;
 use kube::core::ObjectMeta;
 use productionkafka_api::{Condition, LaggingGroup, NodePhase, NodeStatus, ReplicationStatus};
+use productionkafka_decisions::planner::cluster::cause::Cause;
 pub use productionkafka_decisions::planner::cluster::cause::Health;
 use serde::Serialize;
 
@@ -69,6 +70,23 @@ impl Diagnosis {
         (observed < metadata.generation)
             .then(|| Self::new(Health::Unknown, "NotObserved", message).see(Runbook::OperatorDown))
     }
+}
+
+pub(super) fn of_cause(cause: Cause, message: &str) -> Diagnosis {
+    let properties = cause.properties();
+    Diagnosis {
+        runbook: properties.runbook,
+        ..Diagnosis::new(properties.health, cause.into(), message)
+    }
+}
+
+/// Nobody can act on a loss that is only possible, except by asking the producers.
+pub(super) fn of_loss(message: &str, is_certain: bool) -> Diagnosis {
+    let mut diagnosis = of_cause(Cause::DataLost, message);
+    if !is_certain {
+        diagnosis.health = Health::Warning;
+    }
+    diagnosis
 }
 
 /// A line in the terminal, and a box on the page.

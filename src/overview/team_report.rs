@@ -1,8 +1,7 @@
 //! What a team's status takes from the operator's report: whether the cluster works, which of the team's records
 //! are lost or in danger, and what Kafka has denied.
 
-use super::cluster_problems::of_loss;
-use super::entry::{Diagnosis, Fact, Health, Topic};
+use super::entry::{Diagnosis, Fact, Health, Topic, of_loss};
 use super::runbook::Runbook;
 use super::text::count;
 use super::{applications, consumers};
