@@ -8,7 +8,7 @@ use crate::controller::status::finish_status_after;
 use crate::error::ReconcileError;
 use crate::k8s::{bulk, resource_status};
 use kube::{Resource as _, ResourceExt};
-use productionkafka_api::{KafkaUser, TeamResource};
+use productionkafka_api::{ConditionType, KafkaResource, KafkaUser, TeamResource};
 use productionkafka_decisions::planner::ready_state::{self, ReadyState};
 use productionkafka_decisions::planner::reasons::UserReason;
 use productionkafka_decisions::planner::users::applications::events;
@@ -102,6 +102,11 @@ fn changed_statuses(
             continue;
         }
 
+        // The changes that wait are known only after the next observation, and the status may list them already.
+        if cached.access.needs_observation() && has_reported(user, &ready_state) {
+            continue;
+        }
+
         // Rejections can stay for ever, and must not use up the limit.
         let is_reported_rejection = ready_state.is_refused()
             && user.status.as_ref().is_some_and(|old| {
@@ -123,6 +128,13 @@ fn changed_statuses(
     }
 
     work
+}
+
+/// Whether the status has the reason of this state, for the present spec.
+fn has_reported(user: &KafkaUser, ready_state: &ReadyState) -> bool {
+    let ready = user.condition(ConditionType::Ready);
+    user.observed_generation() == user.metadata.generation
+        && ready.is_some_and(|ready| ready.reason == ready_state.reason())
 }
 
 fn was_ready(user: &KafkaUser) -> bool {
