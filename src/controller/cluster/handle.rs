@@ -117,8 +117,8 @@ fn user_inputs_hash(cluster: &Cluster, state: &ClusterState, certs: &ClusterCert
     state.observed.writes.throttled().is_some().hash(&mut hasher);
     let security = &cluster.security;
     format!(
-        "{:?} {:?} {:?} {:?}",
-        security.key_algorithm, security.leaf_lifetime, security.renew_before, cluster.profile
+        "{:?} {:?} {:?} {:?} {:?}",
+        security.key_algorithm, security.leaf_lifetime, security.renew_before, cluster.profile, cluster.partitioner
     )
     .hash(&mut hasher);
 
