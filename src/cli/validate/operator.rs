@@ -210,7 +210,7 @@ impl<'a> Check<'a> {
                     self.problems.add(id, Severity::Warning, "spec.topicName", warning);
                 }
 
-                if let Some(warning) = topics::changelog::warning(topic, &topic.spec.config) {
+                if let Some(warning) = topics::changelog::warning(&name, &topic.spec.config) {
                     self.problems.add_finding(id, Severity::Warning, &warning);
                 }
                 if let Some(warning) = group

@@ -1,22 +1,20 @@
 //! Keeps Kafka from deleting the state of a Streams application by its age. Streams compacts the changelogs that it creates,
 //! but uses one that exists as it is. Pure.
 
-use super::name_of;
 use crate::model::Finding;
-use productionkafka_api::KafkaTopic;
 use std::collections::BTreeMap;
 
 const POLICY: &str = "cleanup.policy";
 
 /// Whether the topic is named like a changelog, and nobody has said what it is. `config`: its own settings.
-fn is_undecided(topic: &KafkaTopic, config: &BTreeMap<String, String>) -> bool {
-    name_of(topic).ends_with("-changelog") && !config.contains_key(POLICY)
+fn is_undecided(topic: &str, config: &BTreeMap<String, String>) -> bool {
+    topic.ends_with("-changelog") && !config.contains_key(POLICY)
 }
 
 /// The settings with which the topic is created. Compaction would delete records of a topic that only has such a name, so
 /// the default is to keep all.
-pub fn initial_config(topic: &KafkaTopic) -> BTreeMap<String, String> {
-    let mut config = topic.spec.config.clone();
+pub fn initial_config(topic: &str, written: &BTreeMap<String, String>) -> BTreeMap<String, String> {
+    let mut config = written.clone();
     if is_undecided(topic, &config) {
         config
             .entry("retention.ms".to_owned())
@@ -26,7 +24,7 @@ pub fn initial_config(topic: &KafkaTopic) -> BTreeMap<String, String> {
 }
 
 /// `config`: the topic's own settings in Kafka, or those of its resource if they aren't known.
-pub fn warning(topic: &KafkaTopic, config: &BTreeMap<String, String>) -> Option<Finding> {
+pub fn warning(topic: &str, config: &BTreeMap<String, String>) -> Option<Finding> {
     let message = "is missing, and a changelog of Kafka Streams without compaction grows for ever, or loses the application's \
         state by its retention: write compact, or compact,delete with retention.ms for a windowed store; for any other topic, \
         write delete";
@@ -50,12 +48,11 @@ mod tests {
             ("a-changelog", json!({"cleanup.policy": "delete"}), None, false),
             ("a-repartition", json!({}), None, false),
         ] {
-            let topic = json!({"metadata": {"name": name}, "spec": {"cluster": "orders", "config": config}});
-            let topic: KafkaTopic = serde_json::from_value(topic).unwrap();
+            let written = serde_json::from_value(config.clone()).unwrap();
 
-            let initial = initial_config(&topic);
+            let initial = initial_config(name, &written);
             assert_eq!(initial.get("retention.ms").map(String::as_str), retention, "{config}");
-            assert_eq!(warning(&topic, &initial).is_some(), warns, "{name} {config}");
+            assert_eq!(warning(name, &initial).is_some(), warns, "{name} {config}");
         }
     }
 }

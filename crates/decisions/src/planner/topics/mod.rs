@@ -312,7 +312,7 @@ fn new_topic(topic: &KafkaTopic, cluster: &Cluster) -> NewTopic {
         name: name_of(topic),
         partitions: Some(topic.spec.partitions.unwrap_or_else(|| default_partitions(cluster))),
         replication_factor: i16::try_from(factor(topic, cluster)).ok(),
-        config: changelog::initial_config(topic),
+        config: changelog::initial_config(&name_of(topic), &topic.spec.config),
     }
 }
 
@@ -355,7 +355,7 @@ fn state_in_place(
         spare_replica::warning(topic, cluster).map(|warning| format!("; warning: {warning}")),
         retention_below_segment(config, cluster),
         unclean_elections(config),
-        changelog::warning(topic, config).map(|warning| format!("; warning: {warning}")),
+        changelog::warning(&name_of(topic), config).map(|warning| format!("; warning: {warning}")),
         topic_tiering::warning(config, cluster),
     ];
     let warning: String = warnings.into_iter().flatten().collect();
