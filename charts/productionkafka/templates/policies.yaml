@@ -96,7 +96,7 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
-  name: {{ printf "%s-kept-objects" $clusterName }}
+  name: {{ printf "%s-kept-data" $clusterName }}
   labels: {{- include "productionkafka.labels" . | nindent 4 }}
 spec:
   failurePolicy: Fail
@@ -165,10 +165,10 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
-  name: {{ printf "%s-kept-objects" $clusterName }}
+  name: {{ printf "%s-kept-data" $clusterName }}
   labels: {{- include "productionkafka.labels" . | nindent 4 }}
 spec:
-  policyName: {{ printf "%s-kept-objects" $clusterName }}
+  policyName: {{ printf "%s-kept-data" $clusterName }}
   validationActions: [Deny]
 ---
 # The operator acts on what its ConfigMaps record: it revokes the access of deleted users, removes its own ACLs, and skips

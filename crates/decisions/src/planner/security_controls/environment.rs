@@ -168,7 +168,7 @@ pub fn protected(seen: &LiveObjects) -> ControlResult {
     policy(
         seen,
         None,
-        &["-protected-clusters", "-kept-objects"],
+        &["-protected-clusters", "-kept-data"],
         "protected by policies and a finalizer, and volumes have no owner",
     )
 }

@@ -113,7 +113,7 @@ const POLICIES: [&str; 5] = [
     "objects",
     "resources",
     "protected-clusters",
-    "kept-objects",
+    "kept-data",
 ];
 
 fn sound_resource() -> Value {
@@ -638,7 +638,7 @@ fn a_policy_with_a_similar_name_does_not_replace_a_missing_one() {
     for (missing, similar, control) in [
         ("objects", "ops-productionkafka-moved-objects", 12),
         ("resources", "require-resources", 12),
-        ("kept-objects", "platform-kept-objects", 21),
+        ("kept-data", "platform-kept-data", 21),
     ] {
         for operator in [Ok(deployment()), Err("forbidden".to_owned())] {
             let mut seen = sound();
