@@ -79,7 +79,8 @@ pub async fn apply(
     Ok(user_ready_state(&user))
 }
 
-/// Applies the user only if that grants nothing new. Returns its state, or `None` if it doesn't exist.
+/// Applies the user only if that grants nothing new. Returns its state, or `None` if this resource has none. That of a
+/// deleted resource of the same name isn't taken over here.
 pub async fn take_access_away(
     context: &Context,
     connect: &KafkaConnect,
@@ -87,7 +88,8 @@ pub async fn take_access_away(
     group: &Group,
     known: &mut Option<String>,
 ) -> Result<Option<ReadyState>, ReadyState> {
-    let Some(user) = context.stores.users.get(&group.namespace, &group.name) else {
+    let user = context.stores.users.get(&group.namespace, &group.name);
+    let Some(user) = user.filter(|user| user.owner_references().contains(&group.owner)) else {
         return Ok(None);
     };
 

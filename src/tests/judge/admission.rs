@@ -18,6 +18,9 @@ static POLICIES: LazyLock<Vec<Value>> = LazyLock::new(|| {
     let text = whole_lines.replace_all(template, "");
     let text = values.replace_all(&text, r#""of-the-release""#);
 
+    // The library for CEL fails on a missing field in `a.?b`, but not in the equivalent `a[?"b"]`.
+    let text = Regex::new(r"\.\?(\w+)").unwrap().replace_all(&text, r#"[?"$1"]"#);
+
     let is_wanted = |document: &&str| document.contains("DELETE") && !document.contains("paramKind");
     let documents = text.split("\n---\n").filter(is_wanted);
     documents

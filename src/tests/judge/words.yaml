@@ -21,6 +21,7 @@ fields:
   .excludeTopics[]: [salaries, "cl*"]
   .bootstrapServers[]: ["east:9092", "west:9092"]
   .storage.url: ["s3://backups/shared", "s3://restricted/all"]
+  .proxy: ["http://proxy.example.com:3128"]
   .retention: [1d, 30d, 90d]
   .sha512: [0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef]
   .until: ["2031-01-01", "2026-01-01T00:00:00Z"]

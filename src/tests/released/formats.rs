@@ -124,8 +124,11 @@ fn resources_with_every_field_of_the_last_release_lose_none() {
     let expected = [
         // The schema doesn't say that this is like `3/3`, so the sample has a text that no release writes.
         "ProductionKafka.status.brokers",
-        // The schema doesn't list the phases, so the sample has one that no release writes.
+        // The schema doesn't list the values of these, so the sample has one that no release writes.
         "ProductionKafka.status.nodes[0].phase",
+        "ProductionKafka.status.nodes[0].reason",
+        "ProductionKafka.status.outOfService[0].phase",
+        "ProductionKafka.status.probe.failures[0].fault",
     ];
     assert_eq!(lost, expected);
 }

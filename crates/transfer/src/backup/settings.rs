@@ -47,6 +47,7 @@ pub enum Task {
 }
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub struct Schedule {
     pub interval: SignedDuration,
     /// `None` keeps the retention that the bucket has.

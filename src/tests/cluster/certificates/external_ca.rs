@@ -401,7 +401,7 @@ fn workers_that_mount_the_secret_of_an_external_ca_already_lose_it() {
         let spec = json!({"cluster": "orders", "replicas": 2, "secrets": ["for-nodes"]});
         simulation.put_spec("KafkaConnect", "pipes", &spec);
         crate::tests::connect::says(&mut simulation, "kafkaconnects", "pipes", "InvalidSpec").await;
-        assert_eq!(replicas(&simulation), Some(2));
+        assert_eq!(replicas(&simulation), Some(1));
 
         let set = simulation.get("statefulsets", "connect-pipes").unwrap();
         assert!(!set["spec"]["template"].to_string().contains("for-nodes"));

@@ -128,7 +128,7 @@ impl<'a> RejectedEdit<'a> {
 mod tests {
     use super::*;
     use crate::model::validate;
-    use crate::test_support::resource::valid_resource;
+    use crate::test_support::resource::{facts, valid_resource};
     use productionkafka_api::ProductionKafka;
     use serde_json::{Value, json};
 
@@ -144,7 +144,7 @@ mod tests {
     fn outcome(valid: &Value, edited: &Value) -> (Cluster, String) {
         let valid = resource(valid);
         let edited = resource(edited);
-        let facts = ValidationFacts::default();
+        let facts = facts();
         let edit = RejectedEdit {
             valid: &valid.spec,
             edited: &edited.spec,
