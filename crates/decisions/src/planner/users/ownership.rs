@@ -3,8 +3,7 @@
 //! them before anything of the user is changed in Kafka.
 
 use super::acl::fence;
-use super::acl::neighbours::is_for_internal_topics;
-use super::acl::user_acls::grantee;
+use super::acl::neighbours::{Grantee, is_for_internal_topics};
 use super::foreign_access::Others;
 use super::input::Users;
 use super::known::{FirstSeen, Ownership};
@@ -161,7 +160,7 @@ pub fn access_before(
     // The operator has written these ACLs for an earlier resource. As ACLs of others, they would never be removed.
     for resource in [user].into_iter().chain(former) {
         let listed = bindings_of(resource, &name_of(user));
-        let generated = grantee(resource, &principal_of(user), &listed).acls(&users.acls.neighbours);
+        let generated = Grantee::of(resource, &principal_of(user), &listed).acls(&users.acls.neighbours);
         let is_of_role = |acl: &AclBinding| resource.spec.roles.iter().any(|role| is_for_internal_topics(acl, role));
         others.acls.retain(|acl| !generated.contains(acl) && !is_of_role(acl));
     }

@@ -8,8 +8,9 @@ use crate::model::text::short_list;
 use crate::planner::ready_state::ReadyState;
 use crate::planner::reasons::{CommonReason, UserReason};
 use crate::planner::users::acl::batches::PrincipalAcls;
+use crate::planner::users::acl::neighbours::Grantee;
 use crate::planner::users::acl::neighbours::{MAX_INTERNAL_TOPICS, streams_prefix};
-use crate::planner::users::acl::user_acls::{grantee, listed_acls};
+use crate::planner::users::acl::user_acls::listed_acls;
 use crate::planner::users::acl::{bindings, line};
 use crate::planner::users::credentials::credential_rotation::Phase;
 use jiff::Timestamp;
@@ -59,7 +60,7 @@ fn internal_topics(acls: &KnownAcls, user: &KafkaUser, known: &KnownUser) -> Opt
 
     let principal = principal_of(user);
     let listed = listed_acls(user, known, &principal);
-    let allowed = grantee(user, &principal, &listed).internal_topics(&acls.neighbours);
+    let allowed = Grantee::of(user, &principal, &listed).internal_topics(&acls.neighbours);
     let count = format!("; internal topics of the role Streams: {}", allowed.len());
 
     let left_out: Vec<String> = with_prefix

@@ -7,7 +7,7 @@
 
 use super::supported_operations::implies;
 use super::{bindings, roles};
-use productionkafka_api::{AclRule, RoleType, UserRole};
+use productionkafka_api::{AclRule, KafkaUser, RoleType, UserRole};
 use productionkafka_kafka_client::AclOperation::{Create, Delete, Describe, DescribeConfigs, Read, Write};
 use productionkafka_kafka_client::AclPatternType::{Literal, Prefixed};
 use productionkafka_kafka_client::AclResourceType::{Group, Topic};
@@ -104,7 +104,16 @@ pub struct Grantee<'a> {
     pub listed: &'a BTreeSet<AclBinding>,
 }
 
-impl Grantee<'_> {
+impl<'a> Grantee<'a> {
+    pub fn of(user: &'a KafkaUser, principal: &'a str, listed: &'a BTreeSet<AclBinding>) -> Self {
+        Self {
+            principal,
+            roles: &user.spec.roles,
+            rules: &user.spec.acls,
+            listed,
+        }
+    }
+
     /// The ACLs that the principal gets in addition.
     pub fn acls(&self, neighbours: &Neighbours) -> BTreeSet<AclBinding> {
         let mut acls = self.denials(neighbours);

@@ -66,7 +66,7 @@ pub(crate) fn listed_acls(user: &KafkaUser, known: &KnownUser, principal: &str) 
 pub fn wanted_acls(user: &KafkaUser, known: &KnownUser, acls: &KnownAcls, principal: &str) -> BTreeSet<AclBinding> {
     let mut all = listed_acls(user, known, principal);
     if has_application(user) {
-        all.extend(grantee(user, principal, &all).acls(&acls.neighbours));
+        all.extend(Grantee::of(user, principal, &all).acls(&acls.neighbours));
     }
     all.extend(fence::denials(principal, &all, &acls.closed_topics));
     all
@@ -75,15 +75,6 @@ pub fn wanted_acls(user: &KafkaUser, known: &KnownUser, acls: &KnownAcls, princi
 /// Whether the ACLs of the user depend on its neighbours.
 pub fn has_application(user: &KafkaUser) -> bool {
     user.spec.roles.iter().any(|role| application_prefix(role).is_some())
-}
-
-pub(crate) fn grantee<'a>(user: &'a KafkaUser, principal: &'a str, listed: &'a BTreeSet<AclBinding>) -> Grantee<'a> {
-    Grantee {
-        principal,
-        roles: &user.spec.roles,
-        rules: &user.spec.acls,
-        listed,
-    }
 }
 
 /// The ACLs of those principals of the user that have the right ones, and that no Job may change.
