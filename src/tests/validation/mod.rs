@@ -3,6 +3,7 @@
 
 mod changes;
 mod cluster_settings;
+mod crds;
 mod kubernetes;
 mod pod_template;
 mod pools;
