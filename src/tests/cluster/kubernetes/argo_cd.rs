@@ -50,9 +50,10 @@ fn argo_cd_does_not_delete_objects_that_outlive_their_resource() {
         }
         assert!(all.iter().all(|(_, _, is_kept)| *is_kept), "{all:?}");
 
-        // Version 0.1.0 created the objects without these annotations. One PVC isn't used by any Kafka node.
+        // Version 0.1.0 created the objects without these annotations, and had no list of users. One PVC isn't used by any
+        // Kafka node.
         simulation.kill();
-        for (kind, name, _) in &all {
+        for (kind, name, _) in all.iter().filter(|(_, name, _)| name != "orders-managed-users") {
             simulation.edit(kind, name, without_annotations);
         }
         let claim = all.iter().find(|(kind, _, _)| *kind == KINDS[0]).unwrap();

@@ -108,13 +108,7 @@ fn definitions() -> Vec<Value> {
 }
 
 /// Suffixes of the names of the chart's admission policies.
-const POLICIES: [&str; 5] = [
-    "workloads",
-    "objects",
-    "resources",
-    "protected-clusters",
-    "kept-data",
-];
+const POLICIES: [&str; 5] = ["workloads", "objects", "resources", "protected-clusters", "kept-data"];
 
 fn sound_resource() -> Value {
     let condition = |kind: &str, reason: &str| json!({"type": kind, "status": "True", "reason": reason, "message": ""});
