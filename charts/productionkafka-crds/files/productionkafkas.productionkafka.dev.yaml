@@ -831,9 +831,9 @@ spec:
                   deletionProtection:
                     default: false
                     description: |-
-                      The API server also rejects the deletion of this resource, its CAs, its cluster state and each of its volumes. The
-                      namespace and the volumes in use are protected without it. If the resource is deleted all the same, a finalizer keeps
-                      Kafka running. Needs the chart value `admissionPolicies.enabled`.
+                      The API server rejects the deletion of this resource. Its volumes, its CAs, its cluster state and its namespace are
+                      protected without it. If the resource is deleted all the same, a finalizer keeps Kafka running. Needs the chart value
+                      `admissionPolicies.enabled`.
                     type: boolean
                   dnsCacheTime:
                     description: |-
@@ -3473,6 +3473,17 @@ spec:
                         maxProperties: 16
                         type: object
                     type: object
+                  partitioner:
+                    description: |-
+                      The partitioner for librdkafka in the Secrets of all users: `Murmur2` as in Java, or librdkafka's own `Crc32`. Changing it
+                      moves keys to other partitions, so set it only for a cluster that gets the topics of another one. Without it, each Secret
+                      keeps its own, and a new cluster has `Murmur2`.
+                    enum:
+                    - Crc32
+                    - Murmur2
+                    - null
+                    nullable: true
+                    type: string
                   profile:
                     default: Balanced
                     description: |-
@@ -3930,8 +3941,8 @@ spec:
                 type: string
               laggingGroups:
                 description: |-
-                  Consumer groups whose lag is above `monitoring.thresholds`, or that lose records to retention, at most 10.
-                  The metrics have the exact lag.
+                  Consumer groups whose lag is above `monitoring.thresholds`, that lose records to retention, or that wait for a
+                  transaction, at most 10. The metrics have the exact lag.
                 items:
                   properties:
                     deletedUnread:
@@ -3953,14 +3964,20 @@ spec:
                       type: string
                     moreThan:
                       description: >-
-                        The highest threshold that its lag is above, in records. 0 if the group is only
-                        listed for its retention.
+                        The highest threshold that its lag is above, in records. 0 if the group is
+                        listed for another reason.
                       format: int64
                       type: integer
                     oldestUnreadAt:
                       description: |-
                         The timestamp of its oldest unread record (RFC 3339). While the group reads, it is only renewed when the age has
                         changed by a tenth.
+                      nullable: true
+                      type: string
+                    waitingSince:
+                      description: >-
+                        Since when the transaction that it waits for is open (RFC 3339), from five
+                        minutes on.
                       nullable: true
                       type: string
                   required:
