@@ -263,7 +263,8 @@ fn workers_with_a_mistake_get_no_further_access_but_can_be_stopped() {
 
         let mut spec = valid.clone();
         let role = json!({"type": "Producer", "topic": {"name": "invoices"}});
-        let changes = json!({"version": "4.0.0", "replicas": 3, "egress": [{"ports": [5432]}], "roles": [role]});
+        let kept = json!({"type": "Producer", "topic": {"name": "carts"}});
+        let changes = json!({"version": "4.0.0", "replicas": 3, "egress": [{"ports": [5432]}], "roles": [role, kept]});
         json_patch::merge(&mut spec, &changes);
         simulation.put_spec("KafkaConnect", "pipes", &spec);
         says(simulation, "kafkaconnects", "pipes", "InvalidSpec").await;
@@ -282,7 +283,7 @@ fn workers_with_a_mistake_get_no_further_access_but_can_be_stopped() {
                 .await
         );
 
-        json_patch::merge(&mut spec, &json!({"version": "4.0.0", "replicas": 0, "roles": []}));
+        json_patch::merge(&mut spec, &json!({"version": "4.0.0", "replicas": 0, "roles": [kept]}));
         simulation.put_spec("KafkaConnect", "pipes", &spec);
         says(simulation, "kafkaconnects", "pipes", "InvalidSpec").await;
         assert_eq!(pods(simulation)["replicas"], 0);

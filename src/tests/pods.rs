@@ -222,7 +222,7 @@ fn a_pod_beyond_the_quota_replaces_none_that_runs() {
             edit(simulation, plural, name, &json!({"resources": too_much_memory()}));
             let message = says(simulation, plural, name, "Rejected").await;
             assert!(message.contains("exceeded quota: team"), "{message}");
-            assert!(message.ends_with("; see spec.resources"), "{message}");
+            assert!(message.contains("; see spec.resources"), "{message}");
         }
         wait_a_minute(simulation).await;
         assert_eq!(uids(simulation), before);

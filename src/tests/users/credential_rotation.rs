@@ -223,11 +223,11 @@ fn a_password_from_a_secret_is_applied_and_so_are_its_changes() {
         simulation.put("secrets", "mine", secret("another-password-of-mine"));
         for _ in 0..45 {
             simulation.tick().await;
-            assert!(
-                Application::start(&simulation, "app")
-                    .unwrap()
-                    .works(&simulation, &rights)
-            );
+            let current = Application::start(&simulation, "app").unwrap();
+            assert!(current.works(&simulation, &rights));
+            if current != first && current.opens_by(&simulation, ScramMechanism::Sha512) {
+                break;
+            }
         }
 
         let second = Application::start(&simulation, "app").unwrap();

@@ -29,6 +29,9 @@ fn a_user_that_adds_a_deny_with_a_misplaced_star_is_denied_and_told() {
         let message = says(simulation, "kafkausers", "shop", "MisplacedStar").await;
         assert!(message.starts_with("spec.acls[0].resource: the * in"), "{message}");
 
+        for _ in 0..20 {
+            simulation.tick().await;
+        }
         let acls = simulation.kafka.state().acls.clone().into_iter();
         let denials = acls.filter(|acl| acl.principal == "User:shop" && acl.permission == AclPermission::Deny);
         let denied: Vec<_> = denials.map(|acl| (acl.pattern_type, acl.resource_name)).collect();
