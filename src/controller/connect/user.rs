@@ -88,10 +88,21 @@ pub async fn take_access_away(
     group: &Group,
     known: &mut Option<String>,
 ) -> Result<Option<ReadyState>, ReadyState> {
-    let user = context.stores.users.get(&group.namespace, &group.name);
-    let Some(user) = user.filter(|user| user.owner_references().contains(&group.owner)) else {
+    let namespace = &group.namespace;
+    let name = &group.name;
+    let Some(user) = context.stores.users.get(namespace, name) else {
         return Ok(None);
     };
+
+    // The watch keeps no owners.
+    if user.uid() != *known {
+        let api: Api<KafkaUser> = Api::namespaced(context.client.clone(), namespace);
+        let live = bounded("get", "KafkaUser", namespace, name, api.get_opt(name)).await?;
+        let Some(own) = live.filter(|live| live.owner_references().contains(&group.owner)) else {
+            return Ok(None);
+        };
+        *known = own.uid();
+    }
 
     let had = &user.spec;
     let acls = acls(connect);
@@ -100,7 +111,6 @@ pub async fn take_access_away(
         && acls.iter().all(|rule| is_deny(&rule) || had.acls.contains(rule))
         && had.acls.iter().filter(is_deny).all(|rule| acls.contains(rule));
     if !grants_no_more {
-        check_owner(&user, group)?;
         return Ok(Some(user_ready_state(&user)));
     }
     apply(context, connect, cluster, group, known).await.map(Some)
