@@ -182,7 +182,7 @@ mod tests {
                 None,
                 "log.retention.ms typo",
             ),
-            ("", "log.retention.ms=-7", "log.retention.ms", None, "log.retention.ms"),
+            ("", "log.retention.ms=7d", "log.retention.ms", None, "log.retention.ms"),
             (
                 "",
                 "typo=1 num.partitions=7",
@@ -252,7 +252,7 @@ mod tests {
         assert!(cluster.teams.is_empty() && cluster.security.super_users.is_empty());
         assert_eq!(waiting, format!("{SUPER_USERS} {TEAMS} typo"));
 
-        let (cluster, _) = outcome(&valid, &with_access(&["bank", "bank"], &["ben"], ""));
+        let (cluster, _) = outcome(&valid, &with_access(&["bank", "kafka"], &["ben"], ""));
         assert_eq!((cluster.teams.len(), cluster.security.super_users.len()), (2, 2));
     }
 }
