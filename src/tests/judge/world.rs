@@ -11,6 +11,7 @@ use super::rules::{Violation, sends, tells};
 use super::schemas::admitted;
 use super::specs::{Specs, Verdict};
 use super::steps::{Event, Resource, Step, hibernation};
+use crate::tests::simulation::kafka::brokers;
 use crate::tests::simulation::{Actor, Fault, Simulation};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -242,6 +243,9 @@ impl World {
         self.story.push(format!("# an application creates the topic {name}"));
         let replicas = kafka.registered.iter().copied().take(3).collect();
         kafka.put_topic(name, vec![replicas], BTreeMap::new());
+        drop(kafka);
+        // Elects the leader of the new partition.
+        brokers::update(&self.simulation.kafka);
         self.creators.note(name, &self.specs);
     }
 
