@@ -290,7 +290,7 @@ suites:
     code: [installation/manifests]
     sources: [src/cli/manifests/documents.rs, src/cli/manifests/mod.rs, src/controller/internal_topics.rs,
       crates/decisions/src/model/listeners/listener_changes.rs, src/cli/kubernetes/field_managers.rs, src/cli/manifests/files.rs,
-      src/cli/plan, src/cli/validate, crates/decisions/src/model/crd_schema.rs, src/controller/users/pending_deletions.rs,
+      src/cli/plan, src/cli/validate, crates/decisions/src/model/crd_schema.rs, src/controller/users/pending_deletions,
       crates/decisions/src/planner/users/pending_deletions.rs, charts/productionkafka/templates/policies.yaml, crds, examples]
 
   mirror:
