@@ -403,7 +403,7 @@ fn note_outcome(
     let Outcome { name, doing, .. } = outcome;
     let Err(error) = outcome.result else {
         let mut applied = reconciliation.cache.applied(topic);
-        applied.note(&outcome.edits);
+        applied.note(topic, &outcome.edits);
 
         let found = reconciliation.cache.snapshot.topics.get_mut(&name);
         if let Some(config) = found.and_then(|found| found.config.as_mut()) {

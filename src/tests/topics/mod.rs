@@ -45,6 +45,22 @@ fn the_operator_waits_until_brokers_know_a_new_topic() {
 }
 
 #[test]
+fn a_changelog_without_a_policy_is_ready_and_keeps_its_records() {
+    on_one_thread(async {
+        const NAME: &str = "totals-changelog";
+        let mut simulation = Simulation::ready().await;
+        add(&simulation, NAME);
+        simulation.edit("kafkatopics", NAME, |topic| topic["spec"]["config"] = json!({}));
+
+        simulation.settle().await.unwrap();
+
+        let ready = simulation.condition("kafkatopics", NAME, "Ready");
+        assert_eq!(ready["status"], "True", "{ready}");
+        assert_eq!(simulation.kafka.state().topics[NAME].config["retention.ms"], "-1");
+    });
+}
+
+#[test]
 fn a_rolling_restart_writes_no_status_of_a_topic() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;

@@ -47,13 +47,15 @@ impl AppliedConfig {
         }
     }
 
-    /// Records edits that Kafka has accepted.
-    pub fn note(&mut self, edits: &[ConfigOp]) {
+    /// Records edits that Kafka has accepted. A default that the operator adds isn't the resource's, and would
+    /// otherwise look like a setting that was removed from the spec.
+    pub fn note(&mut self, topic: &KafkaTopic, edits: &[ConfigOp]) {
         for edit in edits {
             match edit {
-                ConfigOp::Set { name, .. } => {
+                ConfigOp::Set { name, .. } if topic.spec.config.contains_key(name) => {
                     self.config.insert(name.clone());
                 }
+                ConfigOp::Set { .. } => {}
                 ConfigOp::Delete { name } => {
                     self.config.remove(name);
                 }
