@@ -134,6 +134,8 @@ fn reject_outdated(own: &Revision, last: &Report) -> Result<(), ReportError> {
 /// Creates a topic that keeps only its last records, unless it exists.
 pub async fn create(client: &KafkaClient, topic: &str) -> Result<(), KafkaError> {
     let config = [
+        // The cluster's default may be compaction, and Kafka then rejects reports, which have no key.
+        ("cleanup.policy", "delete"),
         ("retention.bytes", SEGMENT_BYTES),
         ("retention.ms", "-1"),
         ("segment.bytes", SEGMENT_BYTES),

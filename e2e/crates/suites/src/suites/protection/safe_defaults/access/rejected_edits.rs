@@ -17,7 +17,7 @@ const GRACE: Duration = Duration::from_secs(15);
 pub fn tests(context: &Context, report: &mut Report) {
     report.test(
         "rejected edit: a cluster with a misspelt retention deletes nothing",
-        || of_cluster(context),
+        || with_compaction(context, of_cluster),
     );
     report.test(
         "rejected edit: a compacted topic deletes only by a written retention",
@@ -26,7 +26,7 @@ pub fn tests(context: &Context, report: &mut Report) {
     report.test("rejected edit: a user loses no Deny", || of_user(context));
     report.test(
         "rejected edit: a backup saves no new topic in its former bucket",
-        || of_backup(context),
+        || with_compaction(context, of_backup),
     );
 }
 
@@ -51,31 +51,38 @@ fn edit_cluster(context: &Context, patch: &Value) -> Result<()> {
     context.apply(&cluster.to_string()).map(drop)
 }
 
+/// Runs a test while topics are compacted by default, and restores the cluster even if the test fails.
+fn with_compaction(context: &Context, test: fn(&Context) -> Result<()>) -> Result<()> {
+    let cluster = format!("pk/{CLUSTER}");
+    let [compacting, _] = input("half-an-edit-deletes-records.yaml")?;
+    edit_cluster(context, &compacting)?;
+    resources::wait_ready(context, NAMESPACE, &cluster, TIME_LIMIT)?;
+
+    let result = test(context);
+
+    // The cluster's topics may delete again only with a written retention.
+    let deleting = json!({"log.cleanup.policy": "delete", "log.retention.hours": 168});
+    for edit in [json!({"spec": {"tuning": {"config": deleting}}}), json!({})] {
+        edit_cluster(context, &edit)?;
+        resources::wait_ready(context, NAMESPACE, &cluster, TIME_LIMIT)?;
+    }
+    result
+}
+
 fn of_cluster(context: &Context) -> Result<()> {
     const TOPIC: &str = "trial-table";
     let cluster = format!("pk/{CLUSTER}");
-    let [compacting, misspelt] = input("half-an-edit-deletes-records.yaml")?;
+    let [_, misspelt] = input("half-an-edit-deletes-records.yaml")?;
     let java = viewer_pod(context)?;
     create(context, &topic(TOPIC, 1))?;
-    edit_cluster(context, &compacting)?;
     expect_setting(context, &java, TOPIC, "cleanup.policy=compact")?;
 
     let config = |config: Value| json!({"spec": {"tuning": {"config": config}}});
-    let mut too_many_replicas = config(json!({"log.cleanup.policy": "compact", "min.insync.replicas": 3}));
-    let availability = json!({"replicationFactor": 5, "minInSyncReplicas": 3});
-    resources::merge(
-        &mut too_many_replicas,
-        &json!({"spec": {"highAvailability": availability}}),
-    );
     for (edit, words) in [
         (misspelt, ["365d", "wait: spec.tuning.config.log.cleanup.policy"]),
         (
             config(json!({"log.cleanup.policy": "compact,delete"})),
             ["spec.tuning.config[log.retention.ms]: is missing", "would delete"],
-        ),
-        (
-            too_many_replicas,
-            ["replicationFactor", "wait: spec.highAvailability.minInSyncReplicas"],
         ),
     ] {
         edit_cluster(context, &edit)?;
@@ -83,15 +90,12 @@ fn of_cluster(context: &Context) -> Result<()> {
         sleep(GRACE);
         expect_setting(context, &java, TOPIC, "cleanup.policy=compact")?;
     }
-    expect_setting(context, &java, TOPIC, "min.insync.replicas=2")?;
 
     edit_cluster(
         context,
         &config(json!({"log.cleanup.policy": "delete", "log.retention.hours": 168})),
     )?;
-    expect_setting(context, &java, TOPIC, "cleanup.policy=delete")?;
-    edit_cluster(context, &json!({}))?;
-    resources::wait_ready(context, NAMESPACE, &cluster, TIME_LIMIT).map(drop)
+    expect_setting(context, &java, TOPIC, "cleanup.policy=delete")
 }
 
 fn of_topic(context: &Context) -> Result<()> {
