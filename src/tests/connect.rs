@@ -76,6 +76,29 @@ fn two_hundred_connectors_start_beside_hanging_validations_and_then_cause_no_wri
 }
 
 #[test]
+fn the_config_of_workers_is_only_in_a_secret_which_comes_back() {
+    with_connector(async |simulation| {
+        const SECRET: &str = "connect-pipes-worker-config";
+        let has_config = |simulation: &Simulation| {
+            let expected = STANDARD.encode("catalog.id=hunter2\n");
+            let secret = simulation.get("secrets", SECRET);
+            secret.is_some_and(|secret| secret["data"]["config.properties"] == expected)
+        };
+
+        simulation.edit("kafkaconnects", "pipes", |connect| {
+            connect["spec"]["config"] = json!({"catalog.id": "hunter2"});
+        });
+        says(simulation, "kafkaconnects", "pipes", "Ready").await;
+        assert!(has_config(simulation));
+        let config_map = simulation.get("configmaps", "connect-pipes").unwrap();
+        assert!(!config_map.to_string().contains("hunter2"));
+
+        simulation.delete("secrets", SECRET);
+        assert!(simulation.until(has_config).await);
+    });
+}
+
+#[test]
 fn a_connector_with_rejected_settings_stops_but_does_not_resume() {
     with_connector(async |simulation| {
         let by_plugin = json!({"invalid": "hunter2 is wrong", "password": "${secret:db:password}"});

@@ -1,14 +1,17 @@
 //! Applies the objects of a workload. Kubernetes deletes a pod before it finds out that it can't create the next one, so
-//! a new pod template is rehearsed first. An unchanged workload costs no request.
+//! a new pod template is rehearsed first. An unchanged workload causes no write.
 
 use super::cache::WorkloadCache;
 use super::kept_template::{self, Changes};
 use super::objects::{delete_watched, live_set, set_key};
 use super::pods::check_first;
 use super::rehearsal::{Purpose, Trial};
+use super::secrets::REREAD_INTERVAL;
 use crate::controller::context::Context;
+use crate::controller::resource::is_older;
 use crate::error::ReconcileError;
 use crate::k8s::apply as objects;
+use crate::k8s::apply::HashedObject;
 use crate::k8s::apply::applied_cache::content_hash;
 use crate::k8s::pods::eviction::{self, PodReference, RemovalMethod};
 use kube::core::DynamicObject;
@@ -36,12 +39,31 @@ pub async fn apply(context: &Context, wanted: &WorkloadObjects, cache: &mut Work
         delete_watched(context, group, ObjectKind::NetworkPolicy).await?;
     }
 
+    apply_secret_settings(context, wanted, cache).await?;
     objects::child(context, &group.namespace, &wanted.settings).await?;
     objects::child(context, &group.namespace, &wanted.stateful_set).await?;
     cache.is_applied = true;
 
     if wanted.kind == WorkloadKind::Mirror {
         delete_stuck_pod(context, group, &wanted.revision).await?;
+    }
+    Ok(())
+}
+
+/// Secrets aren't watched, so an unchanged one is compared again after a while.
+async fn apply_secret_settings(
+    context: &Context,
+    wanted: &WorkloadObjects,
+    cache: &mut WorkloadCache,
+) -> Result<(), ReconcileError> {
+    let Some(secret) = wanted.secret_settings.clone().map(HashedObject::from) else {
+        return Ok(());
+    };
+    let namespace = &wanted.group.namespace;
+    let is_due = is_older(cache.secret_settings_read, REREAD_INTERVAL, context.now());
+    if is_due || !objects::is_written(context, namespace, &secret) {
+        objects::unwatched(context, namespace, &secret).await?;
+        cache.secret_settings_read = Some(context.now());
     }
     Ok(())
 }

@@ -17,6 +17,8 @@ pub struct WorkloadCache {
     /// This process has applied the StatefulSet. The watch may not have delivered it yet.
     pub is_applied: bool,
     pub(super) rehearsals: Rehearsals,
+    /// When the Secret with settings was last compared.
+    pub(super) secret_settings_read: Option<Timestamp>,
     /// Since when a pod has been missing.
     pub(super) missing_since: Option<Timestamp>,
 }

@@ -76,7 +76,12 @@ pub async fn change(
     }
 
     // A spec may not name these, but the pods need the keys that the operator mounts.
-    let own = [group.tls_secret(), group.client_secret(), logins_secret(group)];
+    let own = [
+        group.tls_secret(),
+        group.client_secret(),
+        group.settings_secret(),
+        logins_secret(group),
+    ];
     let is_privileged = |name: &str| {
         let is_foreign = own.iter().all(|own| own != name);
         is_foreign && (secrets.facts.own_secrets.contains(name) || is_of_ca(context, group, name))

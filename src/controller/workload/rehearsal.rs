@@ -77,8 +77,9 @@ async fn rehearse(context: &Context, trial: &Trial<'_>, template: &Value) -> Res
         return pod_dry_run::refusal(context, creator, template, None).await;
     }
 
-    // The workload's own ConfigMap is written together with the template.
-    if let Some(missing) = mounts::missing(context, namespace, &template, Some(name)).await? {
+    // The workload's own settings are written together with the template.
+    let settings: Vec<_> = workload.secret_settings.iter().chain([&workload.settings]).collect();
+    if let Some(missing) = mounts::missing(context, namespace, &template, &settings).await? {
         return Ok(Some(missing));
     }
     let old_pod = first_to_restart(context, &workload.group).await?;

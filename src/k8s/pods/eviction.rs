@@ -45,7 +45,7 @@ pub async fn dry_run_replacement(
         return Ok(None);
     };
 
-    if let Some(missing) = mounts::missing(kubernetes, namespace, &template, None).await? {
+    if let Some(missing) = mounts::missing(kubernetes, namespace, &template, &[]).await? {
         return Ok(Some(missing));
     }
     pod_dry_run::refusal(kubernetes, creator, template, pod).await

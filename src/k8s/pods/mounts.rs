@@ -7,7 +7,7 @@ use crate::k8s::apply::applied_cache::ObjectKey;
 use crate::k8s::request;
 use k8s_openapi::api::core::v1::{KeyToPath, PodTemplateSpec, Volume};
 use kube::core::DynamicObject;
-use productionkafka_decisions::render::ObjectKind;
+use productionkafka_decisions::render::{DesiredObject, ObjectKind};
 
 /// An object that must exist before a volume can be mounted.
 #[derive(Debug, PartialEq, Eq)]
@@ -48,16 +48,17 @@ impl<'a> MountedObject<'a> {
 }
 
 /// Reads the objects that a pod of this template mounts, and describes the first one that is missing, for the status.
-/// `pending`: a ConfigMap that is written before the pod is created.
+/// `pending`: the objects that are written before the pod is created.
 pub async fn missing(
     kubernetes: &Kubernetes,
     namespace: &str,
     template: &PodTemplateSpec,
-    pending: Option<&str>,
+    pending: &[&DesiredObject],
 ) -> Result<Option<String>, ReconcileError> {
     let volumes = template.spec.iter().flat_map(|spec| spec.volumes.iter().flatten());
     for needed in volumes.flat_map(required_objects) {
-        if needed.kind == ObjectKind::ConfigMap && pending == Some(needed.name) {
+        let is_needed = |object: &&DesiredObject| object.kind == needed.kind && object.name == needed.name;
+        if pending.iter().any(is_needed) {
             continue;
         }
 

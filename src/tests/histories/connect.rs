@@ -38,6 +38,7 @@ pub fn events() -> impl Strategy<Value = ConnectEvent> {
         ("statefulsets", "connect-pipes"),
         ("pods", "connect-pipes-0"),
         ("secrets", "connect-pipes-rest-tls"),
+        ("secrets", "connect-pipes-worker-config"),
     ];
     prop_oneof![
         6 => put.prop_map(|(name, state, setting)| ConnectEvent::Put { name, state, setting }),

@@ -60,6 +60,7 @@ pub fn objects(input: &BackupInput<'_>) -> WorkloadObjects {
         replicas: input.replicas,
         template: backup_pod_template(input),
         files,
+        secret_files: BTreeMap::new(),
         credentials: input.certificate,
         others: cluster.security.network_policy.then(policy).into_iter().collect(),
     })

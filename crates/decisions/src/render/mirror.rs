@@ -66,6 +66,7 @@ pub fn objects(input: &MirrorInput<'_>) -> WorkloadObjects {
                 serde_json::json!(input.mirror.spec).to_string(),
             ),
         ]),
+        secret_files: BTreeMap::new(),
         credentials: input.certificate,
         others: cluster.security.network_policy.then(policy).into_iter().collect(),
     })

@@ -45,6 +45,8 @@ pub struct WorkloadInput<'a> {
     pub template: PodTemplateSpec,
     /// The content of the ConfigMap.
     pub files: BTreeMap<String, String>,
+    /// The content of the Secret for settings that may have credentials. Without any file, there's no such Secret.
+    pub secret_files: BTreeMap<String, String>,
     /// Changes with the certificates and passwords that the pods read only when they start.
     pub credentials: &'a str,
     pub others: Vec<DesiredObject>,
@@ -60,6 +62,8 @@ pub struct WorkloadObjects {
     pub credentials: String,
     /// It fits only the pod template of `stateful_set`.
     pub settings: DesiredObject,
+    /// So does this Secret.
+    pub secret_settings: Option<DesiredObject>,
     /// Service, disruption budget and network policy. They fit any pod template.
     pub others: Vec<DesiredObject>,
     pub stateful_set: DesiredObject,
@@ -98,6 +102,11 @@ impl Group {
         format!("{}-kafka-tls", self.name)
     }
 
+    /// Name of the Secret with the settings that a user has written for workers.
+    pub fn settings_secret(&self) -> String {
+        format!("{}-worker-config", self.name)
+    }
+
     pub fn metadata(&self) -> ObjectMeta {
         ObjectMeta {
             owner_references: Some(vec![self.owner.clone()]),
@@ -130,7 +139,8 @@ impl Group {
     pub fn objects(&self, input: WorkloadInput<'_>) -> WorkloadObjects {
         let mut template = input.template;
         let scratch = scratch_volumes(&template);
-        let revision = hash_of(json!([template, input.files, input.credentials]).to_string().as_bytes());
+        let files: BTreeMap<_, _> = input.files.iter().chain(&input.secret_files).collect();
+        let revision = hash_of(json!([template, files, input.credentials]).to_string().as_bytes());
 
         let metadata = template.metadata.get_or_insert_default();
         let annotations = metadata.annotations.get_or_insert_default();
@@ -157,6 +167,14 @@ impl Group {
             status: None,
         };
 
+        let secret_settings = (!input.secret_files.is_empty()).then(|| {
+            let files = input.secret_files.into_iter();
+            self.secret(
+                &self.settings_secret(),
+                files.map(|(key, text)| (key, text.into_bytes())),
+            )
+        });
+
         WorkloadObjects {
             group: self.clone(),
             kind: input.kind,
@@ -165,6 +183,7 @@ impl Group {
             revision,
             credentials: input.credentials.to_owned(),
             settings: DesiredObject::config_map(self.metadata(), input.files),
+            secret_settings,
             others: input.others,
             stateful_set: DesiredObject::new(ObjectKind::StatefulSet, &set),
         }

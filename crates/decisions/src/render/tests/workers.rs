@@ -52,6 +52,20 @@ fn workers_restart_only_for_what_they_read_at_their_start() {
     assert_ne!(before, rendered("a", |connect| connect.spec.plugins.clear()).revision);
 }
 
+#[test]
+fn only_a_secret_has_the_config() {
+    let workers = rendered("a", |connect| {
+        let config = [("catalog.token", "hunter2"), ("group.id", "another")];
+        connect.spec.config = config.map(|(key, value)| (key.to_owned(), value.into())).into();
+    });
+
+    let mut public = workers.others.iter().chain([&workers.settings, &workers.stateful_set]);
+    assert!(public.all(|object| !object.body.to_string().contains("hunter2")));
+    let secret: k8s_openapi::api::core::v1::Secret =
+        serde_json::from_value(workers.secret_settings.unwrap().body).unwrap();
+    assert_eq!(secret.data.unwrap()["config.properties"].0, b"catalog.token=hunter2\n");
+}
+
 fn mirror() -> KafkaMirror {
     let source = json!({"bootstrapServers": ["east:9094"], "authentication": {"type": "Plain"}});
     let spec = json!({"cluster": "orders", "source": source, "topics": [], "mirrorMaker": {}});

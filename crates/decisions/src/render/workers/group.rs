@@ -41,6 +41,11 @@ pub struct Workers<'a> {
 }
 
 impl Workers<'_> {
+    /// Users write the `config` of a `KafkaConnect`, so it may have credentials, and viewers can read ConfigMaps.
+    pub(super) const fn has_secret_config(&self) -> bool {
+        matches!(self.manager, Manager::Operator { .. })
+    }
+
     /// A mirror has metrics of its own.
     pub(super) const fn exports_metrics(&self) -> bool {
         self.cluster.jmx_exporter && matches!(self.manager, Manager::Operator { .. })

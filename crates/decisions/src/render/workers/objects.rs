@@ -15,8 +15,10 @@ use std::collections::BTreeMap;
 pub fn objects(workers: &Workers<'_>, operator_image: &str, secrets: &str) -> WorkloadObjects {
     let group = &workers.group;
     let cluster = workers.cluster;
+    let properties = properties::texts(workers);
+    let secret_file = properties.secret.map(|text| (pod::SECRET_PROPERTIES.to_owned(), text));
     let mut files = BTreeMap::from([
-        (pod::PROPERTIES.to_owned(), properties::text(workers)),
+        (pod::PROPERTIES.to_owned(), properties.public),
         (
             pod::LOGGING.to_owned(),
             log4j2::of_worker(cluster.log_format, &workers.loggers),
@@ -41,6 +43,7 @@ pub fn objects(workers: &Workers<'_>, operator_image: &str, secrets: &str) -> Wo
         replicas: workers.replicas,
         template: pod::template(workers, operator_image),
         files,
+        secret_files: secret_file.into_iter().collect(),
         credentials: secrets,
         others,
     })

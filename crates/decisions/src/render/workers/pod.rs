@@ -17,11 +17,13 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use productionkafka_api::{PodTemplate, Quantity, Resources};
 
 const CONFIG: &str = "/etc/connect/config";
+const SECRET_CONFIG: &str = "/etc/connect/secret-config";
 const CREDENTIALS: &str = "/etc/connect/credentials";
 /// Has a directory for each entry of `trustedCertificates`.
 const TRUSTED: &str = "/etc/connect/trusted";
 const EXPORTER: &str = "/opt/productionkafka/jmx_prometheus_javaagent.jar";
 pub const PROPERTIES: &str = "worker.properties";
+pub const SECRET_PROPERTIES: &str = "config.properties";
 pub const LOGGING: &str = "log4j2.yaml";
 pub const PLAIN_MODULE: &str = "org.apache.kafka.common.security.plain.PlainLoginModule";
 pub const OAUTH_MODULE: &str = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule";
@@ -125,6 +127,9 @@ fn volumes(workers: &Workers<'_>) -> Vec<Volume> {
         scratch("tools", "128Mi"),
         scratch(plugins::VOLUME, LOCAL_STORAGE),
     ];
+    if workers.has_secret_config() {
+        volumes.push(keys("connect-config", &workers.group.settings_secret()));
+    }
 
     let secrets = workers.secrets.iter().enumerate();
     volumes.extend(secrets.map(|(index, name)| keys(&format!("connect-secret-{index}"), name)));
@@ -145,6 +150,9 @@ fn mounts(workers: &Workers<'_>) -> Vec<VolumeMount> {
         tools(true),
         mount(plugins::VOLUME, plugins::DIRECTORY, true),
     ];
+    if workers.has_secret_config() {
+        mounts.push(mount("connect-config", SECRET_CONFIG, true));
+    }
 
     let secrets = workers.secrets.iter().enumerate();
     mounts.extend(
@@ -256,10 +264,15 @@ fn container_ports(workers: &Workers<'_>) -> Vec<ContainerPort> {
 fn start(workers: &Workers<'_>) -> String {
     let host = workers.group.host("$HOSTNAME");
     let trust = trust_command(workers);
+    let files = if workers.has_secret_config() {
+        format!("{SECRET_CONFIG}/{SECRET_PROPERTIES} {CONFIG}/{PROPERTIES}")
+    } else {
+        format!("{CONFIG}/{PROPERTIES}")
+    };
     format!(
         r#"umask 077
 {trust}{{
-  cat {CONFIG}/{PROPERTIES}
+  cat {files}
   echo "rest.advertised.host.name={host}"
   for client in "" producer. consumer. admin.; do
     sed -nE "s/^(bootstrap|security|sasl|ssl)[.]/$client&/p" {CREDENTIALS}/client.properties

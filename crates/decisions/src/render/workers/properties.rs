@@ -72,12 +72,36 @@ const OVERRIDES: [&str; 36] = [
     "transaction.timeout.ms",
 ];
 
-pub fn text(workers: &Workers<'_>) -> String {
-    let mut settings = BTreeMap::from(DEFAULTS.map(|(key, value)| (key.to_owned(), value.to_owned())));
-    settings.extend(workers.config.clone());
-    // A second listener would have its own TLS settings, or none.
-    settings.remove("admin.listeners");
+/// The settings as properties files. No key is in both.
+pub struct Texts {
+    pub public: String,
+    /// What a user has written.
+    pub secret: Option<String>,
+}
 
+pub fn texts(workers: &Workers<'_>) -> Texts {
+    let fixed = fixed_settings(workers);
+    let mut config = workers.config.clone();
+    // A second listener would have its own TLS settings, or none.
+    config.retain(|key, _| key != "admin.listeners" && !fixed.contains_key(key));
+
+    let mut public = BTreeMap::from(DEFAULTS.map(|(key, value)| (key.to_owned(), value.to_owned())));
+    public.retain(|key, _| !config.contains_key(key));
+    public.extend(fixed);
+
+    let secret = workers.has_secret_config().then(|| properties::text(&config));
+    if secret.is_none() {
+        public.extend(config);
+    }
+    Texts {
+        public: properties::text(&public),
+        secret,
+    }
+}
+
+/// The settings that `config` can't replace.
+fn fixed_settings(workers: &Workers<'_>) -> BTreeMap<String, String> {
+    let mut settings = BTreeMap::new();
     let mut set = |key: &str, value: &str| settings.insert(key.to_owned(), value.to_owned());
     set("group.id", &workers.group_id);
     for topic in ["config", "offset", "status"] {
@@ -110,5 +134,5 @@ pub fn text(workers: &Workers<'_>) -> String {
         tls(&format!("{store}.password"), STORE_PASSWORD);
     }
 
-    properties::text(&settings)
+    settings
 }
