@@ -58,6 +58,10 @@ pub fn finding(spec: &KafkaUserSpec, metadata_version: Option<i32>) -> Option<Fi
             return Some(Finding::error(format!("spec.acls[{index}].operations"), problem));
         }
 
+        if let Some(problem) = other_cluster(&acl.resource) {
+            return Some(Finding::error(format!("spec.acls[{index}].resource.name"), problem));
+        }
+
         let problem = acl.hosts.iter().find_map(|host| wrong_host(host, metadata_version))?;
         Some(Finding::error(format!("spec.acls[{index}].hosts"), problem))
     })
@@ -71,6 +75,15 @@ pub fn warning(spec: &KafkaUserSpec) -> Option<Finding> {
         Some(Finding::warning("IneffectiveAcl", path, unsupported_operation(acl)?))
     });
     of_operations.or_else(|| stars::of_user(spec).warnings.0.into_iter().next())
+}
+
+/// A name can't narrow a rule for the cluster, so that rule would allow more than it seems to.
+fn other_cluster(resource: &productionkafka_api::AclResource) -> Option<String> {
+    let name = resource.name.as_deref()?;
+    let is_of_cluster = resource.kind == productionkafka_api::AclResourceType::Cluster;
+    (is_of_cluster && !["", "*", roles::CLUSTER].contains(&name)).then(|| {
+        format!("{name:?} has no effect, because the type Cluster is the whole cluster: remove it, or correct the type")
+    })
 }
 
 fn unsupported_operation(acl: &productionkafka_api::AclRule) -> Option<String> {
@@ -163,7 +176,7 @@ pub fn rule_from_spec(rule: &productionkafka_api::AclRule) -> AclRule {
     AclRule {
         resource_type: resource_type(resource.kind),
         resource_name: match resource.kind {
-            productionkafka_api::AclResourceType::Cluster => "kafka-cluster".to_owned(),
+            productionkafka_api::AclResourceType::Cluster => roles::CLUSTER.to_owned(),
             _ => names.name,
         },
         pattern_type: pattern_type(names.pattern_type),
@@ -328,6 +341,10 @@ mod tests {
                 "[{resource: {type: Topic, name: t}, operations: [Read], hosts: [10.0.0.0/8]}]",
                 "from 4.4 on",
             ),
+            (
+                "[{resource: {type: Cluster, name: payments}, operations: [Alter]}]",
+                "resource.name: \"payments\" has no effect",
+            ),
         ];
 
         for (acls, expected) in table {
@@ -337,6 +354,9 @@ mod tests {
                 "{found}"
             );
         }
+
+        let as_in_kafka = spec("[{resource: {type: Cluster, name: kafka-cluster}, operations: [Describe]}]");
+        assert_eq!(finding(&as_in_kafka, None), None);
 
         let network =
             spec("[{resource: {type: Topic, name: t}, operations: [Read], hosts: ['10.0.0.0/8', '::1', '*']}]");

@@ -24,7 +24,7 @@ use productionkafka_kafka_client::AclOperation::{
 };
 use productionkafka_kafka_client::{AclPatternType, AclPermission, AclResourceType};
 
-const CLUSTER: &str = "kafka-cluster";
+pub(super) const CLUSTER: &str = "kafka-cluster";
 /// The prefix of the groups of sink connectors.
 pub const SINK_GROUPS: &str = "connect-";
 
