@@ -230,6 +230,22 @@ fn a_user_is_released_while_no_broker_answers_and_revoked_afterwards() {
     });
 }
 
+#[test]
+fn a_user_that_changes_its_login_and_is_deleted_in_a_hibernation_keeps_nothing() {
+    on_one_thread(async {
+        let mut simulation = with_user("Mtls").await;
+        hibernate(&mut simulation).await;
+
+        simulation.edit(USERS, "app", |user| {
+            user["spec"]["authentication"] = json!({"type": "External", "principalName": "other"});
+        });
+        until_deleted(&mut simulation, "app").await;
+        wake(&mut simulation).await;
+
+        assert_eq!(rights_of(&simulation, "User:app"), [""; 0]);
+    });
+}
+
 fn add_acl_by_hand(simulation: &Simulation, like: &str, principal: &str) {
     let mut kafka = simulation.kafka.state();
     let mut acl = kafka.acls.iter().find(|acl| acl.principal == like).unwrap().clone();

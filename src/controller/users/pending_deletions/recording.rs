@@ -97,7 +97,8 @@ pub(crate) async fn release_without_kafka(
             };
 
             let managed = &cache.managed.record;
-            let entry = RecordedUser::deleted(user, others, managed, &teams, None);
+            let of_spec = || RecordedUser::deleted(user, others, managed, &teams, None);
+            let entry = managed.former_login(user).cloned().unwrap_or_else(of_spec);
             cache.deleted.record.insert(&known.uid, entry) || managed.get(&known.uid).is_some()
         });
         cache.deleted.save(context, &names).await?;

@@ -240,6 +240,11 @@ impl UserRecord {
         self.users.get(uid)
     }
 
+    /// The entry of a resource that now asks for another login. The one in Kafka is still that of the entry.
+    pub fn former_login(&self, user: &KafkaUser) -> Option<&RecordedUser> {
+        self.get(&user.uid()?).filter(|entry| !entry.is_login_of(user))
+    }
+
     pub(super) fn iter(&self) -> impl Iterator<Item = (&String, &RecordedUser)> {
         self.users.iter()
     }
