@@ -8,15 +8,20 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
+/// The schema of the whole resource, by kind.
+static ROOTS: LazyLock<BTreeMap<String, Value>> = LazyLock::new(|| {
+    let by_kind = |crd| {
+        let mut crd: Value = json!(crd);
+        let kind = crd["spec"]["names"]["kind"].as_str().unwrap().to_owned();
+        (kind, crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"].take())
+    };
+    crate::cli::crd::all().map(by_kind).into()
+});
+
 /// The schema of `spec`, by kind.
 pub static SCHEMAS: LazyLock<BTreeMap<String, Value>> = LazyLock::new(|| {
-    let of_spec = |crd| {
-        let crd: Value = json!(crd);
-        let kind = crd["spec"]["names"]["kind"].as_str().unwrap().to_owned();
-        let whole = &crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"];
-        (kind, whole["properties"]["spec"].clone())
-    };
-    crate::cli::crd::all().map(of_spec).into()
+    let of_spec = |(kind, root): (&String, &Value)| (kind.clone(), root["properties"]["spec"].clone());
+    ROOTS.iter().map(of_spec).collect()
 });
 
 thread_local! {
@@ -24,17 +29,20 @@ thread_local! {
     static PATTERNS: RefCell<BTreeMap<String, Regex>> = RefCell::default();
 }
 
-/// The spec as the API server stores it, unless it rejects it. `stored`: the spec that it replaces.
+/// The spec as the API server stores it, unless it rejects it. `stored`: the resource that gets it, whose status says
+/// which fields can still change.
 pub fn admitted(kind: &str, written: &Value, stored: Option<&Value>) -> Option<Value> {
     let schema = &SCHEMAS[kind];
     let spec = kube_cel::apply_defaults(schema, written);
 
     let obeys_rules = || {
+        let mut resource = stored.cloned().unwrap_or_else(|| json!({"metadata": {"name": "new"}}));
+        resource["spec"] = spec.clone();
         RULES.with_borrow_mut(|all| {
             let rules = all
                 .entry(kind.to_owned())
-                .or_insert_with(|| kube_cel::compile_schema(schema));
-            kube_cel::validate_compiled(rules, &spec, stored).is_ok()
+                .or_insert_with(|| kube_cel::compile_schema(&ROOTS[kind]));
+            kube_cel::validate_compiled(rules, &resource, stored).is_ok()
         })
     };
     (fits(&spec, schema) && obeys_rules()).then_some(spec)
@@ -108,4 +116,20 @@ fn are_distinct(items: &[Value], schema: &Value) -> bool {
 
     let is_keyed = matches!(schema["x-kubernetes-list-type"].as_str(), Some("set" | "map"));
     !is_keyed || items.iter().map(identity).collect::<BTreeSet<String>>().len() == items.len()
+}
+
+#[test]
+fn the_login_of_a_user_can_change_only_until_it_is_applied() {
+    let spec = |login: &str| json!({"cluster": "orders", "authentication": {"type": login}});
+    let is_admitted = |login: &str, status: Value| {
+        let stored = json!({"metadata": {"name": "app"}, "spec": spec("Mtls"), "status": status});
+        admitted("KafkaUser", &spec(login), Some(&stored)).is_some()
+    };
+
+    assert!(is_admitted("External", json!({"observedGeneration": 1})));
+    assert!(is_admitted("Mtls", json!({"observedGeneration": 1, "applied": true})));
+    assert!(!is_admitted(
+        "External",
+        json!({"observedGeneration": 1, "applied": true})
+    ));
 }

@@ -202,7 +202,7 @@ impl Author {
     fn edit(&mut self, world: &World, resource: Resource) -> Event {
         let reverts = self.editor.dice.chance(75);
         let written = world.specs.manifest(&resource, reverts).unwrap();
-        let stored = world.stored(&resource).map(|mut object| object["spec"].take());
+        let stored = world.stored(&resource);
 
         Event::Edit {
             changes: self.editor.edit(&resource.kind, &written, stored.as_ref()),

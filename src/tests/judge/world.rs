@@ -132,9 +132,15 @@ impl World {
 
     /// Returns whether the API server has accepted the manifest.
     fn apply(&mut self, resource: &Resource, written: Value, is_restored: bool) -> bool {
-        let before = self.stored(resource).unwrap_or_default();
-        let is_being_deleted = before["metadata"]["deletionTimestamp"].is_string();
-        let Some(spec) = admitted(&resource.kind, &written, before.get("spec")).filter(|_| !is_being_deleted) else {
+        let before = self.stored(resource);
+        // Otherwise a rule that the library can't evaluate would keep all edits from the operator.
+        let fits_itself = |stored: &Value| admitted(&resource.kind, &stored["spec"], Some(stored)).is_some();
+        assert!(before.as_ref().is_none_or(fits_itself), "{before:?}");
+
+        let is_being_deleted = before
+            .as_ref()
+            .is_some_and(|before| before["metadata"]["deletionTimestamp"].is_string());
+        let Some(spec) = admitted(&resource.kind, &written, before.as_ref()).filter(|_| !is_being_deleted) else {
             return false;
         };
 
