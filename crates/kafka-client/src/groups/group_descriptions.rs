@@ -159,10 +159,22 @@ impl KafkaClient {
 
     async fn describe_at_coordinator(&self, name: &str) -> Result<Option<GroupDescription>, KafkaError> {
         let broker = self.coordinator_of(name).await?;
-        let mut listed = self.list_groups(broker).await?;
-        listed.retain(|group| group.name == name);
+        let mut listed = self.listed_as(broker, name).await?;
+        if listed.is_empty() {
+            // A broker lists no group that has left it or hasn't arrived yet, and reports no error. A request for the
+            // group's offsets does.
+            let mut positions = self.positions_at(broker, vec![name.to_owned()], false).await;
+            positions.remove(name).transpose()?;
+            listed = self.listed_as(broker, name).await?;
+        }
 
         self.describe_groups(broker, listed).await.remove(name).transpose()
+    }
+
+    async fn listed_as(&self, broker: i32, name: &str) -> Result<Vec<ListedGroup>, KafkaError> {
+        let mut listed = self.list_groups(broker).await?;
+        listed.retain(|group| group.name == name);
+        Ok(listed)
     }
 
     /// Kafka rejects this while the group has members.

@@ -58,8 +58,9 @@ struct Kafka {
     end: i64,
     /// The first offset of an open transaction.
     stable: Option<i64>,
-    /// The next request for offsets finds that their coordinator has moved.
+    /// The next request for offsets finds that their coordinator has moved. Until then, `is_unlisted` hides all groups.
     moves_once: bool,
+    is_unlisted: bool,
 }
 
 struct Fixture {
@@ -117,7 +118,8 @@ impl Kafka {
     }
 
     fn groups(&self) -> ListGroupsResponse {
-        let groups = self.offsets.keys().map(|name| {
+        let is_hidden = self.is_unlisted && self.moves_once;
+        let groups = self.offsets.keys().filter(|_| !is_hidden).map(|name| {
             let state = if name.starts_with("live") { "Stable" } else { "Empty" };
             ListedGroup::default()
                 .with_group_id(GroupId(text(name)))
@@ -129,7 +131,7 @@ impl Kafka {
     fn committed(&mut self, request: &OffsetFetchRequest) -> OffsetFetchResponse {
         let is_moving = std::mem::take(&mut self.moves_once);
         let groups = request.groups.iter().map(|group| {
-            let offset = self.offsets[group.group_id.as_str()];
+            let offset = self.offsets.get(group.group_id.as_str()).copied().unwrap_or(-1);
             let topic = OffsetFetchResponseTopics::default()
                 .with_name(TopicName(text(TOPIC)))
                 .with_partitions(vec![
@@ -346,13 +348,18 @@ async fn a_lag_is_unknown_if_its_group_has_moved_or_its_coordinator_fails() {
 
 #[tokio::test]
 async fn a_description_follows_a_coordinator_that_moves() {
-    let mut kafka = Kafka::with_group(497, &[]);
-    kafka.moves_once = true;
-    let fixture = Fixture::start(kafka).await;
+    for is_unlisted in [false, true] {
+        let mut kafka = Kafka::with_group(497, &[]);
+        kafka.moves_once = true;
+        kafka.is_unlisted = is_unlisted;
+        let fixture = Fixture::start(kafka).await;
+        let client = client_of(&fixture.broker);
 
-    let group = client_of(&fixture.broker).describe_group("app").await.unwrap();
+        let group = client.describe_group("app").await.unwrap();
 
-    assert_eq!(group.unwrap().offsets, [(TopicPartition::new(TOPIC, 0), 497)].into());
+        assert_eq!(group.unwrap().offsets, [(TopicPartition::new(TOPIC, 0), 497)].into());
+        assert!(client.describe_group("other").await.unwrap().is_none());
+    }
 }
 
 #[tokio::test]
