@@ -3,7 +3,7 @@
 //! The judge doesn't validate. It takes the operator's own verdict from the status, and checks that the operator acts on it.
 
 use super::steps::Resource;
-use crate::tests::simulation::State;
+use crate::tests::simulation::{Key, State};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
@@ -147,7 +147,7 @@ impl Specs {
             let Some(object) = life.stored(api) else { continue };
             let last = life.applied.last_mut().unwrap();
 
-            let verdict = verdict(object, &last.generation);
+            let verdict = verdict(object, &last.generation, api);
             if verdict != Verdict::Unknown {
                 last.verdict = verdict;
             }
@@ -178,7 +178,7 @@ pub fn condition<'a>(object: &'a Value, name: &str) -> &'a Value {
         .unwrap_or(&Value::Null)
 }
 
-fn verdict(object: &Value, generation: &Value) -> Verdict {
+fn verdict(object: &Value, generation: &Value, api: &State) -> Verdict {
     let ready = condition(object, "Ready");
     let stalled = condition(object, "Stalled");
     let reconciling = condition(object, "Reconciling");
@@ -204,10 +204,17 @@ fn verdict(object: &Value, generation: &Value) -> Verdict {
     match reason {
         // These are about the cluster, the workers, or a name that the resource waits for.
         "ClusterNotReady" | "ClusterHibernated" | "ConnectNotReady" | "NameTaken" => Verdict::Unknown,
+        "UserNotReady" if user_waits_for_name(object, api) => Verdict::Unknown,
         "SecretMissing" => Verdict::Rejected,
         _ if stalled["status"] == "True" => Verdict::Rejected,
         // The simulated pods of backups and mirrors never report.
         "Ready" | "Starting" => Verdict::InForce,
         _ => Verdict::BeingApplied,
     }
+}
+
+fn user_waits_for_name(workers: &Value, api: &State) -> bool {
+    let name = format!("connect-{}", workers["metadata"]["name"].as_str().unwrap());
+    let user = api.get(&Key::new("kafkausers", &name));
+    user.is_some_and(|user| condition(user, "Ready")["reason"] == "NameTaken")
 }
