@@ -145,6 +145,23 @@ fn a_cluster_keeps_a_removed_retention_until_a_value_is_written() {
 }
 
 #[test]
+fn no_rejected_edit_shortens_the_retention_of_an_earlier_one() {
+    on_one_thread(async {
+        let simulation = &mut Simulation::ready().await;
+
+        for (retention, size, in_force) in [
+            ("9000000000", "2MB", "9000000000"),
+            ("3000000000", "2MB", "9000000000"),
+            ("3000000000", "2000000", "3000000000"),
+        ] {
+            let edit = json!({"log.retention.ms": retention, "message.max.bytes": size});
+            edit_cluster(simulation, settings(&edit)).await;
+            assert_eq!(of_brokers(simulation, "log.retention.ms").unwrap(), in_force, "{edit}");
+        }
+    });
+}
+
+#[test]
 fn compacted_topics_get_no_retention_that_nobody_wrote() {
     on_one_thread(async {
         let simulation = &mut Simulation::ready().await;

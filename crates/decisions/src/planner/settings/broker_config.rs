@@ -58,10 +58,19 @@ pub fn edits(cluster: &Cluster, current: &[ConfigEntry], brokers: &Brokers) -> V
 }
 
 /// Kafka's default would delete what such an override keeps, and nobody has asked for that: validation rejects the removal
-/// of such a key from the resource, so somebody has set this one by hand.
+/// of such a key from the resource, so this one was set by hand, or by a rejected edit that was undone.
 fn keeps_more_than_default(name: &str, value: Option<&str>) -> bool {
     let setting = RETENTION_SETTINGS.iter().find(|setting| setting.broker_key == name);
     setting.is_some_and(|setting| value.is_none_or(|value| setting.keeps_less(setting.default, value)))
+}
+
+/// Whether Kafka would delete something with this value that it keeps with the `current` cluster-wide configuration.
+pub fn lowers_retention(name: &str, value: &str, current: &[ConfigEntry]) -> bool {
+    let setting = RETENTION_SETTINGS.iter().find(|setting| setting.broker_key == name);
+    let in_force = defaults(current).get(name).copied().flatten();
+    setting
+        .zip(in_force)
+        .is_some_and(|(setting, in_force)| setting.keeps_less(value, in_force))
 }
 
 /// What an edit does to the `current` cluster-wide configuration, for an event. It has no value of a secret.

@@ -12,7 +12,7 @@ use crate::planner::cluster::snapshot::kafka::KafkaSnapshot;
 use crate::planner::cluster::snapshot::live::{BrokerSettings, Read};
 use crate::planner::settings::{broker_config, broker_config_difference};
 use jiff::SignedDuration;
-use productionkafka_kafka_client::configs::ConfigOp;
+use productionkafka_kafka_client::configs::{ConfigEntry, ConfigOp};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Interval of the checks while all brokers run with the wanted settings.
@@ -35,7 +35,11 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
 
     let edits = match &settings.defaults {
         Some(defaults) if !settings.brokers.is_empty() => {
-            broker_config::edits(&input.cluster, defaults, &settings.brokers)
+            let mut edits = broker_config::edits(&input.cluster, defaults, &settings.brokers);
+            edits.retain(
+                |edit| !matches!(edit, ConfigOp::Set { name, value } if must_wait(input, name, value, defaults)),
+            );
+            edits
         }
         _ => Vec::new(),
     };
@@ -44,6 +48,13 @@ pub fn plan(input: &ClusterInput, plan: &mut Plan) {
     if !edits.is_empty() {
         plan.actions.push(Action::AlterBrokerConfig(edits));
     }
+}
+
+/// While an edit is rejected, nothing shortens the retention. Kafka may have a longer one than the last valid spec, from an
+/// earlier rejected edit.
+fn must_wait(input: &ClusterInput, name: &str, value: &str, defaults: &[ConfigEntry]) -> bool {
+    let is_rejected = input.cluster.generation != generation(input);
+    is_rejected && broker_config::lowers_retention(name, value, defaults)
 }
 
 /// Whether the resource and each broker's process are the same, and the check is recent.
@@ -84,9 +95,9 @@ pub fn result(
     edits: &[ConfigOp],
     refused: BTreeMap<String, String>,
 ) -> BrokerConfigState {
-    let mut wanted = input.cluster.dynamic_config();
-    wanted.retain(|key, _| !refused.contains_key(key));
     let defaults = settings.defaults.as_deref().unwrap_or_default();
+    let mut wanted = input.cluster.dynamic_config();
+    wanted.retain(|key, value| !refused.contains_key(key) && !must_wait(input, key, value, defaults));
 
     let check = |(id, process)| {
         let entries = settings.brokers.get(&id);
