@@ -76,9 +76,9 @@ impl ResourceChange {
     }
 
     fn add(&mut self, difference: &Difference, harm: Option<&str>) {
-        let text = difference.text();
+        let text = difference.text_with(harm);
         match harm {
-            Some(harm) => self.destructive.push(format!("{text}: {harm}")),
+            Some(_) => self.destructive.push(text),
             None => self.changes.push(text),
         }
     }
@@ -110,10 +110,15 @@ impl Difference {
         all.filter(|difference| difference.old != difference.new).collect()
     }
 
-    fn text(&self) -> String {
+    fn text_with(&self, harm: Option<&str>) -> String {
         let old = self.old.as_deref().unwrap_or(NOT_SET);
         let new = self.new.as_deref().unwrap_or(NOT_SET);
-        format!("{} {old} → {new}", self.field)
+        let harm = harm.map_or_default(|harm| format!(": {harm}"));
+        format!("{} {old} → {new}{harm}", self.field)
+    }
+
+    fn lowers_quota(&self) -> bool {
+        self.field.starts_with("quotas.") && self.old.is_some() && self.lowers_limit()
     }
 
     fn lowers_limit(&self) -> bool {
@@ -161,7 +166,7 @@ pub fn of_topic(live: &KafkaTopic, wanted: &KafkaTopic, brokers: &Config) -> Res
     if is_renamed && old.deletion_policy == DeletionPolicy::Delete {
         change
             .destructive
-            .push("its present resource has deletionPolicy: Delete; set Retain there before you remove it".to_owned());
+            .push("its present resource has deletionPolicy: Delete; set Orphan there before you remove it".to_owned());
     }
     if topics::was_applied(live) && !is_renamed {
         change.reject_immutable(&differences);
@@ -179,11 +184,6 @@ pub fn of_topic(live: &KafkaTopic, wanted: &KafkaTopic, brokers: &Config) -> Res
     change.findings.extend(edit.rejection);
 
     for difference in differences {
-        let key = difference.field.strip_prefix("config.");
-        if key.is_some_and(|key| edit.keeping_more.contains(key)) {
-            change.passing.insert(difference.text());
-        }
-
         let harm = match difference.field.as_str() {
             // The former numbers were never in force.
             "partitions" | "replicationFactor" if !topics::was_applied(live) => None,
@@ -196,6 +196,12 @@ pub fn of_topic(live: &KafkaTopic, wanted: &KafkaTopic, brokers: &Config) -> Res
             }
             _ => harm_of_setting(&difference, brokers),
         };
+
+        let key = difference.field.strip_prefix("config.");
+        let keeps_more = harm.is_none() && key.is_some_and(|key| edit.keeping_more.contains(key));
+        if keeps_more || difference.field == "deletionPolicy" {
+            change.passing.insert(difference.text_with(harm));
+        }
         change.add(&difference, harm);
     }
     change
@@ -321,11 +327,12 @@ pub fn of_user(live: Option<&KafkaUser>, wanted: &KafkaUser) -> ResourceChange {
             field if field.starts_with("authentication.passwordFrom.") && difference.new.is_some() => {
                 Some("if that is another password, the present one stops working")
             }
-            field if field.starts_with("quotas.") && difference.old.is_some() && difference.lowers_limit() => {
-                Some("the quota is lower")
-            }
+            _ if difference.lowers_quota() => Some("the quota is lower"),
             _ => None,
         };
+        if difference.lowers_quota() {
+            change.passing.insert(difference.text_with(harm));
+        }
         change.add(&difference, harm);
     }
     change
@@ -421,6 +428,29 @@ mod tests {
         assert_eq!(change.changes, ["config.retention.ms (not set) → -1"]);
         assert_eq!(change.destructive, [""; 0]);
         assert!(change.waiting.concat().contains("config.retention.bytes"), "{change:?}");
+    }
+
+    #[test]
+    fn a_deletion_policy_and_a_lower_quota_take_effect_beside_a_mistake() {
+        let user = |quotas: &str| -> KafkaUser {
+            let spec = format!("{{cluster: a, authentication: {{type: Mtls}}, quotas: {{{quotas}}}}}");
+            typed(&format!("{{metadata: {{}}, spec: {spec}}}")).unwrap()
+        };
+        let live = user("requestPercentage: 50, controllerMutationRate: 5");
+
+        for mut change in [
+            of_topic(
+                &topic(""),
+                &topic("deletionPolicy: Delete, partitions: 7"),
+                &Config::new(),
+            ),
+            of_user(Some(&live), &user("requestPercentage: 40, controllerMutationRate: 6")),
+        ] {
+            change.findings.push(Finding::error("spec", "is wrong"));
+            change.hold_back_if_rejected();
+
+            assert_eq!((change.destructive.len(), change.waiting.len()), (1, 1), "{change:?}");
+        }
     }
 
     #[test]
