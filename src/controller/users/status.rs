@@ -85,7 +85,9 @@ fn changed_statuses(
         // The status of a settled user is up to date. A user that wasn't processed yet is reported by the next
         // reconciliation.
         let is_current = cached.status.is_settled && !cached.status.has_news && !is_full;
-        if given.is_none() && (is_current || cached.secret.inputs_hash.is_none()) {
+        // Without Kafka, no spec is checked, so a rejected user would look ready.
+        let is_processed = reconciliation.cluster.is_some() && cached.secret.inputs_hash.is_some();
+        if given.is_none() && (is_current || !is_processed) {
             continue;
         }
 

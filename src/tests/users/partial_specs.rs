@@ -34,6 +34,27 @@ async fn with_user(simulation: &mut Simulation, name: &str, kind: &str) {
 }
 
 #[test]
+fn a_rejected_user_is_not_ready_while_kafka_is_briefly_away() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        with_user(&mut simulation, "app", "ScramSha512").await;
+        let wrong_host = |spec: &mut Value| spec["acls"][0]["hosts"] = json!(["db.local"]);
+        narrow_despite(&mut simulation, "app", "Invalid", wrong_host).await;
+        simulation.settle().await.unwrap();
+
+        for id in 100..103 {
+            simulation.delete("pods", &format!("orders-brokers-{id}-0"));
+        }
+
+        for _ in 0..30 {
+            simulation.tick().await;
+            let ready = simulation.condition("kafkausers", "app", "Ready");
+            assert_eq!(ready["status"], "False", "{ready}");
+        }
+    });
+}
+
+#[test]
 fn a_removed_role_and_a_new_deny_take_effect_beside_a_mistake() {
     type Mistake = fn(&mut Value);
     let cases: [(&str, &str, &str, Mistake); 4] = [
