@@ -31,13 +31,14 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
-import org.apache.kafka.common.utils.SecurityUtils;
 import org.apache.kafka.common.utils.Time;
 
 /**
@@ -180,12 +181,21 @@ public final class JudgeCases {
         for (String acl : text.isEmpty() ? new String[0] : text.split(", ")) {
             String[] words = acl.split(" ");
             var patternType = PatternType.fromString(words[4].toUpperCase());
-            var resource = new ResourcePattern(SecurityUtils.resourceType(words[3]), words[5], patternType);
+            var resource = new ResourcePattern(ResourceType.valueOf(constant(words[3])), words[5], patternType);
             var permission = AclPermissionType.fromString(words[1]);
-            var entry = new AccessControlEntry(words[0], words[6], SecurityUtils.operation(words[2]), permission);
+            var entry = new AccessControlEntry(words[0], words[6], operation(words[2]), permission);
             acls.add(new AclBinding(resource, entry));
         }
         return acls;
+    }
+
+    private static AclOperation operation(String name) {
+        return AclOperation.valueOf(constant(name));
+    }
+
+    /** Turns AlterConfigs into ALTER_CONFIGS. */
+    private static String constant(String name) {
+        return name.replaceAll("(?<=[a-z])(?=[A-Z])", "_").toUpperCase();
     }
 
     /** The broker asks its authoriser for each operation. */
@@ -193,7 +203,7 @@ public final class JudgeCases {
         var options = new DescribeTopicsOptions().includeAuthorizedOperations(true);
         try {
             var topics = application.describeTopics(List.of(TOPIC), options).allTopicNames();
-            return topics.get().get(TOPIC).authorizedOperations().contains(SecurityUtils.operation(operation));
+            return topics.get().get(TOPIC).authorizedOperations().contains(operation(operation));
         } catch (ExecutionException error) {
             if (error.getCause() instanceof TopicAuthorizationException) {
                 return false;
