@@ -140,7 +140,10 @@ impl World {
         let is_being_deleted = before
             .as_ref()
             .is_some_and(|before| before["metadata"]["deletionTimestamp"].is_string());
-        let Some(spec) = admitted(&resource.kind, &written, before.as_ref()).filter(|_| !is_being_deleted) else {
+        if is_being_deleted {
+            return false;
+        }
+        let Some(spec) = admitted(&resource.kind, &written, before.as_ref()) else {
             return false;
         };
 

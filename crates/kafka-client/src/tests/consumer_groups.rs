@@ -118,8 +118,11 @@ impl Kafka {
     }
 
     fn groups(&self) -> ListGroupsResponse {
-        let is_hidden = self.is_unlisted && self.moves_once;
-        let groups = self.offsets.keys().filter(|_| !is_hidden).map(|name| {
+        if self.is_unlisted && self.moves_once {
+            return ListGroupsResponse::default();
+        }
+
+        let groups = self.offsets.keys().map(|name| {
             let state = if name.starts_with("live") { "Stable" } else { "Empty" };
             ListedGroup::default()
                 .with_group_id(GroupId(text(name)))
