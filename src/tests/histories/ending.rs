@@ -21,6 +21,7 @@ impl World {
 
         let mut kafka = self.simulation.kafka.state();
         kafka.cut_off = false;
+        kafka.set_grey_failure(None);
         kafka.dead.clear();
         kafka.lagging.clear();
         kafka.copies_stall = false;

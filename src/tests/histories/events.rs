@@ -1,7 +1,7 @@
 //! What can happen to a cluster. Every event is possible at any time: one that doesn't apply does nothing, so that a
 //! history stays valid when it is shrunk.
 
-use crate::tests::simulation::Fault;
+use crate::tests::simulation::{Fault, GreyFailure};
 use serde_json::Value;
 use std::fmt;
 
@@ -49,6 +49,8 @@ pub enum Event {
     Team(super::teams::TeamEvent),
     Certificate(super::certificates::CertificateEvent),
     Trouble(Trouble),
+    /// A person runs the command for a sick broker that the status advises.
+    FollowAdvice,
     /// The resource is deleted and created again.
     Recreate(Restore),
     LoseVolume(usize),
@@ -116,6 +118,8 @@ pub enum Trouble {
     DeadWorkerNode(i32),
     /// All brokers but the first fall behind.
     Lag,
+    /// It replaces the former one.
+    Grey(GreyFailure),
     /// Everything that still lasts ends.
     End,
 }

@@ -3,6 +3,7 @@
 
 use super::access::Access;
 use super::addresses;
+use super::clients::Clients;
 use super::witness::Witness;
 use super::world::RECORD_OF_USERS;
 use crate::tests::simulation::{
@@ -43,6 +44,7 @@ pub struct Checker {
     failed: BTreeMap<String, (i32, usize)>,
     access: Access,
     witness: Witness,
+    clients: Clients,
     tick: usize,
     /// The last tick in which the operator couldn't see or change everything.
     disturbed: usize,
@@ -122,6 +124,9 @@ impl Checker {
 
         self.check(&simulation.api, &simulation.kafka);
         self.violation.take().or(general).or(status).map_or(Ok(()), Err)?;
+        if simulation.has_probe {
+            self.clients.after_tick(simulation)?;
+        }
         self.witness.after_tick(simulation)
     }
 

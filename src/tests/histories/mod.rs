@@ -11,9 +11,11 @@ mod backup;
 mod behaviour;
 mod capacity;
 mod certificates;
+mod clients;
 mod connect;
 mod ending;
 mod events;
+mod grey_failures;
 mod invariants;
 mod out_of_service;
 mod previews;
@@ -37,6 +39,7 @@ use world::World;
 
 /// Histories in every run of the tests.
 const SAMPLE: u64 = 20;
+const GREY_SAMPLE: u64 = 12;
 /// Failures that are shrunk for each invariant, because shrinking plays a history many times.
 const MAX_SHRUNK_FAILURES: usize = 3;
 
@@ -79,9 +82,9 @@ fn runner(history: u64) -> TestRunner {
 }
 
 /// `failures`: how often each invariant was broken so far.
-fn failure(history: u64, failures: &Mutex<BTreeMap<String, usize>>) -> Option<String> {
+fn failure(history: u64, generate: fn(u64) -> History, failures: &Mutex<BTreeMap<String, usize>>) -> Option<String> {
     let mut runner = runner(history);
-    let History { start, steps } = themes::history(history);
+    let History { start, steps } = generate(history);
     let start = start.new_tree(&mut runner).unwrap().current();
     let tree = steps.new_tree(&mut runner).unwrap();
     let mut steps = tree.current();
@@ -111,8 +114,17 @@ fn failure(history: u64, failures: &Mutex<BTreeMap<String, usize>>) -> Option<St
 
 #[test]
 fn random_histories_harm_nothing_and_end_in_a_quiet_cluster() {
+    play_all(themes::history, SAMPLE);
+}
+
+#[test]
+fn no_step_and_no_advice_makes_a_grey_failure_worse() {
+    play_all(|_| grey_failures::history(), GREY_SAMPLE);
+}
+
+fn play_all(generate: fn(u64) -> History, sample: u64) {
     let first = number("HISTORY");
-    let count = number("HISTORIES").unwrap_or(if first.is_some() { 1 } else { SAMPLE });
+    let count = number("HISTORIES").unwrap_or(if first.is_some() { 1 } else { sample });
     let all = first.unwrap_or(0)..first.unwrap_or(0) + count;
     let next = AtomicU64::new(all.start);
     let failures = Mutex::default();
@@ -123,7 +135,7 @@ fn random_histories_harm_nothing_and_end_in_a_quiet_cluster() {
             scope.spawn(|| {
                 let own = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed));
                 for history in own.take_while(|history| all.contains(history)) {
-                    if let Some(report) = failure(history, &failures) {
+                    if let Some(report) = failure(history, generate, &failures) {
                         println!("{report}\n");
                     }
                 }

@@ -19,6 +19,10 @@ pub struct Start {
     pub binds_at_once: bool,
     /// The brokers are also the controllers.
     pub has_both_roles: bool,
+    /// The probe runs, and only the operator gives brokers their partitions back.
+    pub has_probe: bool,
+    /// There are four brokers.
+    pub has_spare_broker: bool,
 }
 
 pub struct History {
@@ -126,6 +130,7 @@ pub fn history(number: u64) -> History {
         has_both_roles: theme == 17,
         names_digests,
         binds_at_once,
+        ..Start::default()
     });
 
     History {

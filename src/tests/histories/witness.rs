@@ -100,7 +100,7 @@ impl Witness {
             self.has_worked = false;
             return Experience::Unclear;
         };
-        if simulation.is_deaf || api.unlisted.is_some() {
+        if simulation.is_deaf || api.unlisted.is_some() || kafka.grey_failure.is_some() {
             return Experience::Unclear;
         }
 

@@ -53,6 +53,9 @@ impl World {
         simulation.edit(CLUSTER.0, CLUSTER.1, |cluster| {
             cluster["spec"]["maintenance"]["listenerOverlap"] = json!("30s");
 
+            if start.has_spare_broker {
+                cluster["spec"]["nodePools"][1]["replicas"] = json!(4);
+            }
             if start.has_both_roles {
                 let mut pool = cluster["spec"]["nodePools"][1].take();
                 let storage = json!({"volumes": [{"size": "2Gi"}, {"size": "2Gi"}]});
@@ -64,6 +67,8 @@ impl World {
             }
         });
         simulation.kafka.state().replication.has_both_roles = start.has_both_roles;
+        simulation.kafka.state().replication.keeps_leaders = start.has_probe;
+        simulation.has_probe = start.has_probe;
         if !start.is_early {
             assert!(simulation.until(Simulation::is_ready).await);
         }
@@ -231,6 +236,7 @@ impl World {
             Event::Team(event) => super::teams::happen(&self.simulation, *event),
             Event::Certificate(event) => super::certificates::happen(self, *event).await?,
             Event::Trouble(trouble) => self.trouble(trouble).await?,
+            Event::FollowAdvice => super::clients::follow_advice(self).await?,
             Event::Recreate(restore) => self.recreate(*restore).await?,
             Event::LoseVolume(number) => {
                 // Two lost volumes at a time would lose records, whatever the operator does.
@@ -514,6 +520,7 @@ impl World {
             Trouble::SilentWatches => self.simulation.is_deaf = true,
             Trouble::DeadWorkerNode(id) => kafka.state().dead = [id].into(),
             Trouble::Lag => kafka.state().lagging = (101..104).collect(),
+            Trouble::Grey(failure) => kafka.state().set_grey_failure(Some(failure)),
             Trouble::End => self.end_troubles(),
         }
         Ok(())

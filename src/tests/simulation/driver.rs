@@ -33,6 +33,8 @@ pub struct Simulation {
     operator: Option<Operator>,
     /// The operator's watches deliver no events.
     pub is_deaf: bool,
+    /// The probe checks the brokers in each tick.
+    pub has_probe: bool,
     is_kubernetes_late: bool,
     pub deaths: usize,
     /// The operator's memory limit, in bytes, from the next process on.
@@ -74,6 +76,7 @@ impl Simulation {
             gate,
             operator: None,
             is_deaf: false,
+            has_probe: false,
             is_kubernetes_late: false,
             deaths: 0,
             memory: None,
@@ -328,6 +331,9 @@ impl Simulation {
         if !self.is_deaf {
             operator.feed();
         }
+        if self.has_probe {
+            operator.probe(&self.kafka);
+        }
 
         tokio::select! {
             biased;
@@ -363,7 +369,7 @@ impl Simulation {
         }
     }
 
-    /// Stands in for the probe, which doesn't run here.
+    /// Stands in for the probe, unless `has_probe` is set.
     pub fn set_probe_results(&self, results: &ProbeResults) {
         let key = ClusterKey {
             namespace: NAMESPACE.to_owned(),

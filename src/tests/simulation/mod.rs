@@ -15,6 +15,7 @@ mod invariants;
 pub(super) mod kafka;
 mod kube_controllers;
 mod operator;
+mod probe;
 mod request;
 mod rights;
 mod scheduler;
@@ -32,6 +33,7 @@ pub use driver::{CLUSTER, Simulation};
 pub use faults::Fault;
 pub use invariants::Actor;
 pub use kafka::{Kafka, KafkaState, metadata_claim, node_id, served_file};
+pub use probe::GreyFailure;
 pub use request::Key;
 pub use rights::Rights;
 

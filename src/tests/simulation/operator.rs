@@ -1,9 +1,9 @@
 //! One process of the operator: its context, watches and queue. Killing the operator drops all of it.
 
 use super::apiserver::{Apiserver, Change};
-use super::clock;
 use super::kafka::Kafka;
 use super::kafka::kafka_admin::SimulatedNetwork;
+use super::{CLUSTER, clock, driver, probe};
 use crate::controller::queue::work_item::WorkItem;
 use crate::controller::reconcilers::Reconcilers;
 use crate::controller::watch::cache::WatchCache;
@@ -21,6 +21,8 @@ use kube::core::PartialObjectMeta;
 use kube::runtime::events::{Recorder, Reporter};
 use kube::runtime::watcher::Event;
 use productionkafka_api::json;
+use productionkafka_decisions::model::names::ClusterKey;
+use productionkafka_decisions::planner::cluster::probe::results::ProbeResults;
 use productionkafka_decisions::planner::teams::report::LeaseName;
 use productionkafka_decisions::render::ObjectKind;
 use productionkafka_runtime::metrics::Metrics;
@@ -196,6 +198,27 @@ impl Operator {
 
         for key in keys {
             self.schedule(key, 0);
+        }
+    }
+
+    /// One round of the probe. As the real one does, it asks for a reconciliation when its results change.
+    pub fn probe(&mut self, kafka: &Kafka) {
+        let key = ClusterKey {
+            namespace: driver::NAMESPACE.to_owned(),
+            name: CLUSTER.1.to_owned(),
+        };
+        let published = &self.reconcilers.probes.results;
+        let mut results = published
+            .get(&key)
+            .map_or_else(|| ProbeResults::new(clock::now()), Arc::unwrap_or_clone);
+
+        let before = results.digest();
+        probe::measure(kafka, &mut results);
+        let has_changed = results.digest() != before;
+        published.set(&key, Arc::new(results));
+
+        if has_changed {
+            self.schedule(WorkItem::Cluster(key), 0);
         }
     }
 

@@ -148,6 +148,7 @@ pub struct KafkaState {
     pub client_metrics: Option<String>,
     /// IP addresses whose JMX exporter doesn't answer.
     pub silent_exporters: BTreeSet<String>,
+    pub grey_failure: Option<super::GreyFailure>,
     /// The operator can't reach Kafka.
     pub cut_off: bool,
     /// Certificates of client listeners by broker: `mounted` as the kubelet has written the files, `read` as Kafka has

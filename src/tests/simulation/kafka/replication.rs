@@ -3,6 +3,7 @@
 
 use super::KafkaState;
 use super::partition::Election;
+use crate::tests::simulation::GreyFailure;
 use productionkafka_kafka_client::log::metadata_log::{self, LeaderChange, Leadership};
 use productionkafka_kafka_client::{BrokerError, ErrorCode, LogDir, LogDirReplica, PartitionState, TopicPartition};
 use std::collections::{BTreeMap, BTreeSet};
@@ -58,10 +59,18 @@ pub fn update(state: &mut KafkaState, running: &[i32]) {
                     .iter()
                     .all(|broker| partition.isr.contains(broker) && active.contains(broker))
         });
-        if !is_settled {
+        if !is_settled || has_isolated_leader(state, &id) {
             update_partition(state, &id);
         }
     }
+}
+
+fn has_isolated_leader(state: &KafkaState, id: &TopicPartition) -> bool {
+    let Some(GreyFailure::Isolated(broker)) = state.grey_failure else {
+        return false;
+    };
+    let partition = state.replication.partitions.get(id);
+    partition.is_some_and(|partition| partition.leader == Some(broker))
 }
 
 fn update_partition(state: &mut KafkaState, id: &TopicPartition) {
@@ -77,6 +86,11 @@ fn update_partition(state: &mut KafkaState, id: &TopicPartition) {
     }
     partition.set_isr(&partition.isr & &active, minimum);
     elect(state, id, Election::Online);
+
+    if has_isolated_leader(state, id) {
+        let partition = state.replication.partitions.get_mut(id).unwrap();
+        partition.set_isr(partition.leader.into_iter().collect(), minimum);
+    }
 
     for broker in active {
         let is_added = state
@@ -152,7 +166,7 @@ fn fetch(state: &mut KafkaState, id: &TopicPartition, broker: i32, max_records: 
     let own = state.replication.records(broker, id).unwrap_or(0);
     let partition = &state.replication.partitions[id];
     let end = partition.acknowledged;
-    if partition.leader.is_none() {
+    if partition.leader.is_none() || has_isolated_leader(state, id) {
         return false;
     }
 
