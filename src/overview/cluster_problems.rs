@@ -105,7 +105,7 @@ fn condition(status: &ProductionKafkaStatus, kind: ConditionType) -> Option<&Con
 /// A restart or an invalid spec can hide these in `nextAction`.
 fn client_problems(resource: &ProductionKafka, status: &ProductionKafkaStatus) -> Vec<Diagnosis> {
     let for_node = |subcommand: &str, node| format!("`{} --node {node}`", command(subcommand, &resource.metadata));
-    let mut all = notices::notices(status, for_node);
+    let mut all = notices::notices(status, |node| for_node("stop", node));
 
     let entries = status.out_of_service.iter();
     all.extend(entries.map(|entry| out_of_service::notice(entry, |node| for_node("bring-back", node))));

@@ -140,10 +140,9 @@ impl WatchedListener {
             own.latencies.observe(*took);
         }
 
-        // Clients need a broker only for the partitions that it leads.
+        // A broker that stops or is fenced leads no partition of the probe. A demoted one does, and has readers in its rack.
         let mut partitions = state.partitions.iter();
         if serves_clients(result, self.check.is_connected())
-            || state.targets.idle_brokers.contains(&self.broker)
             || !partitions.any(|partition| partition.leader == Some(self.broker))
         {
             self.outage = None;

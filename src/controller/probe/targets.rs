@@ -17,7 +17,7 @@ pub struct Targets {
     pub topic: ProbeTopic,
     /// `protectDisks` denies the writes of applications, though not those of the probe.
     pub denies_writes: bool,
-    /// Brokers that are out of service, and lead nothing. What fails there costs the cluster no second.
+    /// Brokers that are out of service, and lead nothing. A write that fails there costs the cluster no second.
     pub idle_brokers: BTreeSet<i32>,
 }
 

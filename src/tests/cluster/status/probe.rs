@@ -80,7 +80,9 @@ fn a_dead_listener_and_a_hanging_disk_are_the_first_line_and_cause_no_action() {
         let first = simulation.overview().diagnosis;
         assert_eq!(first.health, Health::Critical);
         assert!(
-            first.message.starts_with("fix: listener scram of broker 100"),
+            first
+                .message
+                .starts_with("fix: run `kubectl productionkafka stop orders -n kafka --node 100`: listener scram of"),
             "{first:?}"
         );
         assert_eq!(

@@ -99,8 +99,10 @@ pub enum BlockedReason {
     #[error("node {node} is the first with this revision: the operator observes it for {seconds} s")]
     #[strum(serialize = "CanarySoaking")]
     Soaking { node: i32, seconds: i64 },
-    #[error("broker {node} is the first with this revision, and doesn't pass the probe yet")]
-    CanaryUnreachable { node: i32 },
+    #[error("{why}, so no other broker restarts")]
+    ProbeFailing { node: i32, why: String },
+    #[error("DNS doesn't resolve the brokers' names, and a new pod can't start without it")]
+    DnsFailing,
     #[error("DNS caches may still have the former address of node {node} (maintenance.dnsCacheTime)")]
     AddressCached { node: i32 },
     #[error("restarting {nodes} would leave {partitions}")]
@@ -141,7 +143,7 @@ pub enum BlockedReason {
     #[error("preferred leaders are restored when all replicas are in sync: {partitions}")]
     #[strum(serialize = "LeadersWaitForSync")]
     LeadersWait { partitions: ShortList },
-    #[error("broker {node} gets its partitions back once its followers have kept up with a write of the probe")]
+    #[error("broker {node} hasn't passed the probe yet")]
     WriteUnconfirmed { node: i32 },
     #[error("clients are connecting to the new leaders of partitions")]
     LeadersMoved,
@@ -189,6 +191,7 @@ impl BlockedReason {
             | Self::StaleMetadata { node }
             | Self::OutOfSync { node, .. }
             | Self::OtherSettings { node, .. }
+            | Self::ProbeFailing { node, .. }
             | Self::NotCaughtUp { node } => Some((*node, 2)),
             _ => None,
         }

@@ -2,7 +2,7 @@
 
 use super::blocked::BlockedReason;
 use super::guards;
-use super::input::{Phase, PlannerInput, ProbeProblem};
+use super::input::{LeaderVerdict, Phase, PlannerInput};
 use super::restart_reasons::OutdatedPod;
 use super::state::State;
 
@@ -28,18 +28,17 @@ pub(crate) fn crashed(input: &PlannerInput<'_>, state: &State, due: &[OutdatedPo
                 .as_ref()
                 .filter(|pod| pod.runs.revision == node.wants.revision)?;
 
-            let why = match (&pod.phase, &node.probe) {
+            let why = match (&pod.phase, &node.as_leader) {
                 (Phase::Failing { why }, _) => guards::bounded(why),
-                (Phase::Ready { restarts: 1.., .. }, _) => with_way_out("its process has crashed", node.id),
-                (_, Some(ProbeProblem::Lasts(why))) => with_way_out(why, node.id),
+                (Phase::Ready { restarts: 1.., .. }, _) => format!(
+                    "its process has crashed (if the edit isn't the cause, continue with `restart --node {}`)",
+                    node.id
+                ),
+                (_, LeaderVerdict::Fails(why)) if state.soaking == Some(node.id) => why.clone(),
                 _ => return None,
             };
             Some(Crash { node: node.id, why })
         })
-}
-
-fn with_way_out(why: &str, node: i32) -> String {
-    format!("{why} (if the edit isn't the cause, continue with `restart --node {node}`)")
 }
 
 /// Call this once the canary has its partitions back. Returns the reason to wait, until it has led them for long
@@ -48,15 +47,17 @@ pub(crate) fn soak(input: &PlannerInput<'_>, state: &mut State, due: &[OutdatedP
     let node = state.soaking?;
     let since = *state.soaking_since.get_or_insert(input.now);
     let is_over = input.now.duration_since(since).abs() >= input.policy.canary_soak;
-    let is_unreachable = input.node(node).is_some_and(|node| node.probe.is_some());
-    if is_over && !is_unreachable {
+    let is_unconfirmed = input
+        .node(node)
+        .is_some_and(|node| node.as_leader == LeaderVerdict::Pending);
+    if is_over && !is_unconfirmed {
         state.soaking = None;
         state.soaking_since = None;
         return None;
     }
 
     let reason = if is_over {
-        BlockedReason::CanaryUnreachable { node }
+        BlockedReason::WriteUnconfirmed { node }
     } else {
         let seconds = input.policy.canary_soak.as_secs();
         BlockedReason::Soaking { node, seconds }

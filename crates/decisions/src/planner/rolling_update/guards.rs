@@ -4,7 +4,9 @@
 use super::blocked::{BlockedReason, BlockedReasons};
 use super::decision::node_list;
 use super::index::Index;
-use super::input::{Disks, KafkaView, Node, Phase, PlannerInput, PodRequest, Recovery, RestartReason, SingleReplica};
+use super::input::{
+    Disks, KafkaView, LeaderVerdict, Node, Phase, PlannerInput, PodRequest, Recovery, RestartReason, SingleReplica,
+};
 use super::partition_availability;
 use super::partition_availability::UnavailabilityPolicy;
 use super::restart_reasons::OutdatedPod;
@@ -100,6 +102,7 @@ pub(crate) fn judge(
         check_other_pods(input, &ids, against);
     }
     check_batch_shape(input, &ids, against);
+    check_probe(input, proposal, against);
     for outdated in &proposal.go {
         check_own_pod(outdated, against);
     }
@@ -163,6 +166,37 @@ fn check_other_pods(input: &PlannerInput<'_>, batch: &[i32], against: &mut Block
             }
             None if node.leaving => {}
             _ => against.push(not_ready(node)),
+        }
+    }
+}
+
+/// Requires that no restart adds to a failure that the probe has found. That of a failing broker may be the cure, and an
+/// expired certificate would be worse than either.
+fn check_probe(input: &PlannerInput<'_>, proposal: &Proposal<'_, '_>, against: &mut BlockedReasons) {
+    let nodes = proposal.go.iter().map(|due| due.node);
+    let mut can_wait = nodes.filter(|node| !node.urgent && node.pod_request != Some(PodRequest::Force));
+
+    if can_wait.clone().next().is_some() && input.nodes.iter().any(|node| node.is_unresolved) {
+        against.push(BlockedReason::DnsFailing);
+    }
+    if !can_wait.any(|node| node.roles.broker && node.is_ready() && !node.fails_probe()) {
+        return;
+    }
+
+    let ids = proposal.ids();
+    for other in input
+        .nodes
+        .iter()
+        .filter(|node| node.is_ready() && !ids.contains(&node.id))
+    {
+        let node = other.id;
+        match &other.as_leader {
+            LeaderVerdict::Fails(why) => against.push(BlockedReason::ProbeFailing {
+                node,
+                why: bounded(why),
+            }),
+            LeaderVerdict::Pending => against.push(BlockedReason::WriteUnconfirmed { node }),
+            LeaderVerdict::Passes | LeaderVerdict::Unknown => {}
         }
     }
 }
@@ -360,9 +394,10 @@ fn check_controller(
     }
 
     // If the active controller restarted earlier, its successor might still be due, which costs a second election.
+    // But the others wait for one that fails the probe.
     let is_other_controller =
         |due: &OutdatedPod<'_>| due.node.roles.controller && due.node.id != id && due.may_begin(input);
-    if kafka.quorum.leader == Some(id) && due.iter().any(is_other_controller) {
+    if kafka.quorum.leader == Some(id) && !node.fails_probe() && due.iter().any(is_other_controller) {
         verdict.against.push(BlockedReason::ActiveLast { node: id });
     }
 }

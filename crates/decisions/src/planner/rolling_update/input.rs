@@ -167,8 +167,8 @@ pub struct Node {
     pub waits_for_brokers: bool,
     /// Only for a broker that has just restarted.
     pub remote_read: Option<RemoteReadProblem>,
-    /// Only for the canary that is being observed.
-    pub probe: Option<ProbeProblem>,
+    /// DNS has stopped resolving its name.
+    pub is_unresolved: bool,
     pub as_leader: LeaderVerdict,
     /// It has no pod, because a user has stopped it.
     pub is_stopped: bool,
@@ -179,18 +179,23 @@ pub struct Node {
 pub enum LeaderVerdict {
     /// The probe is off, or can't tell.
     Unknown,
-    /// Its first write through this process hasn't been replicated yet, or a failure hasn't lasted yet.
+    /// A check hasn't worked with this process yet, or its failure hasn't lasted yet.
     Pending,
     Passes,
     Fails(String),
 }
 
-/// A check of the probe that worked before a broker's restart fails now.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ProbeProblem {
-    /// It may be the time that DNS caches and load balancers need.
-    Undecided,
-    Lasts(String),
+impl LeaderVerdict {
+    /// The verdict of two checks together.
+    #[must_use]
+    pub fn or_worse(self, other: Self) -> Self {
+        match (self, other) {
+            (fails @ Self::Fails(_), _) | (_, fails @ Self::Fails(_)) => fails,
+            (Self::Pending, _) | (_, Self::Pending) => Self::Pending,
+            (Self::Unknown, _) | (_, Self::Unknown) => Self::Unknown,
+            (Self::Passes, Self::Passes) => Self::Passes,
+        }
+    }
 }
 
 /// Why a broker doesn't serve the records that are only in the bucket.
@@ -294,6 +299,10 @@ impl RestartReason {
 impl Node {
     pub(crate) fn phase(&self) -> Option<&Phase> {
         self.pod.as_ref().map(|pod| &pod.phase)
+    }
+
+    pub(crate) const fn fails_probe(&self) -> bool {
+        matches!(self.as_leader, LeaderVerdict::Fails(_))
     }
 
     pub(crate) fn is_ready(&self) -> bool {

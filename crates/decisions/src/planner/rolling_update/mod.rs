@@ -39,8 +39,8 @@ pub use blocked::{BlockedReason, BlockedReasons, ShortList};
 pub use decision::{Decision, PodToRestart, Restart, node_list};
 pub use guards::VIEW_BOUND;
 pub use input::{
-    Broker, Disks, KafkaView, LeaderVerdict, Node, Partition, Phase, PlannerInput, Pod, PodRequest, Policy,
-    ProbeProblem, Quorum, Recovery, RemoteReadProblem, RestartReason, SingleReplica, Software, Voter,
+    Broker, Disks, KafkaView, LeaderVerdict, Node, Partition, Phase, PlannerInput, Pod, PodRequest, Policy, Quorum,
+    Recovery, RemoteReadProblem, RestartReason, SingleReplica, Software, Voter,
 };
 pub use plan::plan;
 pub use restart_reasons::POD_START_TIMEOUT;

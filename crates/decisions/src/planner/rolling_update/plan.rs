@@ -113,8 +113,8 @@ fn wait_for_clients(input: &PlannerInput<'_>, state: &State) -> Option<BlockedRe
     if preferred_leaders::have_just_moved(state.elected, input.now) {
         return Some(BlockedReason::LeadersMoved);
     }
-    let awaited_write = || preferred_leaders::awaited_write(input).filter(|_| state.restore_leaders);
-    dns_caches::stale_address(input).or_else(awaited_write)
+    let awaited_verdict = || preferred_leaders::awaited_verdict(input).filter(|_| state.restore_leaders);
+    dns_caches::stale_address(input).or_else(awaited_verdict)
 }
 
 /// Reports what would be done without the pause, but does nothing.

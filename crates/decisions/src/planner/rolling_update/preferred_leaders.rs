@@ -21,8 +21,8 @@ pub(crate) fn first_few(misplaced: &[(String, i32)]) -> Vec<(String, i32)> {
     of_applications.step_by(10).cloned().collect()
 }
 
-/// The reason to wait, if it isn't known yet whether the followers of a broker keep up with it.
-pub(crate) fn awaited_write(input: &PlannerInput<'_>) -> Option<BlockedReason> {
+/// The reason to wait, if it isn't known yet whether a broker is fit to lead.
+pub(crate) fn awaited_verdict(input: &PlannerInput<'_>) -> Option<BlockedReason> {
     let mut nodes = input.nodes.iter();
     let node = nodes.find(|node| node.is_ready() && node.as_leader == LeaderVerdict::Pending)?;
     Some(BlockedReason::WriteUnconfirmed { node: node.id })
@@ -44,7 +44,7 @@ pub(crate) fn misplaced(index: &Index<'_>) -> Result<Vec<(String, i32)>, Blocked
     }
 
     let nodes = index.input.nodes.iter();
-    let failing = nodes.filter(|node| matches!(node.as_leader, LeaderVerdict::Fails(_)));
+    let failing = nodes.filter(|node| node.fails_probe());
     let failing: Vec<i32> = failing.map(|node| node.id).collect();
 
     let misplaced = kafka.partitions.iter().filter(|partition| {

@@ -174,7 +174,7 @@ pub enum Cause {
     /// If it lasts, check the brokers of `replication.worst`.
     UnderReplicated,
     /// A broker is behind on the metadata log, which blocks drains and the restarts of other brokers.
-    /// If it lasts, check that broker's first volume, or restart it.
+    /// If it lasts, [stop that broker](out-of-service.md#stop-a-node), and check its CPU and first volume.
     StaleMetadata,
     /// A PVC was deleted, and its data is lost when its pod ends.
     /// See the [runbook](runbooks/deletion.md).

@@ -96,6 +96,7 @@ pub fn status(input: &ClusterInput) -> Option<ProbeStatus> {
         idle: &input.report.idle_brokers,
         old: old.cloned().unwrap_or_default(),
         is_starting: is_recent(results.started),
+        are_several_slow: results.are_several_slow(input.now),
     };
     Some(evidence.status())
 }
@@ -106,12 +107,14 @@ struct Evidence<'a> {
     /// The probe's topic has the cluster's.
     replication_factor: i32,
     brokers: Vec<ServingBroker<'a>>,
-    /// No client depends on these, so what fails there is no failure of the cluster.
+    /// These lead nothing, so writes that fail there are no failure of the cluster. Clients still ask them for metadata, and
+    /// consumers in their rack read from them.
     idle: &'a BTreeSet<i32>,
     /// The last status.
     old: ProbeStatus,
     /// This process of the operator may not have repeated every check yet.
     is_starting: bool,
+    are_several_slow: bool,
 }
 
 impl Evidence<'_> {
@@ -143,6 +146,10 @@ impl Evidence<'_> {
         };
         let slow = self.results.slow_broker.or(kept);
         status.slow_broker = slow.filter(|id| is_serving(id) && !is_failing);
+        if status.slow_broker.take_if(|_| self.are_several_slow).is_some() {
+            let why = "writes wait for several brokers in turn; check the Kubernetes nodes, disks and network that they share";
+            status.unknown.get_or_insert_with(|| why.to_owned());
+        }
 
         if !is_failing && status.slow_broker.is_none() && status.unknown.is_none() {
             status.unknown = self.unexplained_write_failure().map(str::to_owned);
@@ -238,7 +245,7 @@ impl Evidence<'_> {
     /// How one check of one broker fails. A failure that the status has stays as it is until the check works, also
     /// across a restart of the operator.
     fn failure(&self, broker: &ServingBroker<'_>, listener: Option<&str>) -> Option<ProbeFailure> {
-        if self.idle.contains(&broker.id) {
+        if listener.is_none() && self.idle.contains(&broker.id) {
             return None;
         }
 

@@ -1,7 +1,6 @@
-//! What clients see: the results of the probe, and what follows from them for the status and for a canary.
+//! What clients see: the results of the probe, and what follows from them for the status, for restarts and for leaders.
 //! Whatever measures never acts, so nothing here creates an action.
 
-pub(crate) mod canary;
 pub(crate) mod judgement;
 pub mod leaders;
 pub mod notices;

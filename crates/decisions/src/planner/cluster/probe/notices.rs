@@ -3,27 +3,19 @@
 
 use crate::planner::cluster::cause::{Cause, Notice};
 use crate::planner::rolling_update::node_list;
-use productionkafka_api::{NodeStatus, ProbeFailure, ProbeFault, ProbeStatus, ProductionKafkaStatus};
+use productionkafka_api::{NodePhase, NodeStatus, ProbeFailure, ProbeFault, ProbeStatus, ProductionKafkaStatus};
 
-/// `command`: the command line of a subcommand for one node.
-pub fn notices(status: &ProductionKafkaStatus, command: impl Fn(&str, i32) -> String) -> Vec<Notice> {
-    // Only other brokers can take over, and only from a few. A demotion cures none of these faults: writes wait for a
-    // slow follower, followers that are out of sync can't take over, and clients ask any broker for metadata.
-    let cure = |ids: &[i32]| match ids {
-        [id] if status.brokers.is_none_or(|all| all.desired > 1) => Some(format!("run {}", command("stop", *id))),
-        _ => None,
-    };
+/// `stop`: the command line that stops a node.
+pub fn notices(status: &ProductionKafkaStatus, stop: impl Fn(i32) -> String) -> Vec<Notice> {
+    let cure = |ids: &[i32]| cure(status, ids, &stop);
     let probe = status.probe.clone().unwrap_or_default();
     let replication = status.replication.as_ref();
     let mut all = Vec::new();
 
     let hanging = probe.failing_leaders(ProbeFault::NoAnswer);
-    if let Some(first) = hanging.first() {
-        all.push(Cause::BrokerHangs.with(format!(
-            "writes to {} get no answer, as with a hanging disk; {}",
-            brokers(hanging),
-            cure(hanging).unwrap_or_else(|| format!("run {}", command("restart", *first)))
-        )));
+    if !hanging.is_empty() {
+        let problem = format!("writes to {} get no answer, as with a hanging disk", brokers(hanging));
+        all.push(Cause::BrokerHangs.with(advise(&problem, cure(hanging), "check the volumes")));
     }
 
     let mut isolated = probe.failing_leaders(ProbeFault::NotReplicated).to_vec();
@@ -31,21 +23,49 @@ pub fn notices(status: &ProductionKafkaStatus, command: impl Fn(&str, i32) -> St
         isolated.extend(replication.and_then(|all| all.isolated_leader));
     }
     if !isolated.is_empty() {
-        all.push(Cause::LeaderIsolated.with(format!(
-            "writes with acks=all to {} fail, because its followers can't reach it; {}",
-            brokers(&isolated),
-            cure(&isolated).unwrap_or_else(|| "check the network between the brokers".to_owned())
-        )));
+        let problem = format!(
+            "writes with acks=all to {} fail, because its followers can't reach it",
+            brokers(&isolated)
+        );
+        let otherwise = "check the network between the brokers";
+        all.push(Cause::LeaderIsolated.with(advise(&problem, cure(&isolated), otherwise)));
     }
 
     all.extend(of_listeners(&probe, cure));
     all.extend(probe.slow_broker.map(|id| {
-        let advice = cure(&[id]).unwrap_or_else(|| "check its CPU, disk and network".to_owned());
-        Cause::BrokerSlow.with(format!(
-            "broker {id} is slow, and writes with acks=all wait for it; {advice}"
-        ))
+        let problem = format!("broker {id} is slow, and writes with acks=all wait for it");
+        Cause::BrokerSlow.with(advise(&problem, cure(&[id]), "check its CPU, disk and network"))
     }));
     all
+}
+
+/// The cure comes first, because the first line of `status` has only the beginning of a long message.
+pub fn advise(problem: &str, cure: Option<String>, otherwise: &str) -> String {
+    match cure {
+        Some(cure) => format!("{cure}: {problem}"),
+        None => format!("{problem}; {otherwise}"),
+    }
+}
+
+/// The one advice for a sick broker. A demotion is no cure: writes wait for a slow follower, followers that are out of sync
+/// can't take over, and clients ask any broker for metadata. A restart waits for the broker, and keeps it on its machine.
+///
+/// `None` unless one broker is sick, and the other nodes can take over.
+pub fn cure(status: &ProductionKafkaStatus, sick: &[i32], stop: impl Fn(i32) -> String) -> Option<String> {
+    let &[id] = sick else { return None };
+
+    let mut others = status.nodes.iter().filter(|node| node.id != id);
+    let do_others_run = others.all(|node| node.phase == NodePhase::Running);
+    let has_other_broker = status.brokers.is_none_or(|all| all.desired > 1);
+    let is_only_suspect = status.probe.as_ref().is_none_or(|probe| {
+        let of_single_brokers = probe.failures.iter().filter(|failure| failure.brokers.len() == 1);
+        let mut suspects = of_single_brokers
+            .flat_map(|failure| &failure.brokers)
+            .chain(&probe.slow_broker);
+        suspects.all(|suspect| *suspect == id)
+    });
+
+    (do_others_run && has_other_broker && is_only_suspect).then(|| format!("run {}", stop(id)))
 }
 
 fn of_listeners(probe: &ProbeStatus, cure: impl Fn(&[i32]) -> Option<String>) -> Vec<Notice> {
@@ -62,8 +82,8 @@ fn of_listeners(probe: &ProbeStatus, cure: impl Fn(&[i32]) -> Option<String>) ->
         .dns_failure()
         .map(|failure| Cause::DnsFailing.with(format!("{}; check DNS, and leave Kafka running", sentence(failure))));
     let failing = failing.map(|failure| {
-        let advice = cure(&failure.brokers).map(|cure| format!("; {cure}"));
-        Cause::ListenerFailing.with(sentence(failure) + &advice.unwrap_or_default())
+        let otherwise = "check the way from clients to the listener";
+        Cause::ListenerFailing.with(advise(&sentence(failure), cure(&failure.brokers), otherwise))
     });
     dns.into_iter().chain(failing).collect()
 }

@@ -27,6 +27,9 @@ const SLOW_PERIOD: i64 = 5;
 /// It stays slow until it has had none for this long.
 const RECOVERY_TIME: SignedDuration = SignedDuration::from_secs(15);
 
+/// Brokers that are slow within this time of each other probably have a common cause.
+const COMMON_CAUSE_TIME: SignedDuration = SignedDuration::from_mins(3);
+
 #[derive(Clone, Debug, Default)]
 pub struct ProbeResults {
     /// When this process of the operator began to probe the cluster.
@@ -74,6 +77,8 @@ pub struct BrokerChecks {
     pub write: Check,
     /// The last write has failed because the followers are fenced, which isn't this broker's fault.
     pub lacks_followers: bool,
+    /// When this process last was the slow broker.
+    last_slow: Option<Timestamp>,
 }
 
 /// The attempts of one check.
@@ -85,8 +90,6 @@ pub struct Check {
     pub has_worked: bool,
     /// It has worked with some process.
     pub has_ever_worked: bool,
-    /// Whether it worked when the previous process ended. `None` if the probe hasn't seen that one.
-    pub worked_before: Option<bool>,
     /// The last failure, until the check works again.
     pub failure: Option<Failure>,
     pub is_lasting: bool,
@@ -131,6 +134,7 @@ impl ProbeResults {
             return;
         }
         checks.seen = now;
+        checks.last_slow = None;
         checks.lacks_followers = false;
         if previous.is_none() {
             return;
@@ -140,7 +144,6 @@ impl ProbeResults {
             *check = Check {
                 address: std::mem::take(&mut check.address),
                 has_ever_worked: check.has_ever_worked,
-                worked_before: Some(check.works()),
                 ..Check::default()
             };
         }
@@ -194,6 +197,9 @@ impl ProbeResults {
         };
         self.slow_broker = self.common_broker().or(self.slow_broker).filter(still_delays);
 
+        if let Some(checks) = self.slow_broker.and_then(|slow| self.brokers.get_mut(&slow)) {
+            checks.last_slow = Some(now);
+        }
         if was_lasting || self.slow_broker.is_some() {
             self.last_incident = Some(now);
         }
@@ -223,6 +229,13 @@ impl ProbeResults {
         }
     }
 
+    /// Whether a broker is slow, and another one has just been. An overloaded machine delays its brokers in turn.
+    pub fn are_several_slow(&self, now: Timestamp) -> bool {
+        let last_slow = self.brokers.values().filter_map(|checks| checks.last_slow);
+        let recent = last_slow.filter(|at| now.duration_since(*at).abs() < COMMON_CAUSE_TIME);
+        self.slow_broker.is_some() && recent.count() > 1
+    }
+
     /// The one broker that nearly all slow writes have in common, if they go on. A busy machine delays every broker, so
     /// then there is none.
     fn common_broker(&self) -> Option<i32> {
@@ -247,7 +260,7 @@ impl ProbeResults {
             checks.lacks_followers.hash(&mut hasher);
             for check in checks.listeners.values().chain([&checks.write]) {
                 let lasting = check.lasting().map(|failure| (failure.fault, &failure.followers));
-                (check.has_worked, check.has_just_worked(), lasting).hash(&mut hasher);
+                (check.works(), check.has_just_worked(), lasting).hash(&mut hasher);
             }
         }
         hasher.finish()
@@ -298,8 +311,8 @@ impl Check {
         self.is_lasting && self.successes > 0
     }
 
-    /// It has worked with the present process, and hasn't failed for long since.
+    /// It has worked with the present process, and hasn't failed since.
     pub const fn works(&self) -> bool {
-        self.has_worked && !self.is_lasting
+        self.has_worked && self.failure.is_none()
     }
 }

@@ -1,19 +1,19 @@
 //! Plays rounds of the probe on three brokers, and reads what the status says.
 
 use super::results::{Failure, ProbeResults, Write};
-use super::{canary, judgement, notices, partitions};
+use super::{judgement, leaders, notices, partitions};
 use crate::planner::cluster::cause::Cause;
 use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::snapshot::kafka::KafkaSnapshot;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
-use crate::planner::rolling_update::ProbeProblem;
+use crate::planner::rolling_update::LeaderVerdict;
 use crate::test_support::objects::identity_of;
 use crate::test_support::partitions::offline;
 use crate::test_support::resource::{valid_cluster, valid_resource};
 use crate::test_support::snapshot::input_of;
 use jiff::{SignedDuration, Timestamp};
 use productionkafka_api::ProbeFault::{Certificate, Connection, Dns, NoAnswer, NotReplicated};
-use productionkafka_api::{ExposureType, ProbeFault, ProbeStatus, ProductionKafkaStatus, RolloutStatus};
+use productionkafka_api::{ExposureType, ProbeFault, ProbeStatus, ProductionKafkaStatus};
 use productionkafka_kafka_client::views::{BrokerState, ClusterView, PartitionState};
 use std::sync::Arc;
 
@@ -184,7 +184,7 @@ impl Scene {
         let probe = judgement::status(&self.input);
         self.status().probe = probe;
 
-        let all = notices::notices(self.status(), |subcommand, id| format!("{subcommand} {id}"));
+        let all = notices::notices(self.status(), |id| format!("stop {id}"));
         let lines = all
             .iter()
             .map(|notice| format!("{:?}: {}", notice.cause, notice.message));
@@ -265,6 +265,34 @@ fn each_grey_failure_is_named_once_within_half_a_minute_and_ends() {
 }
 
 #[test]
+fn a_stop_is_only_advised_while_the_other_brokers_are_healthy() {
+    let advice = |behaviour| Scene::healthy().play(behaviour, 30).pop().unwrap();
+    assert!(advice(DEAD_LISTENER).starts_with("ListenerFailing: run stop 102: "));
+
+    let with_slow_broker = advice(Behaviour {
+        write: |id| if id == 100 { late_leader() } else { waits_for(&[100]) },
+        ..DEAD_LISTENER
+    });
+    assert!(with_slow_broker.contains("broker 100 is slow"), "{with_slow_broker}");
+    assert!(!with_slow_broker.contains("stop"), "{with_slow_broker}");
+}
+
+#[test]
+fn brokers_that_are_slow_in_turn_are_not_blamed() {
+    let first = writes(|id| if id == 102 { late_leader() } else { waits_for(&[102]) });
+    let second = writes(|id| if id == 100 { late_leader() } else { waits_for(&[100]) });
+    let mut scene = Scene::healthy();
+    scene.play(first, 30);
+
+    let said = scene.play(second, 90);
+    assert!(said.iter().all(|text| !text.contains("broker 100")), "{said:?}");
+    assert!(scene.probe().unknown.unwrap().contains("several brokers"));
+
+    let said = scene.play(second, 150);
+    assert!(said.last().unwrap().contains("broker 100 is slow"), "{said:?}");
+}
+
+#[test]
 fn pauses_and_a_busy_machine_raise_nothing() {
     let pause = Behaviour {
         listener: |_, _| Some(NoAnswer),
@@ -318,6 +346,22 @@ fn writes_that_fail_for_fenced_followers_blame_nobody_and_do_not_pass() {
 }
 
 #[test]
+fn of_a_demoted_broker_only_the_listeners_count() {
+    let mut scene = Scene::healthy();
+    scene.input.report.idle_brokers.insert(102);
+
+    let isolated = writes(|id| match id {
+        102 => failed(NoAnswer, &[]),
+        _ => Write::default(),
+    });
+    scene.play(isolated, 18);
+    assert_eq!(scene.probe().failures, []);
+
+    let said = scene.play(DEAD_LISTENER, 30);
+    assert!(said.last().unwrap().starts_with("ListenerFailing"), "{said:?}");
+}
+
+#[test]
 fn no_broker_hangs_while_no_controller_could_fence_it() {
     let mut scene = Scene::healthy();
     Arc::make_mut(scene.input.snapshot.kafka.as_mut().unwrap()).leaderless = true;
@@ -348,36 +392,48 @@ fn a_silent_probe_is_unknown() {
 }
 
 #[test]
-fn a_canary_only_fails_for_what_worked_before_its_restart_and_works_on_others() {
-    let everywhere = listeners(|_, name| (name == "scram").then_some(NoAnswer));
+fn a_new_process_passes_only_once_its_listeners_have_worked() {
+    let mut scene = Scene::healthy();
+    scene.restart_last_broker();
+    scene.play(DEAD_LISTENER, 45);
+    assert_eq!(leaders::verdict(&scene.input, 102), LeaderVerdict::Pending);
+    assert_eq!(leaders::verdict(&scene.input, 100), LeaderVerdict::Passes);
 
-    for (before, after, fails) in [
-        (HEALTHY, DEAD_LISTENER, true),
-        (HEALTHY, HEALTHY, false),
-        (DEAD_LISTENER, DEAD_LISTENER, false),
-        (HEALTHY, everywhere, false),
-    ] {
-        let mut scene = Scene::healthy();
-        scene.play(before, 30);
-        scene.status().rollout = Some(RolloutStatus {
-            soaking: Some(102),
-            ..RolloutStatus::default()
-        });
+    scene.play(DEAD_LISTENER, 18);
+    let fails = leaders::verdict(&scene.input, 102);
+    assert!(matches!(fails, LeaderVerdict::Fails(_)), "{fails:?}");
 
-        scene.restart_last_broker();
-        assert_eq!(canary::problem(&scene.input, 102), None, "nothing waits for a result");
+    scene.restart_operator();
+    scene.judge();
+    assert_eq!(leaders::verdict(&scene.input, 102), fails);
 
-        scene.play(after, 30);
-        if fails {
-            assert_eq!(canary::problem(&scene.input, 102), Some(ProbeProblem::Undecided));
-        }
+    scene.play(HEALTHY, 6);
+    assert_eq!(leaders::verdict(&scene.input, 102), LeaderVerdict::Passes);
+}
 
-        scene.play(after, 33);
-        let problem = canary::problem(&scene.input, 102);
-        assert_eq!(matches!(problem, Some(ProbeProblem::Lasts(_))), fails);
-        assert_eq!(problem.is_some(), fails);
-        assert_eq!(canary::problem(&scene.input, 100), None);
-    }
+#[test]
+fn a_broker_does_not_pass_while_its_last_follower_misses_its_writes() {
+    let mut scene = Scene::healthy();
+    scene.fence(&[100]);
+    let isolated = writes(|id| match id {
+        102 => failed(NotReplicated, &[101]),
+        _ => Write::default(),
+    });
+
+    scene.play(isolated, 60);
+    assert_eq!(leaders::verdict(&scene.input, 102), LeaderVerdict::Pending);
+}
+
+#[test]
+fn what_fails_on_all_brokers_speaks_against_none() {
+    let mut scene = Scene::healthy();
+    scene.play(listeners(|_, name| (name == "scram").then_some(NoAnswer)), 63);
+    assert_eq!(leaders::verdict(&scene.input, 102), LeaderVerdict::Passes);
+    assert!(!leaders::is_unresolved(&scene.input, 102));
+
+    scene.play(listeners(|_, _| Some(Dns)), 3);
+    assert_eq!(leaders::verdict(&scene.input, 102), LeaderVerdict::Passes);
+    assert!(leaders::is_unresolved(&scene.input, 102));
 }
 
 #[test]

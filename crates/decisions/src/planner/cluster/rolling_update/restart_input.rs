@@ -6,7 +6,7 @@ use crate::planner::cluster::action::Plan;
 use crate::planner::cluster::certificates::certificate_reload;
 use crate::planner::cluster::disks::{disk_protection, volume_growth};
 use crate::planner::cluster::input::ClusterInput;
-use crate::planner::cluster::probe::{canary, leaders};
+use crate::planner::cluster::probe::leaders;
 use crate::planner::cluster::report::Report;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
 use crate::planner::cluster::snapshot::pod_phase::RESTART;
@@ -126,7 +126,7 @@ fn planner_node(input: &ClusterInput, node: &Node<'_>, fills_up: bool, plan: &mu
         fills_up,
         waits_for_brokers: pod.is_some_and(|pod| pod.start_blocked.is_some() && pod.volume_full_at.is_none()),
         remote_read: None,
-        probe: canary::problem(input, node.id),
+        is_unresolved: leaders::is_unresolved(input, node.id),
         as_leader: leaders::verdict(input, node.id),
         is_stopped: input.cluster.maintenance.stopped.contains(&node.id),
     }

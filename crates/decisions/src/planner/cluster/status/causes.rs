@@ -119,9 +119,9 @@ pub(super) fn of_health(input: &ClusterInput, status: &ProductionKafkaStatus) ->
         no_leader::notice(input, status),
         of_nodes(input, status),
         of_partitions(input, status),
-        of_stale_broker(input),
+        of_stale_broker(input, status),
     ];
-    let of_probe = notices::notices(status, |subcommand, node| advice(input, subcommand, node));
+    let of_probe = notices::notices(status, |node| stop_command(input, node));
     let all = all.into_iter().flatten().chain(others).chain(of_probe);
     all.chain(of_nodes_out_of_service(input)).collect()
 }
@@ -135,18 +135,8 @@ pub fn of_nodes_out_of_service(input: &ClusterInput) -> impl Iterator<Item = Not
     notices.chain(stopping.map(|node| Cause::StoppingNode.with(format!("stop node {node}"))))
 }
 
-/// A leader that hangs may be the last in-sync replica, which blocks the restart that was requested.
-fn advice(input: &ClusterInput, subcommand: &str, node: i32) -> String {
-    let mut pods = input.snapshot.pods.iter();
-    let is_requested = pods.any(|pod| pod.node_id == Some(node) && pod.restart_asked && !pod.restart_forced);
-
-    match &input.report.restarts {
-        Some(restart) if subcommand == "restart" && is_requested && restart.cause == Cause::RolloutWaiting => {
-            let force = input.command("restart", &format!("--node {node} --force"));
-            format!("{force}, because its restart is blocked: {}", restart.message)
-        }
-        _ => input.command(subcommand, &format!("--node {node}")),
-    }
+fn stop_command(input: &ClusterInput, node: i32) -> String {
+    input.command("stop", &format!("--node {node}"))
 }
 
 /// A halt comes first in `nextAction`. But if its node runs again, another problem is more urgent, and may block the
@@ -175,13 +165,14 @@ pub(super) fn name_repair_before_halt(input: &ClusterInput, status: &ProductionK
 }
 
 /// Kafka doesn't fence such a broker, and its pod stays ready, so nothing else shows why the budget allows no eviction.
-fn of_stale_broker(input: &ClusterInput) -> Option<Notice> {
-    let broker = input.kafka()?.stale_brokers().pop_first()?;
-    let restart = input.command("restart", &format!("--node {broker}"));
+fn of_stale_broker(input: &ClusterInput, status: &ProductionKafkaStatus) -> Option<Notice> {
+    let stale = Vec::from_iter(input.kafka()?.stale_brokers());
+    let broker = stale.first()?;
+    let cure = notices::cure(status, &stale, |node| stop_command(input, node));
 
-    Some(Cause::StaleMetadata.with(format!(
-        "broker {broker} is behind on the metadata log, which blocks drains; check its volume, or run {restart}"
-    )))
+    let problem = format!("broker {broker} is behind on the metadata log, which blocks drains");
+    let cure = cure.map(|cure| format!("if it lasts, {cure}"));
+    Some(Cause::StaleMetadata.with(notices::advise(&problem, cure, "check its volume")))
 }
 
 fn of_partitions(input: &ClusterInput, status: &ProductionKafkaStatus) -> Option<Notice> {

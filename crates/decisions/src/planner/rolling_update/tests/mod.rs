@@ -85,7 +85,7 @@ pub fn node(id: i32) -> Node {
         fills_up: false,
         waits_for_brokers: false,
         remote_read: None,
-        probe: None,
+        is_unresolved: false,
         as_leader: super::LeaderVerdict::Unknown,
         is_stopped: false,
         address_since: None,

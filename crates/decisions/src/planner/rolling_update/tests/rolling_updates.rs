@@ -163,21 +163,52 @@ fn the_canary_is_observed_for_the_configured_time() {
 
 #[test]
 fn a_canary_that_fails_the_probe_halts_until_the_edit_is_reverted() {
-    use crate::planner::rolling_update::ProbeProblem;
+    use crate::planner::rolling_update::LeaderVerdict;
 
     let mut case = Case::new();
     case.want(&[100, 101], "2");
     assert_eq!(case.restarted(), [100]);
 
     case.come_back(100);
-    case.node(100).probe = Some(ProbeProblem::Undecided);
-    assert_eq!(held(&case.step()), ["CanaryUnreachable"]);
+    case.node(100).as_leader = LeaderVerdict::Pending;
+    assert_eq!(held(&case.step()), ["WriteUnconfirmed"]);
 
-    case.node(100).probe = Some(ProbeProblem::Lasts("a listener doesn't answer".into()));
+    case.node(100).as_leader = LeaderVerdict::Fails("a listener doesn't answer".into());
     assert!(matches!(case.step(), Decision::Halted { node: 100, .. }));
 
     case.want(&[100, 101], "1");
     assert_eq!(case.restarted(), [100]);
+}
+
+#[test]
+fn only_a_failing_broker_restarts_while_the_probe_fails() {
+    use crate::planner::rolling_update::{LeaderVerdict, PodRequest};
+
+    let failing = |broker: i32| {
+        let mut case = Case::new();
+        case.want(&[100, 101], "2");
+        case.node(broker).as_leader = LeaderVerdict::Fails("a listener doesn't answer".into());
+        case
+    };
+    assert_eq!(held(&failing(102).step()), ["ProbeFailing"]);
+    assert_eq!(failing(101).restarted(), [101]);
+
+    let mut case = failing(102);
+    case.node(101).pod_request = Some(PodRequest::Force);
+    assert_eq!(case.restarted(), [101]);
+}
+
+#[test]
+fn no_node_restarts_without_dns_unless_its_certificate_is_about_to_expire() {
+    for node in [1, 100] {
+        let mut case = Case::new();
+        case.want(&[node], "2");
+        case.node(102).is_unresolved = true;
+        assert_eq!(held(&case.step()), ["DnsFailing"]);
+
+        case.node(node).urgent = true;
+        assert_eq!(case.restarted(), [node]);
+    }
 }
 
 #[test]
