@@ -219,13 +219,18 @@ fn corrections(
 }
 
 /// Cordons the brokers that leave, if Kafka supports that, and uncordons those that stay after all.
+///
+/// Kafka rejects every list of replicas with a cordoned broker, even the present one in another order. So no broker is
+/// cordoned while one is out of service or returning. Replicas of new topics then have to be moved, too.
 fn cordon_changes(
     input: &ClusterInput,
     replicas: &ReplicaSnapshot,
     leaving: &BTreeSet<i32>,
     were_leaving: &BTreeSet<i32>,
 ) -> Vec<ConfigChange> {
-    let wanted = if input.level(METADATA) >= Some(config_changes::CORDON_SINCE) {
+    let reorders_replicas =
+        !input.cluster.maintenance.out_of_service.is_empty() || !input.state.observed.former_places.is_empty();
+    let wanted = if input.level(METADATA) >= Some(config_changes::CORDON_SINCE) && !reorders_replicas {
         leaving
     } else {
         &BTreeSet::new()
