@@ -11,11 +11,12 @@ use crate::controller::events::publish_warning;
 use crate::error::ReconcileError;
 use crate::k8s::apply::HashedObject;
 use crate::k8s::{apply, secrets};
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::ObjectReference;
 use keys::{KeyBudget, off_thread};
 use kube::Resource;
 use productionkafka_api::ProductionKafka;
+use productionkafka_decisions::model::time::age::is_recent;
 use productionkafka_decisions::model::{Cluster, ObservedListeners};
 use productionkafka_decisions::pki::issue;
 use productionkafka_decisions::planner::cluster::certificates::annotations::RotationRequests;
@@ -35,6 +36,11 @@ use productionkafka_decisions::planner::cluster::snapshot::objects::KubernetesVi
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+/// The operator can't watch Secrets, so it notices a change only by reading them.
+const COMPARISON_INTERVAL: SignedDuration = SignedDuration::from_mins(5);
+/// A changed Secret may be why a pod doesn't start.
+const COMPARISON_INTERVAL_WITH_UNREADY_POD: SignedDuration = SignedDuration::from_secs(30);
+
 /// What is remembered of a cluster's certificates.
 #[derive(Clone, Default)]
 pub struct CertificateCache {
@@ -45,6 +51,8 @@ pub struct CertificateCache {
     pub written: Option<Arc<ClusterCertificates>>,
     /// Which certificates the brokers serve to clients.
     pub served: ServedCertificates,
+    /// When the Secrets were last compared with the known certificates.
+    pub compared_at: Option<Timestamp>,
 }
 
 pub struct WrittenCertificates {
@@ -62,6 +70,8 @@ pub async fn ensure(
 ) -> Result<WrittenCertificates, ReconcileError> {
     let cluster = view.cluster;
     let state = view.state;
+    expire_written_secrets(context, view, cache);
+
     let known = cache.known.clone();
     if let Some(known) = known
         .as_ref()
@@ -126,6 +136,24 @@ pub async fn ensure(
         certs,
         has_keys_left: budget.has_keys_left,
     })
+}
+
+/// Makes the next write read the Secrets of nodes and clients again, and put back what somebody else has changed.
+fn expire_written_secrets(context: &Context, view: KubernetesView<'_>, cache: &mut CertificateCache) {
+    let interval = if view.watched.pods.iter().all(|pod| pod.ready) {
+        COMPARISON_INTERVAL
+    } else {
+        COMPARISON_INTERVAL_WITH_UNREADY_POD
+    };
+    if cache.compared_at.is_some_and(|at| is_recent(at, interval, view.now)) {
+        return;
+    }
+
+    cache.compared_at = Some(view.now);
+    for name in cache.known.iter().flat_map(|certs| certs.leaves.keys()) {
+        let key = secrets::secret_key(&view.cluster.names.namespace, name);
+        context.applied.forget(&key);
+    }
 }
 
 /// The same without new keys and writes, for `plan`.

@@ -552,6 +552,25 @@ fn topics_without_a_spare_replica_do_not_let_certificates_expire() {
 }
 
 #[test]
+fn a_secret_that_somebody_has_changed_is_repaired() {
+    on_one_thread(async {
+        let mut simulation = Simulation::ready().await;
+        let (name, other) = ("orders-brokers-100-tls", "orders-brokers-101-tls");
+        let before = texts(&simulation, name);
+        let pods = simulation.pod_uids();
+
+        let certificate = simulation.get("secrets", other).unwrap()["data"]["node.pem"].clone();
+        simulation.edit("secrets", name, |secret| secret["data"]["node.pem"] = certificate);
+        assert_ne!(texts(&simulation, name), before);
+
+        Simulation::pass_time(300);
+        assert!(simulation.until(|simulation| texts(simulation, name) == before).await);
+        simulation.settle().await.unwrap();
+        assert_eq!(simulation.pod_uids(), pods);
+    });
+}
+
+#[test]
 fn an_unreadable_list_of_former_certificates_gets_an_event() {
     on_one_thread(async {
         let mut simulation = Simulation::ready().await;
