@@ -11,8 +11,7 @@ spec:
     matchLabels: {{- include "productionkafka.selector" . | nindent 6 }}
   policyTypes: [Ingress, Egress]
   ingress:
-  # Metrics, which have the names of topics and groups. In an ambient mesh, they arrive at port 15008. Probes need no rule,
-  # because a pod's own Kubernetes node may always connect.
+  # Metrics, which have the names of topics and groups. In an ambient mesh, they arrive at port 15008.
   - ports:
     - {port: 8080, protocol: TCP}
     - {port: 15008, protocol: TCP}
@@ -24,6 +23,12 @@ spec:
     - namespaceSelector:
         matchLabels: {kubernetes.io/metadata.name: monitoring}
     {{- end }}
+  # A pod's own Kubernetes node may always connect. But Istio's ambient mesh gives the kubelet's probes these addresses.
+  - ports:
+    - {port: 8080, protocol: TCP}
+    from:
+    - ipBlock: {cidr: 169.254.7.127/32}
+    - ipBlock: {cidr: "fd16:9254:7127:1337:ffff:ffff:ffff:ffff/128"}
   {{- if and .Values.statusPage.enabled .Values.statusPage.from }}
   - ports:
     - {port: 8081, protocol: TCP}

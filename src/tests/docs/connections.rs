@@ -11,7 +11,7 @@ use serde_json::Value;
 use std::collections::BTreeSet;
 
 /// Each row of the table, and what it allows in that cluster: the policy, the direction, the peer and the ports.
-const ROWS: [(&str, &[&str]); 11] = [
+const ROWS: [(&str, &[&str]); 12] = [
     (
         "| the nodes, and the operator in its own namespace | ports 9090 and 9091 |",
         &[
@@ -56,6 +56,13 @@ const ROWS: [(&str, &[&str]); 11] = [
             "nodes from *: 9404",
             "nodes from namespace metadata.name=monitoring: 9404",
             "nodes from namespace metadata.name=operators name=productionkafka: 9404",
+        ],
+    ),
+    (
+        "| the link-local addresses that Istio's ambient mesh gives the kubelet | port 9089, for its probes |",
+        &[
+            "nodes from 169.254.7.127/32: 9089",
+            "nodes from fd16:9254:7127:1337:ffff:ffff:ffff:ffff/128: 9089",
         ],
     ),
     (

@@ -5,6 +5,7 @@
 //! | controllers | 9090 | this cluster's nodes, the operator |
 //! | brokers | 9091 | this cluster's nodes, the operator, its ACL Jobs, the pods of its mirrors |
 //! | brokers | client ports | see below |
+//! | nodes | 9089 | the kubelet, as Istio's ambient mesh shows it |
 //! | nodes | 9404 | the operator, and `monitoring.allowedPeers`; without those, the own namespace and `metrics_from` |
 //! | DNS, ports 9090 and 9091 of own nodes | | nodes; ACL Jobs (9091 only) |
 //! | JWKS endpoints of OAuth listeners at any address, or the proxy to them | | brokers |
@@ -65,7 +66,7 @@ fn nodes(cluster: &Cluster, operator: &NetworkPolicyPeer, metrics_from: &[Networ
     let spec = NetworkPolicySpec {
         pod_selector: Some(labels::matching(labels::nodes_selector(names))),
         policy_types: Some(both_directions()),
-        ingress: Some(metrics.into_iter().collect()),
+        ingress: Some(metrics.into_iter().chain([kubelet_in_mesh()]).collect()),
         egress: Some(vec![
             dns(),
             to(&[ports::CONTROLLER, ports::REPLICATION], own_nodes(names)),
@@ -73,6 +74,20 @@ fn nodes(cluster: &Cluster, operator: &NetworkPolicyPeer, metrics_from: &[Networ
         ]),
     };
     policy(cluster, "nodes", spec)
+}
+
+/// A pod's own Kubernetes node may always connect. But Istio's ambient mesh gives the kubelet's probes these link-local
+/// addresses, which some network plugins filter.
+fn kubelet_in_mesh() -> NetworkPolicyIngressRule {
+    let address = |cidr: &str| NetworkPolicyPeer {
+        ip_block: Some(IPBlock {
+            cidr: cidr.to_owned(),
+            except: None,
+        }),
+        ..NetworkPolicyPeer::default()
+    };
+    let addresses = ["169.254.7.127/32", "fd16:9254:7127:1337:ffff:ffff:ffff:ffff/128"];
+    from(ports::PROBES.into(), addresses.map(address).into())
 }
 
 /// Metrics have the names and the traffic of all topics and groups, so other tenants must not read them.
