@@ -61,12 +61,14 @@ impl<'a> Model<'a> {
             .volumes
             .push(json!({"name": "tmp", "emptyDir": {"sizeLimit": "1Gi"}}));
 
+        // GKE Autopilot rejects a pod with a required anti-affinity and less CPU.
+        let cpu = if additions.affinity.is_some() { "500m" } else { "50m" };
         let container = json!({
             "name": "tools", "image": self.kafka.image, "command": ["sleep", seconds.to_string()], "workingDir": "/tmp",
             "env": additions.variables,
             "resources": {
                 // The limit for local storage covers `/tmp` and the logs.
-                "requests": {"cpu": "50m", "memory": "256Mi", "ephemeral-storage": "256Mi"},
+                "requests": {"cpu": cpu, "memory": "256Mi", "ephemeral-storage": "256Mi"},
                 "limits": {"cpu": "2", "memory": "768Mi", "ephemeral-storage": "1280Mi"},
             },
             "securityContext": self.kafka.security_context,
