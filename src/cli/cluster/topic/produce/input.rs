@@ -42,12 +42,13 @@ impl Input {
             if self.chunks.recv_many(&mut chunks, most_chunks).await == 0 {
                 return Ok((!text.is_empty()).then_some(text));
             }
+            let searched = text.len();
             for chunk in chunks {
                 text.extend(chunk?);
             }
 
-            if let Some(last_break) = text.iter().rposition(|byte| *byte == b'\n') {
-                self.unfinished = text.split_off(last_break + 1);
+            if let Some(last_break) = text.iter().skip(searched).rposition(|byte| *byte == b'\n') {
+                self.unfinished = text.split_off(searched + last_break + 1);
                 return Ok(Some(text));
             }
             if text.len() > MAX_LINE_BYTES {
