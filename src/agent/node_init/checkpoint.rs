@@ -7,6 +7,10 @@ use std::path::Path;
 
 /// In each log directory: up to which offset each partition is flushed. Kafka creates the file when it starts.
 pub const RECOVERY_POINTS: &str = "recovery-point-offset-checkpoint";
+/// In each log directory: up to which offset each partition is acknowledged.
+pub const HIGH_WATERMARKS: &str = "replication-offset-checkpoint";
+/// In each log directory: up to which offset each partition is compacted.
+pub const CLEANED_OFFSETS: &str = "cleaner-offset-checkpoint";
 /// In each replica: the offset at which each leader epoch begins.
 pub const LEADER_EPOCHS: &str = "leader-epoch-checkpoint";
 

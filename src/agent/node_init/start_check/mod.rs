@@ -3,6 +3,7 @@
 mod log_copy;
 mod log_exchange;
 mod replica_check;
+mod stale_replicas;
 pub(super) mod start;
 mod start_messages;
 mod stored_logs;

@@ -3,6 +3,7 @@
 //! The pod asks them itself, so the check also works while the operator is down.
 
 use super::log_exchange::{LogExchange, Tls};
+use super::stale_replicas::{self, Absences};
 use super::stored_logs::{self, StoredReplicas, UnflushedWrites};
 use crate::agent::node_init::NodeInitError;
 use crate::agent::node_init::properties::NodeConfig;
@@ -11,7 +12,7 @@ use futures::future::join_all;
 use productionkafka_decisions::model::start_check::StartCheck;
 use productionkafka_decisions::planner::start_check::broker_start::{LocalLog, StartObstacle};
 use productionkafka_decisions::planner::start_check::start_decision::{
-    FullerReplica, KafkaFacts, KnownLogs, StartDecision, StartInput, VolumeFacts,
+    FullerReplica, KafkaFacts, KnownLogs, SHORT_WAIT, StartDecision, StartInput, VolumeFacts,
 };
 use productionkafka_kafka_client::{
     ClientOptions, Endpoint, Endpoints, KafkaAdmin as _, KafkaClient, KafkaError, PartitionState, QuorumView, Target,
@@ -22,13 +23,15 @@ use std::io::ErrorKind;
 use std::net::Ipv6Addr;
 use std::path::Path;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tokio::net::TcpStream;
 
 const TLS_DIRECTORY: &str = "/etc/kafka/tls";
 /// It includes the DNS lookup.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 const ELECTIONS_PER_REQUEST: usize = 1000;
+/// After this time, it is worth waiting for Kafka to say which replicas are stale. A new pod's network may not work at once.
+const LONG_ABSENCE: Duration = Duration::from_hours(1);
 
 /// A port in the pod of another broker.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -57,6 +60,8 @@ pub struct ReplicaCheck<'a> {
     /// An earlier check has found that another replica has more records.
     was_behind: bool,
     attempts: usize,
+    /// A broker has answered the last check.
+    has_kafka_answered: bool,
     /// What the previous container knew, until the exchange begins.
     inherited: KnownLogs,
     /// Present once another broker may need this one's logs, or the other way round.
@@ -72,6 +77,7 @@ impl<'a> ReplicaCheck<'a> {
             stored: StoredReplicas::default(),
             was_behind,
             attempts: 0,
+            has_kafka_answered: false,
             inherited,
             exchange: None,
         }
@@ -85,6 +91,7 @@ impl<'a> ReplicaCheck<'a> {
 
         let kafka = self.ask_kafka(&client, cluster, volumes).await;
         let kafka = kafka.map_err(|error| error.explain());
+        self.has_kafka_answered = kafka.is_ok();
         // With both roles, Kafka could only answer the brokers that wait once they have started and given it a quorum.
         let may_be_awaited = self.config.is_controller && kafka.is_err();
         let input = StartInput {
@@ -118,6 +125,48 @@ impl<'a> ReplicaCheck<'a> {
         let is_behind = |obstacle: &StartObstacle| matches!(obstacle, StartObstacle::FewerRecords { .. });
         self.was_behind |= decision.obstacles.iter().any(is_behind);
         Ok(decision)
+    }
+
+    /// Call this once nothing blocks the start. Without an answer, it drops nothing, because the others may need this broker
+    /// for their quorum.
+    pub async fn drop_stale_replicas(&mut self, cluster: &StartCheck) -> Result<(), NodeInitError> {
+        let absences = Absences::read(&self.config.directories);
+        let is_long = absences.longest() >= LONG_ABSENCE;
+        if self.stored.replicas.is_empty() || !(is_long || self.has_kafka_answered) {
+            return Ok(());
+        }
+
+        let began = Instant::now();
+        let stale = loop {
+            let client = self.client_for_peers(cluster).await?;
+            self.attempts += 1;
+            let error = match stale_replicas::find(&client, self.broker, &self.stored, &absences).await {
+                Ok(stale) => break stale,
+                Err(error) => error.explain(),
+            };
+
+            if !is_long || began.elapsed() > SHORT_WAIT || self.are_peers_starting(cluster).await {
+                eprintln!("can't find out whether compacted topics have missed deletions: {error}");
+                return Ok(());
+            }
+            tokio::time::sleep(CONNECT_TIMEOUT).await;
+        };
+
+        for replica in stale {
+            let path = replica.path.display();
+            // Kafka takes a volume offline that it can't write to, so the replica stays unused.
+            match stale_replicas::remove(&replica.path) {
+                Ok(()) => println!("dropped {path}, which may have missed deletions; Kafka copies it again"),
+                Err(error) => eprintln!("can't drop {path}, which may have missed deletions: {error}"),
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether the network works, and Kafka listens on no other broker, as after a hibernation.
+    async fn are_peers_starting(&self, cluster: &StartCheck) -> bool {
+        let starting = self.peers_with_port(cluster, BROKER_PORT, Port::Closed).await;
+        !starting.is_empty() && !self.is_open_on_any_peer(cluster, BROKER_PORT).await
     }
 
     pub fn known_logs(&self) -> KnownLogs {

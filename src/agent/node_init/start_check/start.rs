@@ -175,6 +175,11 @@ async fn wait_until_unblocked(
         write(&marker_path, &json!(marker).to_string())?;
     }
 
+    let cluster = read_start_check(check_path)?;
+    if cluster.applies_to(config.node_id.cast_signed()) {
+        check.drop_stale_replicas(&cluster).await?;
+    }
+
     if has_waited {
         // The pod's status keeps its message until Kafka has recovered its logs, so the log withdraws the reports.
         println!("{REPORT_PREFIX}null\n{REASONS_PREFIX}null\nthe broker no longer waits, and starts");
