@@ -18,6 +18,7 @@ use resource_file::FileError;
 use serde_json::Value;
 use std::path::Path;
 use std::sync::Arc;
+use yaml::{FileSize, YamlError};
 
 #[derive(Default)]
 pub struct Manifests {
@@ -98,11 +99,38 @@ impl Manifests {
         }
 
         let first_resource = self.resources.len();
-        for document in documents {
-            self.add_document(file, &Arc::new(document));
+        if let Err(error) = self.add_documents(file, documents) {
+            self.resources.truncate(first_resource);
+            self.note(file, 1, severity_of_failure(file, &text), &error.to_string());
         }
         self.note_stray_text(file, first_resource);
         Ok(())
+    }
+
+    /// Fails as soon as the file is known to be too large.
+    fn add_documents(&mut self, file: &File, documents: Vec<Document>) -> Result<(), YamlError> {
+        let mut size = FileSize::of_documents(documents.len());
+
+        for document in documents {
+            if size.is_too_large() {
+                break;
+            }
+            let before = self.resources.len();
+            self.add_document(file, &Arc::new(document));
+
+            // A list is one document.
+            let added = self.resources.get(before..).unwrap_or_default();
+            size.resources += added.len().saturating_sub(1);
+            for manifest in added {
+                size.add(&manifest.resource);
+            }
+        }
+
+        if size.is_too_large() {
+            Err(YamlError::TooLarge)
+        } else {
+            Ok(())
+        }
     }
 
     /// The marker of a merge conflict is valid YAML, but kubectl and Kustomize fail on a document that isn't an object.
@@ -129,12 +157,7 @@ impl Manifests {
             Ok(value) => value,
             Err(why) => {
                 let hint = text::odd_space(&document.text).map(|space| format!("; in this document, {space}"));
-                let is_foreign = file.role == Role::Found && !is_own;
-                let severity = if is_foreign {
-                    Severity::NotChecked
-                } else {
-                    Severity::Error
-                };
+                let severity = severity_of_failure(file, &document.text);
                 return self.note(file, line, severity, &(why + &hint.unwrap_or_default()));
             }
         };
@@ -172,6 +195,15 @@ impl Manifests {
             field: None,
             message: message.to_owned(),
         });
+    }
+}
+
+/// A folder may have files of other projects, which this operator doesn't judge.
+fn severity_of_failure(file: &File, text: &str) -> Severity {
+    if file.role == Role::Found && !looks_own(text) {
+        Severity::NotChecked
+    } else {
+        Severity::Error
     }
 }
 

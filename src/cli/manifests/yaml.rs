@@ -3,6 +3,7 @@
 pub(crate) mod positions;
 
 use serde::{Serialize, de::DeserializeOwned};
+use serde_json::Value;
 use serde_saphyr::DuplicateKeyPolicy;
 
 #[derive(Debug, thiserror::Error)]
@@ -23,6 +24,38 @@ pub enum YamlError {
 const MAX_DOCUMENTS: usize = 50_000;
 const MAX_VALUES: usize = 5_000_000;
 const MAX_ALIASES: usize = 50_000;
+const MAX_TEXT_BYTES: usize = 64 << 20;
+
+/// The size of a file whose documents are parsed one by one, because the parser then limits only each of them.
+pub struct FileSize {
+    pub resources: usize,
+    values: usize,
+    text_bytes: usize,
+}
+
+impl FileSize {
+    pub const fn of_documents(count: usize) -> Self {
+        Self {
+            resources: count,
+            values: 0,
+            text_bytes: 0,
+        }
+    }
+
+    pub fn add(&mut self, value: &Value) {
+        self.values += 1;
+        match value {
+            Value::String(text) => self.text_bytes += text.len(),
+            Value::Array(items) => items.iter().for_each(|item| self.add(item)),
+            Value::Object(fields) => fields.values().for_each(|field| self.add(field)),
+            _ => {}
+        }
+    }
+
+    pub const fn is_too_large(&self) -> bool {
+        self.resources > MAX_DOCUMENTS || self.values > MAX_VALUES || self.text_bytes > MAX_TEXT_BYTES
+    }
+}
 
 /// Writes a value as a YAML document. Strings that other parsers could read as booleans or dates are quoted.
 pub fn to_string<T: Serialize>(value: &T) -> Result<String, YamlError> {
@@ -38,8 +71,7 @@ pub fn from_str<T: DeserializeOwned>(text: &str) -> Result<T, YamlError> {
 /// YAML parser again for each type within the resource.
 #[cfg(test)]
 pub fn typed<T: DeserializeOwned>(text: &str) -> Result<T, YamlError> {
-    productionkafka_api::json::typed(&from_str::<serde_json::Value>(text)?)
-        .map_err(|error| YamlError::Read(error.to_string()))
+    productionkafka_api::json::typed(&from_str::<Value>(text)?).map_err(|error| YamlError::Read(error.to_string()))
 }
 
 /// Reads all YAML documents that aren't empty. Of a key that is repeated, the last value counts, as for kubectl.
@@ -70,7 +102,7 @@ pub fn documents<T: DeserializeOwned>(text: &str) -> Result<Vec<T>, YamlError> {
 /// One document, for a caller that reports lines itself.
 pub(crate) struct Parsed {
     /// Or why the text isn't valid.
-    pub value: Result<serde_json::Value, String>,
+    pub value: Result<Value, String>,
     /// The line of the error, or of the first key that is repeated.
     pub problem_line: Option<usize>,
 }
@@ -136,7 +168,7 @@ fn options(duplicate_keys: DuplicateKeyPolicy) -> serde_saphyr::Options {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use serde_json::{Value, json};
+    use serde_json::json;
 
     #[test]
     fn a_file_can_have_more_resources_than_a_namespace_and_has_a_limit() {

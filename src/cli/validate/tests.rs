@@ -460,6 +460,23 @@ fn the_resource_that_exceeds_a_budget_is_an_error() {
 }
 
 #[test]
+fn a_file_with_too_many_resources_is_one_error() {
+    let topic = resource("KafkaTopic", "a", "cluster: orders");
+    let list = json!({"apiVersion": "v1", "kind": "List", "items": vec![json!({}); 25_000]});
+
+    for text in [topic.repeat(50_001), format!("{topic}---\n{list}\n---\n{list}\n")] {
+        let report = of_files(&[("a.yaml", &text)]);
+        assert_eq!(report.problems.len(), 1);
+        assert_eq!(report.count(Severity::Error), 1);
+        assert!(
+            report.text().contains("it can have 50000 resources"),
+            "{}",
+            report.text()
+        );
+    }
+}
+
+#[test]
 fn a_limit_with_which_brokers_would_be_evicted_is_an_error() {
     let text = PRODUCTION.replacen(
         "limits: {memory: 1Gi}",
