@@ -85,7 +85,11 @@ fn logins(status: &ApplicationsStatus, now: Timestamp) -> Option<Fact> {
 fn quotas(status: &ApplicationsStatus, now: Timestamp) -> Option<Fact> {
     let known = status.throttled.iter().map(|entry| {
         let duration = age(&entry.since, now);
-        format!("user {} exceeds its {}, for {duration}", entry.user, entry.quota)
+        format!(
+            "user {} exceeds its {}, for {duration}",
+            entry.user,
+            entry.quota.possible_causes()
+        )
     });
     let unknown = brokers(&status.unknown_throttling)
         .map(|brokers| format!("the metrics of {brokers} show throttled users after the next restart"));

@@ -84,3 +84,15 @@ pub enum QuotaField {
     RequestPercentage,
     ControllerMutationRate,
 }
+
+impl QuotaField {
+    /// The fields that can cause such a delay. Brokers forward the requests that create or delete partitions, and record
+    /// their delay like that of any other request.
+    pub const fn possible_causes(self) -> &'static str {
+        match self {
+            Self::ProducerByteRate => "producerByteRate",
+            Self::ConsumerByteRate => "consumerByteRate",
+            Self::RequestPercentage | Self::ControllerMutationRate => "requestPercentage or controllerMutationRate",
+        }
+    }
+}

@@ -30,12 +30,11 @@ const THROTTLE_TIME: &str = "kafka_server_quota_throttle_time_ms";
 const BYTE_RATE: &str = "kafka_server_quota_byte_rate";
 const ERRORS: &str = "kafka_network_requestmetrics_errors_total";
 
-/// Kafka's `QuotaType`s that apply to clients.
-const QUOTAS: [(&str, QuotaField); 4] = [
+/// Kafka's `QuotaType`s under which brokers record the delays of clients.
+const QUOTAS: [(&str, QuotaField); 3] = [
     ("Produce", QuotaField::ProducerByteRate),
     ("Fetch", QuotaField::ConsumerByteRate),
     ("Request", QuotaField::RequestPercentage),
-    ("ControllerMutation", QuotaField::ControllerMutationRate),
 ];
 
 #[derive(Debug, PartialEq)]

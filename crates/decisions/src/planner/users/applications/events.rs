@@ -38,7 +38,8 @@ pub fn between(old: &KafkaUserStatus, new: &KafkaUserStatus) -> Vec<UserEvent> {
             reason: "Throttled",
             note: format!(
                 "Kafka delays user {}, because it exceeds its {}; reduce the load or raise the quota",
-                entry.user, entry.quota
+                entry.user,
+                entry.quota.possible_causes()
             ),
         });
     }
