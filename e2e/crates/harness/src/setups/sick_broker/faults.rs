@@ -61,10 +61,14 @@ impl Drop for Fault {
     }
 }
 
-/// Connections to the listener open, and no byte comes back.
+/// Connections to the listener open, and no byte comes back. The rule is on the broker's Kubernetes node, so it outlasts
+/// the pod.
 pub fn silence_listener(fixture: &Fixture<'_>, broker: i32) -> Result<Fault> {
-    let rule = format!("OUTPUT -p tcp --sport {LISTENER_PORT} --tcp-flags PSH PSH");
-    Fault::drop_packets(fixture.context, &pod_network(fixture, broker)?, &rule)
+    let rule = format!(
+        "FORWARD -s {} -p tcp --sport {LISTENER_PORT} --tcp-flags PSH PSH",
+        pod_range(fixture, broker)?
+    );
+    Fault::drop_packets(fixture.context, &node_network(&fixture.pod(broker)?)?, &rule)
 }
 
 /// The rule is on the broker's Kubernetes node, as a wrong firewall would be, so it outlasts the pod.
@@ -166,6 +170,13 @@ fn pod_network(fixture: &Fixture<'_>, broker: i32) -> Result<String> {
 fn node_network(pod: &Pod) -> Result<String> {
     let node = pod.spec.node_name.as_deref().context("the pod has a Kubernetes node")?;
     Ok(format!("--net=/run/netns/{node}"))
+}
+
+/// The addresses that the broker's Kubernetes node gives its pods.
+fn pod_range(fixture: &Fixture<'_>, broker: i32) -> Result<String> {
+    let address = address(&fixture.pod(broker)?)?;
+    let (network, _) = address.rsplit_once('.').context("the pod has an IPv4 address")?;
+    Ok(format!("{network}.0/24"))
 }
 
 fn address(pod: &Pod) -> Result<String> {

@@ -18,6 +18,7 @@ use std::time::Duration;
 const LEADERS_RETURN_SECONDS: i64 = 45;
 /// The operator waits for each of its requests to the controllers.
 const QUORUM_NAMED: Duration = Duration::from_secs(75);
+const REQUEST_SEEN: Duration = Duration::from_secs(45);
 
 #[derive(Clone, Copy)]
 enum AfterCure {
@@ -32,7 +33,7 @@ pub fn dead_listener(fixture: &Fixture<'_>) -> Result<()> {
         fixture,
         faults::silence_listener,
         Subject::ListenerOf,
-        AfterCure::FaultEndsWithPod,
+        AfterCure::FaultStays,
     )
 }
 
@@ -104,7 +105,7 @@ pub fn read_only_disk(fixture: &Fixture<'_>) -> Result<()> {
 }
 
 pub fn dns_down(fixture: &Fixture<'_>) -> Result<()> {
-    fixture.prepare()?;
+    let broker = fixture.prepare()?;
     let _expected = fixture.witness.expect(Expected::DnsDown, "only the witness has DNS");
     let ready_since = || -> Result<Vec<_>> { Ok(fixture.pods()?.iter().map(Pod::ready_since).collect()) };
     let before = ready_since()?;
@@ -112,9 +113,11 @@ pub fn dns_down(fixture: &Fixture<'_>) -> Result<()> {
     let faults = faults::cut_dns(fixture)?;
     let begun = Timestamp::now();
     let observation = fixture.observe(Subject::Dns, begun, Observation::is_named_and_alerted)?;
+    let refused = restart_waits_for_dns(fixture, broker);
     drop(faults);
 
     let mut complaints = observation.complaints();
+    complaints.extend(refused.err().map(|error| format!("{error:#}")));
     let mut views = observation.views.iter();
     if let Some(view) = views.find(|view| !observation::blamed_brokers(view).is_empty()) {
         complaints.push(format!("a broker was blamed: {}", view.headline));
@@ -123,6 +126,22 @@ pub fn dns_down(fixture: &Fixture<'_>) -> Result<()> {
         complaints.push("a broker has turned unready".to_owned());
     }
     conclude(fixture, begun, complaints)
+}
+
+/// Requests a restart, and takes the request back.
+fn restart_waits_for_dns(fixture: &Fixture<'_>, broker: i32) -> Result<()> {
+    let annotate = |text: &str| fixture.kubectl(&["annotate", "pod", &three_nodes::pod(broker), text]);
+
+    annotate("productionkafka.dev/restart=true")?;
+    let blocked = fixture
+        .context
+        .wait_until("the restart waits for DNS", REQUEST_SEEN, || {
+            let reasons = fixture.status("rollout.blockedBy")?;
+            ensure!(reasons.contains("DNS doesn't resolve"), "{reasons}");
+            Ok(Some(()))
+        });
+    annotate("productionkafka.dev/restart-")?;
+    blocked
 }
 
 /// The active controller is one of the two nodes that hang, so nobody fences them.

@@ -2,6 +2,7 @@
 //! lose records, leak them, or give a wrong result.
 
 mod access;
+mod brokers;
 mod facts;
 mod first_start;
 mod outages;
@@ -37,6 +38,7 @@ fn run(context: &Context) -> Result<Report> {
     if report.setup("the cluster of the README is Ready", || start(context)) {
         access::tests(context, &mut report)?;
         facts::tests(context, &mut report)?;
+        brokers::tests(context, &mut report)?;
         records::tests(context, &mut report)?;
         report.test("first start: an edit corrects pools that never started", || {
             first_start::corrected_pools(context)
