@@ -97,6 +97,10 @@ impl KafkaState {
         if !matches!(change.resource, ConfigResource::Group(_)) {
             self.alterations.push(format!("{:?} {:?}", change.resource, change.ops));
         }
+        if matches!(change.resource, ConfigResource::Topic(_)) {
+            self.deliver_settings(brokers);
+        }
+
         let mut nothing = BTreeMap::new();
         let values = match &change.resource {
             ConfigResource::Topic(name) => self

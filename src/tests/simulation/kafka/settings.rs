@@ -92,6 +92,16 @@ impl KafkaState {
         all
     }
 
+    /// Brokers apply the metadata log in its order, so they have these settings before any later change of a topic.
+    pub(super) fn deliver_settings(&mut self, brokers: &[i32]) {
+        for id in brokers {
+            let dynamic = self.dynamic_of(*id);
+            if let Some(settings) = self.settings.get_mut(id) {
+                settings.tell(&dynamic);
+            }
+        }
+    }
+
     /// The broker's configuration, as it returns it to an admin client.
     pub fn described(&self, id: i32) -> Vec<ConfigEntry> {
         let settings = self.settings.get(&id).cloned().unwrap_or_default();
