@@ -168,11 +168,6 @@ impl Invariants {
         drained.into_iter().any(names)
     }
 
-    pub fn is_stopped(&self, node: i32) -> bool {
-        let mut states = self.identity.iter();
-        states.any(|state| state.observed.stopped_nodes.contains(&node))
-    }
-
     /// Checks an eviction or deletion by the operator. `down`: how many pods weren't ready.
     pub fn disrupted(&mut self, key: &Key, was_up: bool, down: usize) {
         self.restarts.push(key.name.clone());
