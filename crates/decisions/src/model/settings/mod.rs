@@ -7,5 +7,6 @@ pub mod config_values;
 pub mod dynamic_config;
 pub mod log_levels;
 pub mod properties;
+pub mod request_limit;
 pub mod retention;
 pub mod setting_bounds;

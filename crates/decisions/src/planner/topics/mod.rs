@@ -12,6 +12,7 @@ pub mod topic_tiering;
 
 use super::ready_state::{self, ReadyState};
 use super::reasons::TopicReason;
+use crate::model::settings::request_limit;
 use crate::model::{Cluster, Finding};
 use crate::stored::users_and_topics::has_topic_without_id;
 use config_edit::TopicSettings;
@@ -222,6 +223,19 @@ fn retention_below_segment(config: &BTreeMap<String, String>, cluster: &Cluster)
     })
 }
 
+fn batches_above_request_limit(config: &BTreeMap<String, String>, cluster: &Cluster) -> Option<String> {
+    let allowed: u64 = config.get("max.message.bytes")?.trim().parse().ok()?;
+    let limit = request_limit::of_cluster(cluster)?;
+
+    (allowed > limit).then(|| {
+        format!(
+            "; warning: max.message.bytes is {allowed}, but brokers close a connection whose request has more than \
+             {limit} bytes: raise their heap, or {} in the ProductionKafka",
+            request_limit::KEY
+        )
+    })
+}
+
 fn unclean_elections(config: &BTreeMap<String, String>) -> Option<String> {
     let value = config.get("unclean.leader.election.enable")?;
     let warning = "; warning: with unclean.leader.election.enable, a replica that is out of sync can become the leader, \
@@ -354,6 +368,7 @@ fn state_in_place(
         high_minimum(found, config),
         spare_replica::warning(topic, cluster).map(|warning| format!("; warning: {warning}")),
         retention_below_segment(config, cluster),
+        batches_above_request_limit(config, cluster),
         unclean_elections(config),
         changelog::warning(&name_of(topic), config).map(|warning| format!("; warning: {warning}")),
         topic_tiering::warning(config, cluster),

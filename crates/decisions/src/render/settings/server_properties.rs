@@ -4,6 +4,7 @@
 use crate::model::listeners::ports;
 use crate::model::principals::Principals;
 use crate::model::settings::properties;
+use crate::model::settings::request_limit;
 use crate::model::{Cluster, ClusterState, Node, Pool, names};
 use crate::render::input::Input;
 use crate::render::listeners::listener_properties;
@@ -46,7 +47,7 @@ const CONTROLLERS: [(&str, &str); 1] = [
 ];
 
 /// Settings of every node with the role broker.
-const BROKERS: [(&str, &str); 7] = [
+const BROKERS: [(&str, &str); 6] = [
     // A follower often asks a new leader before that one knows that it leads. Writes with `acks=all` wait for its next
     // attempt, which comes after 1 s by default.
     ("replica.fetch.backoff.ms", "100"),
@@ -56,7 +57,6 @@ const BROKERS: [(&str, &str); 7] = [
     ("max.connections", "10000"),
     ("max.connections.per.ip", "1000"),
     ("max.connection.creation.rate", "200"),
-    ("socket.request.max.bytes", "104857600"),
     // A SASL user that was deleted is disconnected after an hour at most.
     ("connections.max.reauth.ms", "3600000"),
 ];
@@ -151,6 +151,10 @@ pub fn server_properties(input: &Input<'_>, node: &Node<'_>) -> String {
     }
     if roles.broker {
         extend(&mut all, &BROKERS);
+        all.insert(
+            request_limit::KEY.into(),
+            request_limit::derived(cluster, node.pool).to_string(),
+        );
         racks(&mut all, cluster, node);
         if cluster.security.creates_topics_automatically() {
             extend(&mut all, &[("auto.create.topics.enable", "true")]);

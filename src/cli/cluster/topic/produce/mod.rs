@@ -12,12 +12,14 @@ use input::{Input, MAX_CHUNKS};
 use productionkafka_kafka_client::log::log_client::Log;
 use productionkafka_kafka_client::records::Fields;
 use productionkafka_runtime::shutdown;
+use std::iter::Peekable;
 use std::process::ExitCode;
 use std::time::Instant;
 use writer::{BATCH_BYTES, Place, Writer};
 
-/// Of the records that are written together. Their headers can make them much larger than the lines.
-const ROUND_BYTES: usize = 20 << 20;
+/// Of the records that are written together. Their headers can make them much larger than the lines. They may become
+/// one request, and brokers with a small heap accept 17 MiB.
+const ROUND_BYTES: usize = 15 << 20;
 const ROUND_RECORDS: usize = 50_000;
 
 #[derive(Debug, clap::Args)]
@@ -118,14 +120,15 @@ impl Args {
 }
 
 /// A record that Kafka may find too large ends its round, so that no later one is written then.
-fn take_round<'a>(records: &mut impl Iterator<Item = Fields<'a>>) -> Vec<Fields<'a>> {
+fn take_round<'a>(records: &mut Peekable<impl Iterator<Item = Fields<'a>>>) -> Vec<Fields<'a>> {
     let mut round = Vec::new();
     let mut bytes = 0;
-    for record in records.take(ROUND_RECORDS) {
+    while let Some(record) = records.next_if(|next| round.is_empty() || bytes + next.max_stored_bytes() <= ROUND_BYTES)
+    {
         let size = record.max_stored_bytes();
         bytes += size;
         round.push(record);
-        if size > BATCH_BYTES || bytes > ROUND_BYTES {
+        if size > BATCH_BYTES || round.len() == ROUND_RECORDS {
             break;
         }
     }
@@ -178,6 +181,22 @@ fn partition_of(key: &[u8], partitions: usize) -> usize {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_large_record_makes_no_round_larger_than_a_request() {
+        let small = vec![0; 1 << 10];
+        let large = vec![0; 10 << 20];
+        let values = std::iter::repeat_n(&small, 10_000).chain([&large, &small]);
+        let record = |value| Fields {
+            key: None,
+            value: Some(value),
+            headers: Vec::new(),
+        };
+        let mut records = values.map(Vec::as_slice).map(record).peekable();
+
+        let lengths = [(); 3].map(|()| take_round(&mut records).len());
+        assert_eq!(lengths, [10_000, 1, 1]);
+    }
 
     #[test]
     fn an_error_says_which_lines_are_written() {

@@ -1,4 +1,4 @@
-//! A broker comes back right after a long absence.
+//! A broker comes back right after a long absence, and survives large requests.
 
 use super::access::fixture::{self, Librdkafka};
 use anyhow::{Result, ensure};
@@ -51,9 +51,27 @@ write_others(20)
 print('compacted')
 ";
 
+/// Eight producers each send one record at the same time: first far above the limit for a request, and then just below it.
+const OVERSIZED: &str = "
+from concurrent.futures import ThreadPoolExecutor
+def send(size):
+    errors = []
+    p = Producer({**conf, 'message.max.bytes': 100_000_000, 'message.timeout.ms': 20_000, 'log_level': 0})
+    p.produce('trial-large', bytes(size), partition=0, on_delivery=lambda error, _: errors.append(error))
+    p.flush(60)
+    return errors[0].name() if errors[0] else 'written'
+with ThreadPoolExecutor(8) as pool:
+    for size in [80_000_000, 16_000_000]: print('written' in set(pool.map(send, [size] * 8)))
+print(send(1000))
+";
+
 pub fn tests(context: &Context, report: &mut Report) -> Result<()> {
     report.test("brokers: deleted keys stay deleted after a long stop", || {
         long_absence(context)
+    });
+    fixture::clean(context)?;
+    report.test("brokers: oversized records end no broker", || {
+        oversized_records(context)
     });
     fixture::clean(context)
 }
@@ -98,5 +116,25 @@ fn long_absence(context: &Context) -> Result<()> {
     ensure!(print("leader()")? == node, "broker {node} doesn't lead again");
     let keys = print("keys()")?;
     ensure!(keys == "['other']", "broker {node} has the keys {keys}");
+    Ok(())
+}
+
+fn oversized_records(context: &Context) -> Result<()> {
+    fixture::create(context, &fixture::topic("trial-large", 1))?;
+    let python = start_client(context)?;
+
+    let selector = format!("--selector=productionkafka.dev/cluster={CLUSTER}");
+    let path = "--output=jsonpath={.items[*].status.containerStatuses[*].restartCount}";
+    let restarts = || context.kubectl(&["-n", NAMESPACE, "get", "pods", &selector, path]);
+    let before = restarts()?;
+    ensure!(!before.is_empty(), "no pod matches {selector}");
+
+    let printed = python.run(OVERSIZED)?;
+    ensure!(printed.trim() == "False\nFalse\nwritten", "{printed}");
+    let after = restarts()?;
+    ensure!(
+        after == before,
+        "the restarts of the containers went from {before} to {after}"
+    );
     Ok(())
 }
