@@ -132,6 +132,7 @@ fn changed_pod_parts(why: &[RestartReason], differs: &[String]) -> Vec<String> {
         RestartReason::VolumeChanged
         | RestartReason::FileSystemResizePending
         | RestartReason::OfflineVolumeEnlarged => Some("volume"),
+        RestartReason::TokenIssuerChanged => Some("issuer of tokens"),
         RestartReason::ManualRestart => Some("asked for"),
         RestartReason::ConfigChanged => None,
     });

@@ -45,6 +45,31 @@ fn brokers_get_new_keys_without_a_restart_and_keep_theirs_while_kubernetes_gives
 }
 
 #[test]
+fn a_new_issuer_restarts_the_brokers_outside_of_the_maintenance_window() {
+    on_one_thread(async {
+        let mut simulation = with_listener(&["first"]).await;
+        simulation.settle().await.unwrap();
+        edit(&simulation, |spec| {
+            spec["maintenance"]["windows"] = json!([{"cron": "0 2 29 2 *", "duration": "1h", "timeZone": "UTC"}]);
+        });
+        simulation.settle().await.unwrap();
+
+        simulation.api.state().issuer = Some("https://issuer.example");
+        minutes(&mut simulation).await;
+        simulation.settle().await.unwrap();
+
+        for id in 100..103 {
+            let pod = simulation.get("pods", &format!("orders-brokers-{id}-0")).unwrap();
+            let annotations = &pod["metadata"]["annotations"];
+            assert_eq!(
+                annotations["productionkafka.dev/token-issuer"],
+                "https://issuer.example"
+            );
+        }
+    });
+}
+
+#[test]
 fn without_keys_the_listener_waits_and_the_status_says_why() {
     on_one_thread(async {
         let mut simulation = with_listener(&[]).await;

@@ -53,6 +53,8 @@ pub const ALLOW_DELETION: &str = "productionkafka.dev/allow-deletion";
 pub const LISTENER_FILES: &str = "productionkafka.dev/listener-files";
 /// Annotation of a pod: changes with the master key for delegation tokens.
 pub const DELEGATION_KEY: &str = "productionkafka.dev/delegation-key";
+/// Annotation of a pod: the only issuer whose tokens its broker accepts from ServiceAccounts.
+pub const TOKEN_ISSUER: &str = "productionkafka.dev/token-issuer";
 /// Annotation of a pod: its node has started with tiered storage.
 pub const TIERED_STORAGE: &str = "productionkafka.dev/tiered-storage";
 /// Annotation of a pod: serial number of the node certificate that it was started with.

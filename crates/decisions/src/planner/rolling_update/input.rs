@@ -286,6 +286,8 @@ pub enum RestartReason {
     FileSystemResizePending,
     /// Kafka has taken a full volume offline, and it has room again.
     OfflineVolumeEnlarged,
+    /// Kubernetes signs tokens with another issuer, which the broker rejects.
+    TokenIssuerChanged,
     ManualRestart,
 }
 

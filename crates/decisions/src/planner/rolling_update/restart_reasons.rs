@@ -20,9 +20,10 @@ pub(crate) struct OutdatedPod<'a> {
 
 impl OutdatedPod<'_> {
     /// Whether the restart doesn't wait for a maintenance window: a user requested it, the certificate is about to
-    /// expire, or replicas are offline until then.
+    /// expire, or replicas are offline or logins fail until then.
     pub fn is_urgent(&self) -> bool {
-        self.node.urgent || self.is_manual() || self.why.contains(&RestartReason::OfflineVolumeEnlarged)
+        let repairs = [RestartReason::OfflineVolumeEnlarged, RestartReason::TokenIssuerChanged];
+        self.node.urgent || self.is_manual() || repairs.iter().any(|reason| self.why.contains(reason))
     }
 
     pub fn changes_revision(&self) -> bool {

@@ -74,6 +74,9 @@ fn pod_metadata(input: &Input<'_>, node: &Node<'_>) -> ObjectMeta {
     if let Some(mark) = &input.addresses.delegation_key {
         annotations.insert(labels::DELEGATION_KEY.to_owned(), mark.clone());
     }
+    if let Some(keys) = input.addresses.usable_signing_keys().filter(|_| node.roles.broker) {
+        annotations.insert(labels::TOKEN_ISSUER.to_owned(), keys.issuer.clone());
+    }
     if input.cluster.tiered_storage.is_some() {
         annotations.insert(labels::TIERED_STORAGE.to_owned(), "true".to_owned());
     }

@@ -168,10 +168,13 @@ pub fn forecast(input: &mut ClusterInput, scenario: &Scenario<'_>) -> Forecast {
 
 /// The model ends all moves before the first restart, so the guard that lets these restarts pass never sees one.
 fn is_urgent(pod: &PodToRestart) -> bool {
-    use RestartReason::{CertificateEnded, ManualRestart, OfflineVolumeEnlarged};
-    pod.why
-        .iter()
-        .any(|why| matches!(why, ManualRestart | OfflineVolumeEnlarged | CertificateEnded))
+    use RestartReason::{CertificateEnded, ManualRestart, OfflineVolumeEnlarged, TokenIssuerChanged};
+    pod.why.iter().any(|why| {
+        matches!(
+            why,
+            ManualRestart | OfflineVolumeEnlarged | CertificateEnded | TokenIssuerChanged
+        )
+    })
 }
 
 /// What blocked restarts and moves when the operator last reached Kafka, without what the new spec allows.

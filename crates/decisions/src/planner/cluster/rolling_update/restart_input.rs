@@ -55,6 +55,10 @@ pub fn extra_restart_reasons(input: &ClusterInput, node: &Node<'_>, pod: &KafkaP
     if certificate_reload::needs_restart(input, pod) {
         reasons.push(RestartReason::CertificateRenewed);
     }
+    let keys = input.snapshot.addresses.usable_signing_keys();
+    if keys.is_some_and(|keys| pod.token_issuer.as_ref().is_some_and(|issuer| *issuer != keys.issuer)) {
+        reasons.push(RestartReason::TokenIssuerChanged);
+    }
     if awaits_resize {
         reasons.push(RestartReason::FileSystemResizePending);
     }

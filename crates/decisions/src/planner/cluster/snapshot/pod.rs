@@ -39,6 +39,8 @@ pub struct KafkaPod {
     /// Keys that the pod mounts from the Secret with the files of client listeners.
     pub listener_keys: Vec<String>,
     pub delegation_key: Option<String>,
+    /// `None` if its broker has no listener for ServiceAccounts, or an operator before 0.7.0 has created it.
+    pub token_issuer: Option<String>,
     pub has_tiered_storage: bool,
     pub created: Option<jiff::Timestamp>,
     /// Somebody has asked for this pod to be replaced.
@@ -115,6 +117,7 @@ impl KafkaPod {
             listener_files: annotation(labels::LISTENER_FILES),
             listener_keys: spec.map_or_default(listener_keys),
             delegation_key: annotation(labels::DELEGATION_KEY),
+            token_issuer: annotation(labels::TOKEN_ISSUER),
             has_tiered_storage: annotation(labels::TIERED_STORAGE).is_some(),
             created: pod.creation_timestamp().map(|time| time.0),
             restart_asked: super::pod_phase::restart_asked(pod),
