@@ -130,6 +130,8 @@ impl<'a> ReplicaCheck<'a> {
     /// Call this once nothing blocks the start. Without an answer, it drops nothing, because the others may need this broker
     /// for their quorum.
     pub async fn drop_stale_replicas(&mut self, cluster: &StartCheck) -> Result<(), NodeInitError> {
+        const RETRY_PAUSE: Duration = Duration::from_secs(2);
+
         let absences = Absences::read(&self.config.directories);
         let is_long = absences.longest() >= LONG_ABSENCE;
         if self.stored.replicas.is_empty() || !(is_long || self.has_kafka_answered) {
@@ -149,7 +151,7 @@ impl<'a> ReplicaCheck<'a> {
                 eprintln!("can't find out whether compacted topics have missed deletions: {error}");
                 return Ok(());
             }
-            tokio::time::sleep(CONNECT_TIMEOUT).await;
+            tokio::time::sleep(RETRY_PAUSE).await;
         };
 
         for replica in stale {

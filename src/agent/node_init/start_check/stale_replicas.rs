@@ -7,7 +7,7 @@ use productionkafka_decisions::planner::start_check::stale_replicas::{
     SETTINGS, is_superseded, may_have_missed_deletions,
 };
 use productionkafka_kafka_client::{
-    ConfigQuery, ConfigResource, KafkaAdmin as _, KafkaClient, KafkaError, PartitionState,
+    ConfigQuery, ConfigResource, ErrorCode, KafkaAdmin as _, KafkaClient, KafkaError, PartitionState,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -54,6 +54,14 @@ pub async fn find<'a>(
     };
     let settings = client.query_configs(topics.into_iter().collect(), query).await?;
 
+    for (topic, outcome) in &settings {
+        if let (ConfigResource::Topic(name), Err(error)) = (topic, outcome)
+            && error.code != ErrorCode::UNKNOWN_TOPIC_OR_PARTITION
+        {
+            return Err(KafkaError::of_topic("DescribeConfigs", name, error.clone()));
+        }
+    }
+
     partitions.retain(|partition| {
         let absence = stored.of(partition).and_then(|replica| absences.of(replica));
         // Kafka has no settings for a topic that has just been deleted.
@@ -79,8 +87,16 @@ pub async fn find<'a>(
 
     let stale = partitions.iter().filter_map(|partition| {
         let replica = stored.of(partition)?;
-        let own_end = replica.valid_end().ok()?.end;
-        is_superseded(broker, own_end, partition, &logs).then_some(replica)
+        match replica.valid_end() {
+            Ok(own) => is_superseded(broker, own.end, partition, &logs).then_some(replica),
+            Err(error) => {
+                eprintln!(
+                    "can't find out whether {} has missed deletions: {error}",
+                    replica.path.display()
+                );
+                None
+            }
+        }
     });
     Ok(stale.collect())
 }

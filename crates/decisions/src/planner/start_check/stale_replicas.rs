@@ -4,6 +4,7 @@
 //! has them. A replica that has missed them keeps deleted keys for good, and takes aborted records for
 //! committed ones.
 
+use productionkafka_kafka_client::topics::topic_config::CleanupPolicy;
 use productionkafka_kafka_client::{ConfigEntry, LogEnd, PartitionState, ReplicaLogs};
 use std::time::Duration;
 
@@ -19,7 +20,7 @@ pub const SETTINGS: [&str; 2] = [CLEANUP_POLICY, DELETE_RETENTION];
 pub fn may_have_missed_deletions(settings: &[ConfigEntry], absence: Duration) -> bool {
     let value = |key: &str| settings.iter().find(|entry| entry.name == key)?.value.as_deref();
 
-    let is_compacted = value(CLEANUP_POLICY).is_some_and(|all| all.split(',').any(|policy| policy.trim() == "compact"));
+    let is_compacted = value(CLEANUP_POLICY).is_some_and(|policy| CleanupPolicy::new(policy).compacts());
     let retention = value(DELETE_RETENTION).and_then(|text| text.parse().ok());
     is_compacted && retention.is_some_and(|milliseconds| absence > Duration::from_millis(milliseconds) / 2)
 }
