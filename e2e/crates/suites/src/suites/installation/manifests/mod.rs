@@ -4,6 +4,7 @@ mod bench;
 mod careless_team;
 mod edits;
 mod fixture;
+mod limits;
 mod odd_folders;
 mod random_edits;
 
@@ -42,6 +43,9 @@ fn run(context: &Context) -> Result<Report> {
     });
     report.test("validate sees what kubectl would apply, in 200 odd folders", || {
         odd_folders::compare(&plugin)
+    });
+    report.test("validate refuses a file beyond each limit", || {
+        limits::of_files(&plugin)
     });
     report.test("plan keeps the fields that an apply keeps", || kept_fields(&plugin));
     report.test("a mistake can be reverted until it is applied", || reverts(&plugin));
