@@ -4245,6 +4245,50 @@ spec:
                       - fault
                       type: object
                     type: array
+                  interruptions:
+                    description: Present while short outages keep coming back.
+                    nullable: true
+                    properties:
+                      badPercent:
+                        description: Share of bad seconds in the last five minutes, rounded down to tens.
+                        format: int32
+                        type: integer
+                      broker:
+                        description: Id of the broker that nearly all of these failures have in common.
+                        format: int32
+                        nullable: true
+                        type: integer
+                    required:
+                    - badPercent
+                    type: object
+                  outOfReach:
+                    description: >-
+                      Checks that fail only for the operator, because the broker answers clients or
+                      other brokers meanwhile.
+                    items:
+                      properties:
+                        brokers:
+                          description: Ids of the brokers.
+                          items:
+                            format: int32
+                            type: integer
+                          type: array
+                        detail:
+                          description: The error of the first broker.
+                          type: string
+                        fault:
+                          description: "`Dns`, `Connection`, `NoAnswer`, `Certificate`, `Login`, `NotReplicated` or `Error`."
+                          type: string
+                        listener:
+                          description: Name of the listener. Absent if writes fail.
+                          nullable: true
+                          type: string
+                      required:
+                      - brokers
+                      - detail
+                      - fault
+                      type: object
+                    type: array
                   slowBroker:
                     description: Id of the broker for which writes wait.
                     format: int32
@@ -4459,6 +4503,14 @@ spec:
                       replica.
                     format: int32
                     type: integer
+                  brokersWithoutSpare:
+                    description: >-
+                      Brokers with a partition that has no more replicas than its minimum. `stop`
+                      refuses them.
+                    items:
+                      format: int32
+                      type: integer
+                    type: array
                   isolatedLeader:
                     description: >-
                       A broker that is the only in-sync replica of its partitions, while their other

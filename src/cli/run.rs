@@ -17,6 +17,7 @@ use crate::k8s::limits::MemoryLimit;
 use crate::overview::runbook::Manual;
 use crate::overview::server::{Access, PageServer};
 use crate::overview::snapshot::Overview;
+use k8s_openapi::api::coordination::v1::Lease;
 use kube::runtime::events::{Recorder, Reporter};
 use productionkafka_api::NetworkPeer;
 use productionkafka_api::Quantity;
@@ -213,7 +214,11 @@ async fn run_operator(args: Args) -> Result<(), RunError> {
 
     let fence = leadership.as_ref().map(Leadership::fence);
     let reconcilers = Arc::new(Reconcilers::new(reconciler_context(
-        &args, &clients, stores, metrics, fence,
+        &args,
+        &clients,
+        stores,
+        metrics.clone(),
+        fence,
     )));
     tokio::spawn(traffic_server::serve(
         Arc::clone(&reconcilers.clusters),
@@ -225,7 +230,12 @@ async fn run_operator(args: Args) -> Result<(), RunError> {
         shutdown.clone(),
     ));
     let probing = probe::supervisor::start(Arc::clone(&reconcilers), triggers.clone(), shutdown.clone());
-    let working = tokio::spawn(work_queue::run(reconcilers, triggers, shutdown.clone(), heartbeat));
+    let working = tokio::spawn(work_queue::run(
+        reconcilers,
+        triggers,
+        shutdown.clone(),
+        heartbeat.clone(),
+    ));
 
     let drained = async {
         let _ = working.await;
@@ -238,11 +248,36 @@ async fn run_operator(args: Args) -> Result<(), RunError> {
     };
 
     polling.abort();
+    if let (Outcome::Lost, Some(lease)) = (outcome, args.lease_name()) {
+        metrics.set_leader(false);
+        let keep_alive_task = keep_alive(heartbeat);
+        shutdown
+            .run_until_cancelled(wait_for_api_server(&clients.calls, &lease))
+            .await;
+        keep_alive_task.abort();
+    }
     probing.abort();
     serving.abort();
     match outcome {
         Outcome::Released => Ok(()),
         Outcome::Lost => Err(RunError::Lost),
+    }
+}
+
+/// A new process couldn't find the clusters without the API server, so this one stays, and its probes go on.
+async fn wait_for_api_server(client: &kube::Client, lease: &LeaseName) {
+    const INTERVAL: Duration = Duration::from_secs(2);
+    const TIMEOUT: Duration = Duration::from_secs(5);
+
+    let leases = kube::Api::<Lease>::namespaced(client.clone(), &lease.namespace);
+    for attempt in 0_u32.. {
+        match tokio::time::timeout(TIMEOUT, leases.get(&lease.name)).await {
+            Ok(Ok(_)) => return,
+            Ok(Err(kube::Error::Api(status))) if status.code < 500 => return,
+            _ if attempt == 0 => tracing::warn!("the API server doesn't answer; until it does, only the probes go on"),
+            _ => {}
+        }
+        tokio::time::sleep(INTERVAL).await;
     }
 }
 

@@ -87,6 +87,16 @@ groups:
       summary: "listener {{ $labels.listener }} of broker {{ $labels.broker }} of {{ $labels.namespace }}/{{ $labels.name }} fails"
       description: "Clients of this listener can't use the partitions that the broker leads. status.probe says how it fails."
       runbook_url: RUNBOOKS/probe.md
+  # Outages that are too short for the alerts above add up here. A rolling restart costs a few seconds.
+  - alert: KafkaClientsInterrupted
+    expr: >-
+      round(max by (namespace, name) (increase(productionkafka_probe_seconds_total{result="bad"}[5m]))) >= 30
+      and max by (namespace, name) (increase(productionkafka_probe_seconds_total{result="bad"}[90s])) > 0
+    labels: {severity: critical}
+    annotations:
+      summary: "clients of {{ $labels.namespace }}/{{ $labels.name }} have failed for {{ $value }} seconds of the last five minutes"
+      description: "This counts all outages, also short ones that keep coming back. The status names the broker that they have in common."
+      runbook_url: RUNBOOKS/probe.md
   - alert: KafkaDnsFailing
     expr: max by (namespace, name) (productionkafka_cluster_probe_failing{fault="Dns"})
     for: 30s
@@ -123,7 +133,7 @@ groups:
     for: 30s
     labels: {severity: warning}
     annotations:
-      summary: "the probe reaches no listener of {{ $labels.namespace }}/{{ $labels.name }}, although writes work"
+      summary: "the probe can't reach a broker or listener of {{ $labels.namespace }}/{{ $labels.name }} that seems to work for others"
       description: "Check whether clients can connect. If they can, something blocks the operator's own connections."
       runbook_url: RUNBOOKS/probe.md
   # A probe that runs but can't write counts neither good nor bad seconds.
@@ -513,7 +523,7 @@ groups:
   - alert: KafkaProblemLasts
     expr: >-
       productionkafka_resource_problem
-      unless productionkafka_resource_problem{kind="ProductionKafka", reason=~"AliasLost|BrokerHangs|BrokerSlow|DnsFailing|LeaderIsolated|ListenerFailing|ProbeCutOff|QuorumLost|NoLeader|NoBroker|PartitionsOffline|UnderMinIsr|UnderReplicated|DataLost|VolumeFull|DiskFilling|WritesThrottled|WritesDenied|TieredStorageFailing|ConsumerLag|ConsumersUnknown|NetworkBusy|SlowRequests|SecurityExceptionExpired|UsersLockedOut|TopicsOrUsersNotReady|InvalidSpec|DeletionHeld|VolumeDeleted|ExpiresSoon|Expired|CertificateExpired|NamesMissing"}
+      unless productionkafka_resource_problem{kind="ProductionKafka", reason=~"AliasLost|BrokerHangs|BrokerSlow|ClientsInterrupted|DnsFailing|LeaderIsolated|ListenerFailing|ProbeCutOff|QuorumLost|NoLeader|NoBroker|PartitionsOffline|UnderMinIsr|UnderReplicated|DataLost|VolumeFull|DiskFilling|WritesThrottled|WritesDenied|TieredStorageFailing|ConsumerLag|ConsumersUnknown|NetworkBusy|SlowRequests|SecurityExceptionExpired|UsersLockedOut|TopicsOrUsersNotReady|InvalidSpec|DeletionHeld|VolumeDeleted|ExpiresSoon|Expired|CertificateExpired|NamesMissing"}
     for: 30m
     labels: {severity: warning}
     annotations:

@@ -96,7 +96,7 @@ pub use status::broker_count::BrokerCount;
 pub use status::data_loss::{DataLossEntry, DataLossReason, DataLossStatus, LostOffsets};
 pub use status::exceptions::{ExceptionStatus, ExceptionType};
 pub use status::out_of_service::{OutOfServiceStatus, ServicePhase};
-pub use status::probe::{ProbeFailure, ProbeFault, ProbeStatus};
+pub use status::probe::{ProbeFailure, ProbeFault, ProbeInterruptions, ProbeStatus};
 pub use status::tiered_storage::TieredStorageStatus;
 pub use status::{
     AnsweredRestart, BrokerLoadStatus, CapacityStatus, CertificateProblems, Condition, ConditionStatus, LaggingGroup,

@@ -878,7 +878,7 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning, namespace: n, name: cut}
       exp_annotations:
-        summary: the probe reaches no listener of n/cut, although writes work
+        summary: the probe can't reach a broker or listener of n/cut that seems to work for others
         description: Check whether clients can connect. If they can, something blocks the operator's own connections.
         runbook_url: RUNBOOKS/probe.md
   - {eval_time: 6m, alertname: KafkaWritesFailing}
@@ -886,6 +886,24 @@ tests:
   - {eval_time: 6m, alertname: KafkaDnsFailing}
   - {eval_time: 6m, alertname: KafkaBrokerSlow}
   - {eval_time: 6m, alertname: KafkaProbeCutOff}
+
+- name: short outages add up
+  interval: 30s
+  input_series:
+  - {series: 'productionkafka_probe_seconds_total{namespace="n", name="bad", result="bad"}', values: '0x10 10 20 30 40 40x10'}
+  # A rolling restart, and then a broker that crashes.
+  - {series: 'productionkafka_probe_seconds_total{namespace="n", name="good", result="bad"}', values: '0x10 2 4 6 18 18x10'}
+  alert_rule_test:
+  - {eval_time: 6m, alertname: KafkaClientsInterrupted}
+  - eval_time: 7m
+    alertname: KafkaClientsInterrupted
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: n, name: bad}
+      exp_annotations:
+        summary: clients of n/bad have failed for 44 seconds of the last five minutes
+        description: This counts all outages, also short ones that keep coming back. The status names the broker that they have in common.
+        runbook_url: RUNBOOKS/probe.md
+  - {eval_time: 9m, alertname: KafkaClientsInterrupted}
 
 - name: a broker hangs, is fenced and is slow in turns
   interval: 30s

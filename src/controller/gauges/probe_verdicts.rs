@@ -37,11 +37,14 @@ fn series(clusters: &[ClusterFacts], labels: fn(&ProbeStatus) -> Vec<Vec<String>
 
 /// No broker is named for what isn't its fault.
 fn failures(probe: &ProbeStatus) -> Vec<Vec<String>> {
+    let mut all = Vec::new();
+    if probe.cut_off || !probe.out_of_reach.is_empty() {
+        all.push(vec![String::new(), String::new(), "CutOff".to_owned()]);
+    }
     if probe.cut_off {
-        return vec![vec![String::new(), String::new(), "CutOff".to_owned()]];
+        return all;
     }
 
-    let mut all = Vec::new();
     for failure in &probe.failures {
         let listener = failure.listener.clone().unwrap_or_default();
         let labels = |broker: String| vec![listener.clone(), broker, failure.fault.to_string()];

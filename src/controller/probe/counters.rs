@@ -25,11 +25,12 @@ pub struct CheckCounters {
 }
 
 impl Counters {
-    pub fn settle(&mut self, now: Duration) {
-        let checks = self.writes.values_mut().chain(self.listeners.values_mut());
-        for seconds in checks.map(|check| &mut check.seconds).chain([&mut self.cluster]) {
-            seconds.settle(now);
+    /// Returns the age of each bad second of the cluster that was counted now.
+    pub fn settle(&mut self, now: Duration) -> Vec<Duration> {
+        for check in self.writes.values_mut().chain(self.listeners.values_mut()) {
+            check.seconds.settle(now);
         }
+        self.cluster.settle(now)
     }
 }
 
@@ -57,16 +58,20 @@ impl Seconds {
         }
     }
 
-    fn settle(&mut self, now: Duration) {
+    fn settle(&mut self, now: Duration) -> Vec<Duration> {
         self.first_open = now.saturating_sub(SETTLING_TIME).as_secs();
 
+        let mut ages = Vec::new();
         while let Some(entry) = self.open.first_entry().filter(|entry| *entry.key() < self.first_open) {
-            if entry.remove() {
+            let (second, is_bad) = entry.remove_entry();
+            if is_bad {
                 self.bad += 1;
+                ages.push(now.saturating_sub(Duration::from_secs(second)));
             } else {
                 self.good += 1;
             }
         }
+        ages
     }
 }
 

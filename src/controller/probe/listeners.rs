@@ -1,5 +1,6 @@
 //! Checks the listeners of one Kafka process, each at its own pace.
 
+use super::answers::Readings;
 use super::counters::{Attempts, Span};
 use super::state::{Moment, Shared, State, failure_of};
 use productionkafka_decisions::model::with_port;
@@ -55,6 +56,7 @@ async fn watch(shared: &Shared, broker: i32, listener: AdvertisedListener) {
         check: ListenerCheck::new(listener),
         attempts: Attempts::default(),
         outage: None,
+        readings: None,
         first_check: shared.now().elapsed,
     };
 
@@ -63,7 +65,9 @@ async fn watch(shared: &Shared, broker: i32, listener: AdvertisedListener) {
         let pause = if let Some(access) = access.to_listener(&watched.check.listener) {
             let began = shared.now();
             let result = watched.check.run(access).await;
-            watched.record(&mut shared.state(), &result, began, shared.now())
+            let ended = shared.now();
+            let answers = watched.answers_to_others(shared, &result).await;
+            watched.record(&mut shared.state(), &result, answers, began, ended)
         } else {
             watched.check.disconnect();
             forget(&mut shared.state(), broker, |name| name == watched.check.listener.name);
@@ -81,6 +85,8 @@ struct WatchedListener {
     attempts: Attempts,
     /// While the listener doesn't serve clients.
     outage: Option<Outage>,
+    /// While the probe gets no connection.
+    readings: Option<Readings>,
     first_check: Duration,
 }
 
@@ -91,11 +97,33 @@ struct Outage {
 }
 
 impl WatchedListener {
+    /// The broker's count of its answers, if the probe gets no connection to an address that it should reach.
+    async fn answers_to_others(&mut self, shared: &Shared, result: &Result<Duration, Fault>) -> Option<u64> {
+        let is_blocked = matches!(result, Err(fault) if fault.kind == FaultKind::Connection);
+        if !is_blocked || !self.is_in_reach(&shared.state()) {
+            self.readings = None;
+            return None;
+        }
+
+        let now = shared.now().elapsed;
+        let readings = self.readings.get_or_insert(Readings::starting_at(now));
+        readings
+            .read_if_due(shared, self.broker, &self.check.listener.name)
+            .await
+    }
+
+    fn is_in_reach(&self, state: &State) -> bool {
+        let checks = state.results.brokers.get(&self.broker);
+        let check = checks.and_then(|checks| checks.listeners.get(&self.check.listener.name));
+        check.is_some_and(|check| check.has_ever_worked) || must_answer(state, &self.check.listener)
+    }
+
     /// Returns the pause before the next check.
     fn record(
         &mut self,
         state: &mut State,
         result: &Result<Duration, Fault>,
+        answers: Option<u64>,
         began: Moment,
         ended: Moment,
     ) -> Duration {
@@ -104,6 +132,9 @@ impl WatchedListener {
         let must_answer = must_answer(state, listener);
         let check = state.results.listener(self.broker, &listener.name, &address);
         check.record(result.as_ref().err().map(failure_of), began.at, ended.at);
+        if let Some(answers) = answers {
+            check.record_answers(answers, ended.at);
+        }
 
         // DNS caches and load balancers take a while to find a new pod, whose broker then isn't at fault.
         let is_in_reach = check.has_ever_worked || must_answer;
@@ -116,7 +147,7 @@ impl WatchedListener {
                 to: ended.elapsed,
                 is_bad: result.is_err(),
             };
-            self.count(state, attempt, result);
+            self.count(state, attempt, result, began);
         }
 
         match result {
@@ -130,7 +161,7 @@ impl WatchedListener {
         }
     }
 
-    fn count(&mut self, state: &mut State, attempt: Span, result: &Result<Duration, Fault>) {
+    fn count(&mut self, state: &mut State, attempt: Span, result: &Result<Duration, Fault>, began: Moment) {
         let key = (self.broker, self.check.listener.name.clone());
         let own = state.counters.listeners.entry(key).or_default();
         let [earlier, latest] = self.attempts.add(attempt);
@@ -143,6 +174,9 @@ impl WatchedListener {
         // A broker that stops or is fenced leads no partition of the probe. A demoted one does, and has readers in its rack.
         let mut partitions = state.partitions.iter();
         if serves_clients(result, self.check.is_connected())
+            || state
+                .results
+                .is_out_of_reach(self.broker, Some(&self.check.listener.name))
             || !partitions.any(|partition| partition.leader == Some(self.broker))
         {
             self.outage = None;
@@ -154,6 +188,10 @@ impl WatchedListener {
             noticed: attempt.from,
         });
         if attempt.to.saturating_sub(outage.noticed) >= LEADER_DELAY {
+            state
+                .results
+                .interruptions
+                .record_listener_failure(self.broker, began.at);
             state.counters.cluster.mark(Span {
                 from: outage.assumed_since,
                 ..attempt

@@ -3,6 +3,7 @@
 //! It runs beside the reconciliations, which only read its last results. It changes nothing but its own topic.
 
 mod access;
+mod answers;
 mod cluster_probe;
 mod counters;
 mod listeners;

@@ -31,7 +31,10 @@ impl Probes {
     pub(super) fn publish(&self, key: &ClusterKey, shared: &Arc<Shared>) -> bool {
         let results = {
             let mut state = shared.state();
-            state.counters.settle(shared.now().elapsed);
+            let now = shared.now();
+            for age in state.counters.settle(now.elapsed) {
+                state.results.interruptions.record_bad_second(now.at - age);
+            }
             state.results.clone()
         };
         let has_changed = self

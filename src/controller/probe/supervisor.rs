@@ -26,7 +26,7 @@ struct Supervised {
     access_mark: u64,
 }
 
-/// The task runs until the process is asked to stop or loses leadership.
+/// The task runs until the process is asked to stop. It needs no API server, and no Lease for its measurements.
 pub fn start(reconcilers: Arc<Reconcilers>, triggers: WorkQueue, shutdown: CancellationToken) -> JoinHandle<()> {
     reconcilers.probes.is_supervised.store(true, Ordering::Relaxed);
     tokio::spawn(run(reconcilers, triggers, shutdown))
@@ -34,7 +34,7 @@ pub fn start(reconcilers: Arc<Reconcilers>, triggers: WorkQueue, shutdown: Cance
 
 async fn run(reconcilers: Arc<Reconcilers>, triggers: WorkQueue, shutdown: CancellationToken) {
     let mut all = BTreeMap::new();
-    while !shutdown.is_cancelled() && reconcilers.context.leads() {
+    while !shutdown.is_cancelled() {
         all = supervise(&reconcilers, &triggers, all);
         tokio::time::sleep(INTERVAL).await;
     }
@@ -107,7 +107,10 @@ impl Supervised {
         }
 
         let pods = context.stores.pods_of(&self.handle.key);
-        self.probe.set_targets(&Targets::of(&self.handle, &pods));
+        self.probe.set_targets(&Targets {
+            only_measures: !context.leads(),
+            ..Targets::of(&self.handle, &pods)
+        });
         let is_restarting = context.stores.is_restarting(&self.handle.key);
         let replace = |known: &mut bool| std::mem::replace(known, is_restarting) != is_restarting;
         self.probe.shared.is_restarting.send_if_modified(replace);

@@ -14,7 +14,11 @@ pub struct Targets {
     pub brokers: BTreeMap<i32, Option<String>>,
     /// Also those of brokers that start or stop, which may lead a partition.
     pub endpoints: Vec<Endpoint>,
+    /// `host:port` of each broker's metrics, if it exports any.
+    pub exporters: BTreeMap<i32, String>,
     pub topic: ProbeTopic,
+    /// This process has lost the Lease, so it only measures, and leaves the topic as it is.
+    pub only_measures: bool,
     /// `protectDisks` denies the writes of applications, though not those of the probe.
     pub denies_writes: bool,
     /// Brokers that are out of service, and lead nothing. A write that fails there costs the cluster no second.
@@ -30,6 +34,10 @@ impl Targets {
         };
         targets.topic.replication_factor = usize::try_from(handle.cluster.replication_factor).unwrap_or(1);
         targets.topic.displaced_brokers.clone_from(&handle.displaced_brokers);
+        targets
+            .topic
+            .stopped_brokers
+            .clone_from(&handle.cluster.maintenance.stopped);
 
         for node in handle.cluster.nodes(&handle.state) {
             if !node.roles.broker {
@@ -45,6 +53,9 @@ impl Targets {
                     server_name: node.names.host.clone(),
                 }));
 
+            if let Some(host) = pod.and_then(KafkaPod::host).filter(|_| handle.cluster.jmx_exporter) {
+                targets.exporters.insert(node.id, format!("{host}:{}", ports::METRICS));
+            }
             targets.brokers.insert(node.id, pod.and_then(probed_process).cloned());
 
             if !node.leaving {

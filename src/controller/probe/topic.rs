@@ -3,11 +3,11 @@
 use super::state::{Shared, State};
 use crate::controller::internal_acls;
 use crate::error::ReconcileError;
-use productionkafka_decisions::planner::topics::probe_topic::{ProbeTopic, TopicChange, denial};
+use productionkafka_decisions::planner::topics::probe_topic::{ProbeTopic, TopicChange, config_change, denial};
 use productionkafka_kafka_client::probe::client::ProbeClient;
 use productionkafka_kafka_client::topics::internal_topics::PROBE_TOPIC;
 use productionkafka_kafka_client::{
-    ErrorCode, KafkaAdmin, KafkaError, NewPartitions, Outcomes, PartitionState, Target,
+    ConfigChange, ConfigResource, ErrorCode, KafkaAdmin, KafkaError, NewPartitions, Outcomes, PartitionState, Target,
 };
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,8 +18,8 @@ const SHORTEST_INTERVAL: Duration = Duration::from_millis(200);
 const PROPAGATION_TIME: Duration = Duration::from_secs(2);
 /// After this time, a rejected change is reported, and a partition without a leader is taken as lost.
 const LASTING: Duration = Duration::from_mins(1);
-/// A denial that somebody has deleted is put back after this time.
-const DENIAL_INTERVAL: Duration = Duration::from_mins(1);
+/// The denial and the settings are put back after this time if somebody has changed them.
+const REPAIR_INTERVAL: Duration = Duration::from_mins(1);
 const TOPIC_DELETION_DISABLED: ErrorCode = ErrorCode(73);
 
 /// If the probe is off, this ends once the topic is gone.
@@ -31,6 +31,7 @@ pub async fn run(shared: Arc<Shared>, is_on: bool) {
         leaderless_since: None,
         rejected_since: None,
         denied_at: None,
+        configured_at: None,
     };
 
     loop {
@@ -81,13 +82,22 @@ struct Keeper<'a> {
     rejected_since: Option<Duration>,
     /// When Kafka was last known to deny the topic to applications.
     denied_at: Option<Duration>,
+    /// When the topic was last known to have the right settings.
+    configured_at: Option<Duration>,
 }
 
 impl Keeper<'_> {
     /// Returns whether the topic was changed.
     async fn keep(&mut self, client: &ProbeClient, partitions: Vec<PartitionState>) -> bool {
-        let change = self.next_change(&partitions);
+        let mut change = self.next_change(&partitions);
+        let exists = !partitions.is_empty();
         self.shared.state().partitions = partitions;
+        if self.shared.state().targets.only_measures {
+            return false;
+        }
+        if change.is_none() && exists {
+            change = self.config_change(client).await;
+        }
 
         // An application must not see the topic at any time.
         if let Err(error) = self.keep_denial(client).await {
@@ -124,13 +134,30 @@ impl Keeper<'_> {
 
     async fn keep_denial(&mut self, client: &ProbeClient) -> Result<(), ReconcileError> {
         let now = self.shared.now().elapsed;
-        if !self.is_on || self.denied_at.is_some_and(|at| now < at + DENIAL_INTERVAL) {
+        if !self.is_on || self.denied_at.is_some_and(|at| now < at + REPAIR_INTERVAL) {
             return Ok(());
         }
 
         internal_acls::ensure(&client.admin, denial()).await?;
         self.denied_at = Some(now);
         Ok(())
+    }
+
+    async fn config_change(&mut self, client: &ProbeClient) -> Option<TopicChange> {
+        let now = self.shared.now().elapsed;
+        if !self.is_on || self.configured_at.is_some_and(|at| now < at + REPAIR_INTERVAL) {
+            return None;
+        }
+
+        let change = match client.own_settings().await {
+            Ok(own) => config_change(&own),
+            Err(error) => {
+                tracing::debug!(error = error.explain(), "can't read the settings of the probe's topic");
+                None
+            }
+        };
+        self.configured_at = change.is_none().then_some(now);
+        change
     }
 
     fn next_change(&mut self, partitions: &[PartitionState]) -> Option<TopicChange> {
@@ -174,6 +201,11 @@ async fn apply(client: &ProbeClient, change: TopicChange) -> Result<(), KafkaErr
         }
         TopicChange::Elect(partitions) => {
             first_error("ElectLeaders", admin.elect_preferred_leaders(Some(partitions)).await?)
+        }
+        TopicChange::Configure(ops) => {
+            let resource = ConfigResource::Topic(PROBE_TOPIC.to_owned());
+            let outcomes = admin.incremental_alter_configs(vec![ConfigChange { resource, ops }], false);
+            first_error("IncrementalAlterConfigs", outcomes.await?)
         }
         TopicChange::Delete(id) => first_error("DeleteTopics", admin.delete_topics(vec![id]).await?),
     }

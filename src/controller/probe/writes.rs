@@ -102,6 +102,7 @@ fn partition_of(shared: &Shared, broker: i32) -> Option<PartitionState> {
 }
 
 fn count(state: &mut State, broker: i32, spans: &[Span], took: Option<Duration>) {
+    let fails_clients = !state.targets.idle_brokers.contains(&broker) && !state.results.is_out_of_reach(broker, None);
     let own = state.counters.writes.entry(broker).or_default();
     if let Some(took) = took {
         own.latencies.observe(took);
@@ -109,7 +110,7 @@ fn count(state: &mut State, broker: i32, spans: &[Span], took: Option<Duration>)
 
     for &span in spans {
         own.seconds.mark(span);
-        let is_bad = span.is_bad && !state.targets.idle_brokers.contains(&broker) || state.targets.denies_writes;
+        let is_bad = span.is_bad && fails_clients || state.targets.denies_writes;
         state.counters.cluster.mark(Span { is_bad, ..span });
     }
 }
@@ -134,6 +135,7 @@ fn record(state: &mut State, partition: &PartitionState, attempt: Option<WriteAt
     let write = Write {
         failure: failure.map(|fault| with_followers(fault, partition, &attempt.late_followers)),
         late_followers: attempt.late_followers,
+        followers: partition.isr.iter().copied().filter(|id| *id != broker).collect(),
         is_leader_late: attempt.is_leader_late,
     };
     if write.failure.is_none() {

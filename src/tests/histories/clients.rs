@@ -6,10 +6,13 @@
 //! | restart into a failure | another broker restarts, or any node while DNS is down                                 |
 //! | wrong advice           | the first line advises anything but to stop the failing broker                         |
 //! | refused advice         | the operator refuses the stop that it has advised                                      |
+//! | false alarm            | the status blames a broker or a listener that only the operator can't reach            |
+//! | silent failure         | clients have failed for a quarter of three minutes, and the status blames no broker    |
 //! | blocked operation      | Kafka keeps rejecting a demotion or a return because of another step of the operator   |
 
 use super::world::World;
-use crate::tests::simulation::{CLUSTER, GreyFailure, Simulation, node_id};
+use crate::tests::simulation::{CLUSTER, GreyFailure, Simulation, clock, node_id};
+use jiff::{SignedDuration, Timestamp};
 use productionkafka_kafka_client::TopicPartition;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -18,6 +21,8 @@ use std::collections::BTreeMap;
 const NOTICE_TICKS: usize = 3;
 /// The status follows the cluster within this many ticks.
 const REPORT_TICKS: usize = 20;
+/// Three minutes.
+const ALERT_TICKS: usize = 90;
 
 #[derive(Default)]
 pub struct Clients {
@@ -29,6 +34,12 @@ pub struct Clients {
     removals: BTreeMap<String, usize>,
     ready_pods: BTreeMap<String, i32>,
     rejected_ticks: usize,
+    /// For how long all pods have stayed the same, and ready, during this failure.
+    calm_ticks: usize,
+    deaths: usize,
+    last_tick: Option<Timestamp>,
+    /// The restart for a certificate that is about to expire waits for no probe.
+    have_certificates_aged: bool,
 }
 
 impl Clients {
@@ -40,18 +51,66 @@ impl Clients {
         let cluster = simulation.get(CLUSTER.0, CLUSTER.1).unwrap_or_default();
         let leaders = leaders(simulation);
         let removals = simulation.disruptions();
-        if let Some(failure) = failure.filter(|_| self.ticks >= NOTICE_TICKS) {
-            self.check_leaders(failure, &leaders, &cluster)?;
-            self.check_restarts(failure, &removals, &cluster)?;
-        }
-        if let Some(failure) = failure.filter(|_| self.ticks >= REPORT_TICKS) {
-            check_advice(failure, simulation)?;
+        let ready_pods = ready_pods(simulation);
+        let tick = self
+            .last_tick
+            .replace(clock::now())
+            .map_or_default(|last| clock::now().duration_since(last));
+        self.have_certificates_aged |= tick > SignedDuration::from_hours(24);
+        let is_calm = self.ticks > 0
+            && tick < SignedDuration::from_mins(1)
+            && ready_pods == self.ready_pods
+            && simulation.deaths == self.deaths;
+        self.calm_ticks = if is_calm { self.calm_ticks + 1 } else { 0 };
+
+        if let Some(failure) = failure {
+            if self.is_noticed(failure) {
+                self.check_leaders(failure, &leaders, &cluster)?;
+                self.check_restarts(failure, &removals, &cluster)?;
+            }
+            if self.ticks >= REPORT_TICKS {
+                check_advice(failure, simulation)?;
+            }
+            self.check_alarm(failure, &cluster)?;
         }
 
         self.leaders = leaders;
         self.removals = removals;
-        self.ready_pods = ready_pods(simulation);
+        self.ready_pods = ready_pods;
+        self.deaths = simulation.deaths;
         self.check_rejections(&cluster)
+    }
+
+    /// A broker that pauses is well at most moments, so it takes longer to find.
+    fn is_noticed(&self, failure: GreyFailure) -> bool {
+        match failure {
+            GreyFailure::Pausing(_) => self.calm_ticks >= ALERT_TICKS,
+            _ => self.ticks >= NOTICE_TICKS && !failure.is_only_for_operator(),
+        }
+    }
+
+    fn check_alarm(&self, failure: GreyFailure, cluster: &Value) -> Result<(), String> {
+        let probe = &cluster["status"]["probe"];
+        let blames = |id: i32| {
+            let mut failures = probe["failures"].as_array().into_iter().flatten();
+            failures.any(|failure| failure["brokers"] == json!([id]))
+                || probe["slowBroker"] == id
+                || probe["interruptions"]["broker"] == id
+        };
+
+        match failure {
+            GreyFailure::ListenersOutOfReach(id) | GreyFailure::BrokerOutOfReach(id)
+                if self.calm_ticks >= REPORT_TICKS && blames(id) =>
+            {
+                Err(format!("false alarm: {probe} during {failure:?}"))
+            }
+            GreyFailure::MuteListeners(id) | GreyFailure::Pausing(id)
+                if self.calm_ticks >= ALERT_TICKS && self.is_ready(id) && !probe.is_null() && !blames(id) =>
+            {
+                Err(format!("silent failure: {probe} during {failure:?}"))
+            }
+            _ => Ok(()),
+        }
     }
 
     fn is_ready(&self, node: i32) -> bool {
@@ -89,6 +148,10 @@ impl Clients {
         removals: &BTreeMap<String, usize>,
         cluster: &Value,
     ) -> Result<(), String> {
+        if self.have_certificates_aged {
+            return Ok(());
+        }
+
         let is_harmed_by = |node: i32| match failure.broker() {
             Some(failing) => node != failing && node >= 100 && self.is_ready(failing),
             None => true,

@@ -8,9 +8,19 @@ use proptest::prelude::*;
 use proptest::sample::select;
 use serde_json::json;
 
+pub fn of_one_broker() -> impl Strategy<Value = Event> {
+    let failures = vec![
+        GreyFailure::MuteListeners,
+        GreyFailure::Isolated,
+        GreyFailure::Starved,
+        GreyFailure::Pausing,
+        GreyFailure::ListenersOutOfReach,
+        GreyFailure::BrokerOutOfReach,
+    ];
+    (select(failures), 100..103).prop_map(|(failure, broker)| Event::Trouble(Trouble::Grey(failure(broker))))
+}
+
 pub fn history() -> History {
-    let failures = [GreyFailure::MuteListeners, GreyFailure::Isolated, GreyFailure::Starved];
-    let of_broker = (select(failures.to_vec()), 100..103).prop_map(|(failure, broker)| failure(broker));
     let entries = prop::collection::btree_map(
         select(vec!["100", "101", "102"]),
         select(vec!["Demoted", "Stopped"]),
@@ -28,11 +38,12 @@ pub fn history() -> History {
         Event::Edit("nodePools/1/replicas", json!(3)),
     ];
     let event = prop_oneof![
-        4 => of_broker.prop_map(|failure| Event::Trouble(Trouble::Grey(failure))),
+        6 => of_one_broker(),
         5 => entries.prop_map(|entries| Event::Edit("maintenance/outOfService", json!(entries))),
         9 => select(others),
     ];
-    let step = (event, 0..50_usize).prop_map(|(event, ticks)| Step {
+    let ticks = prop_oneof![5 => 0..50_usize, 1 => Just(100)];
+    let step = (event, ticks).prop_map(|(event, ticks)| Step {
         event,
         wait: Wait::Ticks(ticks),
     });

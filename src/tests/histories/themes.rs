@@ -116,6 +116,10 @@ pub fn history(number: u64) -> History {
         _ => everything(),
     };
 
+    // Every third history has the probe, and a grey failure among its first events. A revert can't outlast one.
+    let has_probe = number % 3 == 2;
+    let has_grey_failure = has_probe && theme != 19;
+
     let wait = prop_oneof![
         3 => (0..4_usize).prop_map(Wait::Ticks),
         4 => (4..25_usize).prop_map(Wait::Ticks),
@@ -128,14 +132,25 @@ pub fn history(number: u64) -> History {
     let start = (sometimes(), sometimes()).prop_map(move |(names_digests, binds_at_once)| Start {
         is_early: theme == 0,
         has_both_roles: theme == 17,
+        has_probe,
         names_digests,
         binds_at_once,
         ..Start::default()
     });
 
+    let steps = prop::collection::vec(step.no_shrink(), 1..11);
+    let with_grey_failure = move |(mut steps, event, place): (Vec<Step>, Event, usize)| {
+        if has_grey_failure {
+            let wait = Wait::Ticks(5);
+            steps.insert(place.min(steps.len()), Step { event, wait });
+        }
+        steps
+    };
+    let steps = (steps, super::grey_failures::of_one_broker().no_shrink(), 0..3_usize);
+
     History {
         start: start.boxed(),
-        steps: prop::collection::vec(step.no_shrink(), 1..11).boxed(),
+        steps: steps.prop_map(with_grey_failure).boxed(),
     }
 }
 

@@ -3,11 +3,18 @@
 
 use super::kafka::{Kafka, KafkaState, node_id};
 use super::{CLUSTER, Key, clock};
+use jiff::{SignedDuration, Timestamp};
 use productionkafka_api::ProbeFault;
 use productionkafka_decisions::planner::cluster::probe::results::{Failure, ProbeResults, Write};
 use productionkafka_decisions::render::labels::BROKER;
 use serde_json::Value;
 use std::collections::BTreeSet;
+
+/// A broker that pauses does so for the first seconds of each period.
+const PAUSE_SECONDS: i64 = 15;
+const PAUSE_PERIOD: i64 = 40;
+/// The clock also jumps, and nothing is assumed about that time.
+const LONGEST_TICK: i64 = 2;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum GreyFailure {
@@ -17,15 +24,32 @@ pub enum GreyFailure {
     Isolated(i32),
     /// This broker has too little CPU time.
     Starved(i32),
+    /// This broker stands still again and again, as in long garbage collections.
+    Pausing(i32),
     DnsDown,
+    /// The probe gets no connection to this broker's client listeners, which applications use.
+    ListenersOutOfReach(i32),
+    /// It gets none to any port of this broker.
+    BrokerOutOfReach(i32),
 }
 
 impl GreyFailure {
+    /// The broker that fails clients.
     pub const fn broker(self) -> Option<i32> {
         match self {
-            Self::MuteListeners(broker) | Self::Isolated(broker) | Self::Starved(broker) => Some(broker),
-            Self::DnsDown => None,
+            Self::MuteListeners(broker) | Self::Isolated(broker) | Self::Starved(broker) | Self::Pausing(broker) => {
+                Some(broker)
+            }
+            Self::DnsDown | Self::ListenersOutOfReach(_) | Self::BrokerOutOfReach(_) => None,
         }
+    }
+
+    pub const fn is_only_for_operator(self) -> bool {
+        matches!(self, Self::ListenersOutOfReach(_) | Self::BrokerOutOfReach(_))
+    }
+
+    fn applies_at(self, now: Timestamp) -> bool {
+        !matches!(self, Self::Pausing(_)) || now.as_second() % PAUSE_PERIOD < PAUSE_SECONDS
     }
 }
 
@@ -52,8 +76,8 @@ struct Target {
 pub fn measure(kafka: &Kafka, results: &mut ProbeResults) {
     let targets = targets(kafka);
     let running: BTreeSet<i32> = targets.iter().map(|target| target.id).collect();
-    let grey_failure = kafka.state().grey_failure;
     let now = clock::now();
+    let grey_failure = kafka.state().grey_failure.filter(|failure| failure.applies_at(now));
 
     for target in &targets {
         results.set_process(target.id, &target.process, now);
@@ -63,12 +87,25 @@ pub fn measure(kafka: &Kafka, results: &mut ProbeResults) {
         for name in &target.listeners {
             let check = results.listener(target.id, name, "host:9094");
             check.record(connect(target.id, grey_failure), now, now);
+            if grey_failure == Some(GreyFailure::ListenersOutOfReach(target.id)) {
+                check.record_answers(now.as_second().unsigned_abs() * 10, now);
+            }
         }
     }
     for &id in &running {
         results.record_write(id, write(id, &running, grey_failure), now, now);
     }
     results.at = Some(now);
+
+    let is_slow = matches!(grey_failure, Some(GreyFailure::Starved(_)));
+    let failing = grey_failure.and_then(GreyFailure::broker);
+    if failing.is_some_and(|id| running.contains(&id)) && !is_slow {
+        for age in 0..LONGEST_TICK {
+            results
+                .interruptions
+                .record_bad_second(now - SignedDuration::from_secs(age));
+        }
+    }
 }
 
 fn targets(kafka: &Kafka) -> Vec<Target> {
@@ -106,7 +143,10 @@ fn failure(fault: ProbeFault, followers: BTreeSet<i32>) -> Failure {
 fn connect(broker: i32, grey_failure: Option<GreyFailure>) -> Option<Failure> {
     let fault = match grey_failure? {
         GreyFailure::DnsDown => ProbeFault::Dns,
-        GreyFailure::MuteListeners(mute) if mute == broker => ProbeFault::NoAnswer,
+        GreyFailure::MuteListeners(id) | GreyFailure::Pausing(id) if id == broker => ProbeFault::NoAnswer,
+        GreyFailure::ListenersOutOfReach(id) | GreyFailure::BrokerOutOfReach(id) if id == broker => {
+            ProbeFault::Connection
+        }
         _ => return None,
     };
     Some(failure(fault, BTreeSet::new()))
@@ -114,19 +154,24 @@ fn connect(broker: i32, grey_failure: Option<GreyFailure>) -> Option<Failure> {
 
 fn write(leader: i32, running: &BTreeSet<i32>, grey_failure: Option<GreyFailure>) -> Write {
     let followers = running - &[leader].into();
-    if followers.is_empty() || grey_failure == Some(GreyFailure::Isolated(leader)) {
-        return Write {
-            failure: Some(failure(ProbeFault::NotReplicated, followers)),
-            ..Write::default()
-        };
-    }
+    let mut write = Write {
+        followers: followers.clone(),
+        ..Write::default()
+    };
 
     match grey_failure {
-        Some(GreyFailure::Starved(starved)) => Write {
-            failure: None,
-            is_leader_late: starved == leader,
-            late_followers: &followers & &[starved].into(),
-        },
-        _ => Write::default(),
+        Some(GreyFailure::Pausing(id) | GreyFailure::BrokerOutOfReach(id)) if id == leader => {
+            write.failure = Some(failure(ProbeFault::NoAnswer, BTreeSet::new()));
+            write.is_leader_late = true;
+        }
+        _ if followers.is_empty() || grey_failure == Some(GreyFailure::Isolated(leader)) => {
+            write.failure = Some(failure(ProbeFault::NotReplicated, followers));
+        }
+        Some(GreyFailure::Starved(slow) | GreyFailure::Pausing(slow)) => {
+            write.is_leader_late = slow == leader;
+            write.late_followers = &followers & &[slow].into();
+        }
+        _ => {}
     }
+    write
 }

@@ -272,6 +272,9 @@ pub struct ReplicationStatus {
     /// A broker that is the only in-sync replica of its partitions, while their other replicas follow other leaders.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub isolated_leader: Option<i32>,
+    /// Brokers with a partition that has no more replicas than its minimum. `stop` refuses them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub brokers_without_spare: Vec<i32>,
     /// Partitions whose leader isn't the preferred one.
     pub preferred_leader_imbalance: i32,
     /// Partitions with the fewest spare replicas, at most 10.

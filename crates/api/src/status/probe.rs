@@ -19,6 +19,12 @@ pub struct ProbeStatus {
     /// Checks of running brokers that keep failing.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub failures: Vec<ProbeFailure>,
+    /// Checks that fail only for the operator, because the broker answers clients or other brokers meanwhile.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub out_of_reach: Vec<ProbeFailure>,
+    /// Present while short outages keep coming back.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub interruptions: Option<ProbeInterruptions>,
     /// No listener of any broker answers while writes work, so the cause may be on the probe's side.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub cut_off: bool,
@@ -43,6 +49,16 @@ pub struct ProbeFailure {
     pub brokers: Vec<i32>,
     /// The error of the first broker.
     pub detail: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct ProbeInterruptions {
+    /// Share of bad seconds in the last five minutes, rounded down to tens.
+    pub bad_percent: i32,
+    /// Id of the broker that nearly all of these failures have in common.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub broker: Option<i32>,
 }
 
 /// How a check fails.

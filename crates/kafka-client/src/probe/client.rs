@@ -3,10 +3,10 @@
 use super::fault::{Fault, FaultKind};
 use super::listener::AdvertisedListener;
 use crate::client::{ClientOptions, KafkaClient};
-use crate::configs::{ConfigQuery, ConfigResource};
+use crate::configs::{ConfigEntry, ConfigQuery, ConfigResource, ConfigSource};
 use crate::connection::endpoint::{Endpoint, Endpoints, Target};
 use crate::connection::pool::Transport;
-use crate::errors::{ErrorCode, KafkaError, Outcomes};
+use crate::errors::{BrokerError, ErrorCode, KafkaError, Outcomes};
 use crate::log::Leader;
 use crate::log::log_client::Log;
 use crate::records::Batch;
@@ -16,7 +16,7 @@ use crate::wire::partitions::Partitions;
 use crate::wire::topics::CreateAssignedTopic;
 use futures::future::join_all;
 use jiff::Timestamp;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout};
@@ -32,6 +32,12 @@ const TOPIC_CONFIG: [(&str, &str); 8] = [
     ("segment.ms", "3600000"),
     ("unclean.leader.election.enable", "false"),
 ];
+
+pub fn topic_config() -> BTreeMap<String, String> {
+    TOPIC_CONFIG
+        .map(|(key, value)| (key.to_owned(), value.to_owned()))
+        .into()
+}
 
 const ADVERTISED: &str = "advertised.listeners";
 const PROTOCOLS: &str = "listener.security.protocol.map";
@@ -108,12 +114,11 @@ impl ProbeClient {
 
     /// `replicas`: those of each partition.
     pub async fn create_topic(&self, replicas: Vec<Vec<i32>>) -> Result<Outcomes<String>, KafkaError> {
-        let config = TOPIC_CONFIG.map(|(key, value)| (key.to_owned(), value.to_owned()));
         let topic = NewTopic {
             name: PROBE_TOPIC.to_owned(),
             partitions: None,
             replication_factor: None,
-            config: config.into(),
+            config: topic_config(),
         };
 
         let api = CreateAssignedTopic::new(topic, replicas, self.admin.broker_timeout_ms());
@@ -122,15 +127,11 @@ impl ProbeClient {
 
     /// The listeners that the running process advertises. While the spec changes, they differ from those in it.
     pub async fn listeners(&self, broker: i32) -> Result<Vec<AdvertisedListener>, KafkaError> {
-        let resource = ConfigResource::Broker(broker);
         let query = ConfigQuery {
             keys: Some(vec![ADVERTISED.to_owned(), PROTOCOLS.to_owned()]),
             synonyms: false,
         };
-        let mut described = self.admin.configs_of(vec![resource.clone()], query).await?;
-
-        let entries = described.remove(&resource);
-        let entries = entries.ok_or_else(|| KafkaError::missing("DescribeConfigs", &resource))?;
+        let entries = self.settings_of(ConfigResource::Broker(broker), query).await?;
         let entries = entries.map_err(|error| KafkaError::rejected("DescribeConfigs", broker, error))?;
 
         let value = |key: &str| {
@@ -138,6 +139,28 @@ impl ProbeClient {
             entry.and_then(|entry| entry.value.clone()).unwrap_or_default()
         };
         Ok(AdvertisedListener::all(&value(ADVERTISED), &value(PROTOCOLS)))
+    }
+
+    /// The settings that the probe's topic has itself.
+    pub async fn own_settings(&self) -> Result<BTreeMap<String, String>, KafkaError> {
+        let topic = ConfigResource::Topic(PROBE_TOPIC.to_owned());
+        let entries = self.settings_of(topic, ConfigQuery::default()).await?;
+        let entries = entries.map_err(|error| KafkaError::of_topic("DescribeConfigs", PROBE_TOPIC, error))?;
+
+        let own = entries
+            .into_iter()
+            .filter(|entry| entry.source == ConfigSource::DynamicTopic);
+        Ok(own.filter_map(|entry| Some((entry.name, entry.value?))).collect())
+    }
+
+    async fn settings_of(
+        &self,
+        resource: ConfigResource,
+        query: ConfigQuery,
+    ) -> Result<Result<Vec<ConfigEntry>, BrokerError>, KafkaError> {
+        let mut described = self.admin.configs_of(vec![resource.clone()], query).await?;
+        let entries = described.remove(&resource);
+        entries.ok_or_else(|| KafkaError::missing("DescribeConfigs", &resource))
     }
 
     /// Writes one record, and returns its offset.

@@ -154,7 +154,11 @@ impl ListenerCheck {
                     return tcp.map(|_| took);
                 }
             }
-            Some((_, Err(error))) if error.kind() == io::ErrorKind::TimedOut => return Err(unanswered(&error)),
+            Some((_, Err(error))) if error.kind() == io::ErrorKind::TimedOut => {
+                // A broker that hangs still accepts connections, so this tells it from a way that is blocked.
+                let blocked = tcp.err().filter(|fault| fault.kind == FaultKind::Connection);
+                return Err(blocked.unwrap_or_else(|| unanswered(&error)));
+            }
             // Brokers and load balancers may close a connection, and clients then open another.
             Some((_, Err(_))) | None => {}
         }

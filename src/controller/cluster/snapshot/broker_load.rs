@@ -1,6 +1,6 @@
 //! Reads the latency, the traffic and the connections of brokers from their JMX exporters.
 
-use super::exporter;
+use super::exporter::{self, of_listener};
 use crate::controller::context::Context;
 use jiff::{SignedDuration, Timestamp};
 use productionkafka_decisions::model::Cluster;
@@ -159,12 +159,6 @@ fn note_use(load: &mut BrokerLoad, text: &str, now: Timestamp) {
             load.last_used.insert(listener.clone(), now);
         }
     }
-}
-
-/// Each network thread of a listener has a series.
-fn of_listener(text: &str, metric: &str, listener: &str) -> Option<f64> {
-    let label = format!(r#"listener="{}""#, listener.to_ascii_uppercase());
-    sum(text, metric, |labels| labels.contains(&label))
 }
 
 #[expect(clippy::cast_possible_truncation, reason = "a count, far below the limit of i32")]

@@ -1,4 +1,4 @@
-//! What the status makes of the probe's results. No probe runs in the simulation, so the tests record them.
+//! What the status makes of the probe's results. The tests record them, to choose how each check fails.
 
 use crate::overview::entry::{Health, Topic};
 use crate::tests::simulation::{CLUSTER, Simulation, clock, on_one_thread};

@@ -2,8 +2,11 @@
 //!
 //! No other planner sees this topic, so it holds up nothing. In turn, it has to follow the brokers by itself.
 
+use super::topic_config::topic_edits;
 use crate::model::principals::EVERYONE;
 use crate::planner::users::acl::bindings::topic_denial;
+use productionkafka_kafka_client::configs::ConfigOp;
+use productionkafka_kafka_client::probe::client::topic_config;
 use productionkafka_kafka_client::topics::internal_topics::PROBE_TOPIC;
 use productionkafka_kafka_client::{AclBinding, AclOperation};
 use productionkafka_kafka_client::{PartitionState, TopicId, TopicPartition};
@@ -24,6 +27,8 @@ pub struct ProbeTopic {
     /// Brokers that Kafka has fenced, and that lead nothing since. They get their partition back only after others,
     /// because a failure of theirs would be counted although no client feels it.
     pub displaced_brokers: BTreeSet<i32>,
+    /// They may stay away for days.
+    pub stopped_brokers: BTreeSet<i32>,
 }
 
 /// The brokers that are the preferred leader of some of these partitions, but lead none.
@@ -41,6 +46,7 @@ pub enum TopicChange {
     Grow(usize),
     Move(BTreeMap<TopicPartition, Option<Vec<i32>>>),
     Elect(Vec<TopicPartition>),
+    Configure(Vec<ConfigOp>),
     Delete(TopicId),
 }
 
@@ -59,14 +65,16 @@ impl ProbeTopic {
             return Some(TopicChange::Elect(displaced));
         }
 
+        let wanted = self.placement();
+        if partitions.is_empty() {
+            let is_settled = |member: &Member| member.is_ready || self.stopped_brokers.contains(&member.id);
+            let may_create = self.members.iter().all(is_settled) && self.members.iter().any(|member| member.is_ready);
+            return may_create.then_some(TopicChange::Create(wanted));
+        }
+
         // Nothing moves during a restart or an outage, which is when the measurements matter.
         if !self.are_all_ready() {
             return None;
-        }
-
-        let wanted = self.placement();
-        if partitions.is_empty() {
-            return Some(TopicChange::Create(wanted));
         }
 
         // Kafka can't remove partitions, so those of former brokers go to the others. Nothing is written to them.
@@ -115,6 +123,12 @@ impl ProbeTopic {
     }
 }
 
+/// Takes back whatever somebody else has set, because many settings would make each write fail. `own`: those of the topic.
+pub fn config_change(own: &BTreeMap<String, String>) -> Option<TopicChange> {
+    let edits = topic_edits(&topic_config(), own, &own.keys().cloned().collect());
+    (!edits.is_empty()).then_some(TopicChange::Configure(edits))
+}
+
 /// Hides the topic from all applications, which a pattern such as `.*` would subscribe to it. The probe is a super user.
 pub fn denial() -> AclBinding {
     topic_denial(EVERYONE, PROBE_TOPIC, AclOperation::All)
@@ -134,7 +148,7 @@ mod tests {
         ProbeTopic {
             members: (0..).zip(racks.chars()).map(member).collect(),
             replication_factor: 3,
-            displaced_brokers: BTreeSet::new(),
+            ..ProbeTopic::default()
         }
     }
 
@@ -178,6 +192,33 @@ mod tests {
         topic.members[0].is_ready = true;
         let elected = vec![partitions[0].id()];
         assert_eq!(topic.next_change(&partitions), Some(TopicChange::Elect(elected)));
+    }
+
+    #[test]
+    fn a_deleted_topic_comes_back_while_a_broker_is_stopped() {
+        let mut topic = topic("abc");
+        topic.members[0].is_ready = false;
+        topic.stopped_brokers.insert(0);
+        assert_eq!(topic.next_change(&[]), Some(TopicChange::Create(topic.placement())));
+    }
+
+    #[test]
+    fn settings_of_others_are_taken_back() {
+        let mut own = topic_config();
+        assert_eq!(config_change(&own), None);
+
+        own.insert("cleanup.policy".into(), "compact".into());
+        own.insert("min.insync.replicas".into(), "3".into());
+        let edits = vec![
+            ConfigOp::Set {
+                name: "cleanup.policy".into(),
+                value: "delete".into(),
+            },
+            ConfigOp::Delete {
+                name: "min.insync.replicas".into(),
+            },
+        ];
+        assert_eq!(config_change(&own), Some(TopicChange::Configure(edits)));
     }
 
     #[test]

@@ -111,6 +111,12 @@ rules:
   name: kafka_server_socket_server_metrics_connections_opened
   type: GAUGE
   labels: {listener: "$1", network_processor: "$2"}
+# Brokers share this counter with clients, where what is sent is a request.
+- pattern: "kafka.server<type=socket-server-metrics, listener=(.+), networkProcessor=(.+)><>request-total"
+  cache: true
+  name: kafka_server_socket_server_metrics_responses_sent
+  type: GAUGE
+  labels: {listener: "$1", network_processor: "$2"}
 - pattern: "kafka.server<type=socket-server-metrics, listener=(.+), networkProcessor=(.+)><>failed-authentication-total"
   cache: true
   name: kafka_server_socket_server_metrics_failed_authentication_total

@@ -167,7 +167,10 @@ pub enum Cause {
     /// Writes wait for one broker.
     /// [Stop it](runbooks/slow-requests.md), and check its CPU, disk and network.
     BrokerSlow,
-    /// The probe reaches no listener of any broker, although writes work.
+    /// Short outages keep coming back.
+    /// [Stop the broker](runbooks/probe.md) that the message names.
+    ClientsInterrupted,
+    /// The probe can't reach a broker or listener that seems to work for others.
     /// [Check the operator's way](runbooks/probe.md) to the listeners.
     ProbeCutOff,
     /// Replicas aren't in sync.
@@ -287,6 +290,7 @@ impl Cause {
             Self::WritesThrottled         => (Fix,     NoChange,   READY,   NO,     NO,    Critical,    Some(R::DiskFull)),
             Self::TieredStorageFailing    => (Fix,     NoChange,   READY,   NO,     NO,    Warning,     Some(R::TieredStorage)),
             Self::BrokerSlow              => (Fix,     NoChange,   READY,   NO,     NO,    Warning,     Some(R::SlowRequests)),
+            Self::ClientsInterrupted      => (Fix,     NoChange,   READY,   NO,     NO,    Warning,     Some(R::Probe)),
             Self::ProbeCutOff             => (Fix,     NoChange,   READY,   NO,     NO,    Warning,     Some(R::Probe)),
             Self::UnderReplicated         => (Wait,    NoChange,   READY,   BLOCKS, USUAL, Warning,     Some(R::UnderReplicatedPartitions)),
             Self::StaleMetadata           => (Wait,    NoChange,   READY,   BLOCKS, USUAL, Warning,     Some(R::BrokerFailure)),

@@ -8,7 +8,7 @@ use crate::planner::cluster::input::ClusterInput;
 use crate::planner::cluster::snapshot::kafka::KafkaSnapshot;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
 use jiff::SignedDuration;
-use productionkafka_api::{ProbeFailure, ProbeFault, ProbeStatus};
+use productionkafka_api::{ProbeFailure, ProbeFault, ProbeInterruptions, ProbeStatus};
 use std::collections::BTreeSet;
 
 /// Results that are older say nothing. A new process of the operator has as long to repeat the checks.
@@ -97,8 +97,19 @@ pub fn status(input: &ClusterInput) -> Option<ProbeStatus> {
         old: old.cloned().unwrap_or_default(),
         is_starting: is_recent(results.started),
         are_several_slow: results.are_several_slow(input.now),
+        interruptions: interruptions(input, results),
     };
     Some(evidence.status())
+}
+
+/// They are over once their broker is stopped.
+fn interruptions(input: &ClusterInput, results: &ProbeResults) -> Option<ProbeInterruptions> {
+    let summary = results.interruptions.summary(input.now)?;
+    let stopped = &input.cluster.maintenance.stopped;
+    summary
+        .broker
+        .is_none_or(|id| !stopped.contains(&id))
+        .then_some(summary)
 }
 
 struct Evidence<'a> {
@@ -115,6 +126,7 @@ struct Evidence<'a> {
     /// This process of the operator may not have repeated every check yet.
     is_starting: bool,
     are_several_slow: bool,
+    interruptions: Option<ProbeInterruptions>,
 }
 
 impl Evidence<'_> {
@@ -126,6 +138,7 @@ impl Evidence<'_> {
                 .problem
                 .as_ref()
                 .map(|why| first_chars(why, MAX_DETAIL_CHARS)),
+            interruptions: self.interruptions,
             ..ProbeStatus::default()
         };
 
@@ -145,7 +158,8 @@ impl Evidence<'_> {
                 .any(|broker| broker.id == *id && broker.checks.is_some())
         };
         let slow = self.results.slow_broker.or(kept);
-        status.slow_broker = slow.filter(|id| is_serving(id) && !is_failing);
+        status.slow_broker =
+            slow.filter(|id| is_serving(id) && !is_failing && !self.results.is_out_of_reach(*id, None));
         if status.slow_broker.take_if(|_| self.are_several_slow).is_some() {
             let why = "writes wait for several brokers in turn; check the Kubernetes nodes, disks and network that they share";
             status.unknown.get_or_insert_with(|| why.to_owned());
@@ -159,7 +173,9 @@ impl Evidence<'_> {
 
     /// A failure that is no leader's fault. The probe doesn't pass then either.
     fn unexplained_write_failure(&self) -> Option<&'static str> {
-        let in_use = self.brokers.iter().filter(|broker| !self.idle.contains(&broker.id));
+        let is_in_use = |broker: &&ServingBroker<'_>| !self.idle.contains(&broker.id);
+        let in_reach = self.brokers.iter().filter(|broker| !self.is_out_of_reach(broker, None));
+        let in_use = in_reach.filter(is_in_use);
         in_use.filter_map(|broker| broker.checks).find_map(|checks| {
             let failure = checks.write.lasting().filter(|_| !checks.write.has_just_worked());
             if checks.lacks_followers || failure?.fault == ProbeFault::NotReplicated {
@@ -172,11 +188,14 @@ impl Evidence<'_> {
 
     /// Adds the leaders that hang, and then those that their followers can't reach.
     fn judge_writes(&self, status: &mut ProbeStatus) {
-        let failures = self.brokers.iter().filter_map(|broker| self.failure(broker, None));
         let mut unreplicated = Vec::new();
-        for failure in failures {
+        for broker in &self.brokers {
+            let Some(failure) = self.failure(broker, None) else {
+                continue;
+            };
             match failure.fault {
-                ProbeFault::NoAnswer => add(status, failure),
+                _ if self.is_out_of_reach(broker, None) => add(&mut status.out_of_reach, failure),
+                ProbeFault::NoAnswer => add(&mut status.failures, failure),
                 ProbeFault::NotReplicated => unreplicated.push(failure),
                 // Clients use neither the operator's connection nor its ACLs.
                 _ => {
@@ -196,7 +215,7 @@ impl Evidence<'_> {
             let checks = failure.brokers.first().and_then(|id| self.results.brokers.get(id));
             let last = checks.and_then(|checks| checks.write.failure.as_ref());
             if last.is_none_or(|last| last.followers.intersection(&sound).count() >= needed) {
-                add(status, failure);
+                add(&mut status.failures, failure);
             }
         }
     }
@@ -216,8 +235,10 @@ impl Evidence<'_> {
             is_checked = true;
             // All listeners of a broker that hangs are silent, but its name still resolves.
             let is_sound = broker.is_ready && !status.failing_leaders(ProbeFault::NoAnswer).contains(&broker.id);
-            if is_sound || failure.fault == ProbeFault::Dns {
-                add(status, failure);
+            if self.is_out_of_reach(broker, Some(listener)) {
+                add(&mut status.out_of_reach, failure);
+            } else if is_sound || failure.fault == ProbeFault::Dns {
+                add(&mut status.failures, failure);
             }
         }
 
@@ -226,6 +247,11 @@ impl Evidence<'_> {
         } else {
             status.unchecked_listeners.push(listener.to_owned());
         }
+    }
+
+    /// The kubelet, too, must find the broker well.
+    fn is_out_of_reach(&self, broker: &ServingBroker<'_>, listener: Option<&str>) -> bool {
+        broker.is_ready && broker.checks.is_some() && self.results.is_out_of_reach(broker.id, listener)
     }
 
     fn has_answered(&self, listener: Option<&str>) -> bool {
@@ -293,10 +319,10 @@ impl Evidence<'_> {
 }
 
 /// Brokers that fail in the same way share an entry.
-fn add(status: &mut ProbeStatus, failure: ProbeFailure) {
+fn add(all: &mut Vec<ProbeFailure>, failure: ProbeFailure) {
     let is_same = |other: &&mut ProbeFailure| other.listener == failure.listener && other.fault == failure.fault;
-    match status.failures.iter_mut().find(is_same) {
+    match all.iter_mut().find(is_same) {
         Some(same) => same.brokers.extend(failure.brokers),
-        None => status.failures.push(failure),
+        None => all.push(failure),
     }
 }

@@ -127,6 +127,11 @@ impl Candidate<'_> {
             return LeaderVerdict::Fails(format!("writes wait for broker {}", self.broker));
         }
 
+        let interruptions = self.results.interruptions.summary(self.input.now);
+        if interruptions.is_some_and(|found| found.broker == Some(self.broker)) {
+            return LeaderVerdict::Fails(format!("broker {} keeps pausing", self.broker));
+        }
+
         let does_probe_write = self.results.brokers.values().any(|other| other.write.has_ever_worked);
         match &write.failure {
             None if write.has_worked => LeaderVerdict::Passes,

@@ -3,7 +3,9 @@
 
 use crate::planner::cluster::cause::{Cause, Notice};
 use crate::planner::rolling_update::node_list;
-use productionkafka_api::{NodePhase, NodeStatus, ProbeFailure, ProbeFault, ProbeStatus, ProductionKafkaStatus};
+use productionkafka_api::{
+    NodePhase, NodeStatus, ProbeFailure, ProbeFault, ProbeInterruptions, ProbeStatus, ProductionKafkaStatus,
+};
 
 /// `stop`: the command line that stops a node.
 pub fn notices(status: &ProductionKafkaStatus, stop: impl Fn(i32) -> String) -> Vec<Notice> {
@@ -36,7 +38,35 @@ pub fn notices(status: &ProductionKafkaStatus, stop: impl Fn(i32) -> String) -> 
         let problem = format!("broker {id} is slow, and writes with acks=all wait for it");
         Cause::BrokerSlow.with(advise(&problem, cure(&[id]), "check its CPU, disk and network"))
     }));
+    all.extend(probe.interruptions.map(|found| {
+        let cure = found.broker.and_then(|id| cure(&[id]));
+        let otherwise = "check for long garbage collections, throttled disks and lost packets";
+        Cause::ClientsInterrupted.with(advise(&interruptions(found), cure, otherwise))
+    }));
+    all.extend(probe.out_of_reach.first().map(|failure| {
+        let problem = out_of_reach(failure);
+        Cause::ProbeCutOff.with(format!(
+            "{problem}; try a new client, and check the operator's network policies"
+        ))
+    }));
     all
+}
+
+pub fn interruptions(found: ProbeInterruptions) -> String {
+    let cause = found.broker.map_or_else(
+        || "short outages keep coming back".to_owned(),
+        |id| format!("broker {id} keeps pausing"),
+    );
+    let percent = found.bad_percent;
+    format!("{cause}, and clients have failed in at least {percent} % of the last five minutes")
+}
+
+pub fn out_of_reach(failure: &ProbeFailure) -> String {
+    let brokers = brokers(&failure.brokers);
+    match &failure.listener {
+        Some(listener) => format!("only the operator can't reach listener {listener} of {brokers}"),
+        None => format!("only the operator can't reach {brokers}"),
+    }
 }
 
 /// The cure comes first, because the first line of `status` has only the beginning of a long message.
@@ -56,16 +86,28 @@ pub fn cure(status: &ProductionKafkaStatus, sick: &[i32], stop: impl Fn(i32) -> 
 
     let mut others = status.nodes.iter().filter(|node| node.id != id);
     let do_others_run = others.all(|node| node.phase == NodePhase::Running);
-    let has_other_broker = status.brokers.is_none_or(|all| all.desired > 1);
     let is_only_suspect = status.probe.as_ref().is_none_or(|probe| {
         let of_single_brokers = probe.failures.iter().filter(|failure| failure.brokers.len() == 1);
+        let pausing = probe.interruptions.iter().flat_map(|found| &found.broker);
         let mut suspects = of_single_brokers
             .flat_map(|failure| &failure.brokers)
-            .chain(&probe.slow_broker);
+            .chain(&probe.slow_broker)
+            .chain(pausing);
         suspects.all(|suspect| *suspect == id)
     });
 
-    (do_others_run && has_other_broker && is_only_suspect).then(|| format!("run {}", stop(id)))
+    (do_others_run && is_only_suspect && can_be_spared(status, id)).then(|| format!("run {}", stop(id)))
+}
+
+/// Whether the cluster has enough replicas and voters that `stop` can accept this broker.
+pub fn can_be_spared(status: &ProductionKafkaStatus, broker: i32) -> bool {
+    let has_other_broker = status.brokers.is_none_or(|all| all.desired > 1);
+    let mut replication = status.replication.iter();
+    let has_spare_replicas = replication.all(|all| !all.brokers_without_spare.contains(&broker));
+    let voters = status.quorum.as_ref().map_or_default(|quorum| quorum.voters.as_slice());
+    let has_spare_voter = voters.len() > 2 || voters.iter().all(|voter| voter.id != broker);
+
+    has_other_broker && has_spare_replicas && has_spare_voter
 }
 
 fn of_listeners(probe: &ProbeStatus, cure: impl Fn(&[i32]) -> Option<String>) -> Vec<Notice> {

@@ -1,5 +1,9 @@
 //! What the probe has measured, and which of it has lasted. The probe only calls the methods that record.
 
+use super::answers::{Answers, Reading};
+use super::delays::{self, Delay};
+use super::interruptions::Interruptions;
+use crate::model::time::age::is_recent;
 use jiff::{SignedDuration, Timestamp};
 use productionkafka_api::ProbeFault;
 use std::collections::{BTreeMap, BTreeSet};
@@ -30,6 +34,9 @@ const RECOVERY_TIME: SignedDuration = SignedDuration::from_secs(15);
 /// Brokers that are slow within this time of each other probably have a common cause.
 const COMMON_CAUSE_TIME: SignedDuration = SignedDuration::from_mins(3);
 
+/// Three writes of each other broker.
+const REPLICATION_PROOF_TIME: SignedDuration = SignedDuration::from_secs(10);
+
 #[derive(Clone, Debug, Default)]
 pub struct ProbeResults {
     /// When this process of the operator began to probe the cluster.
@@ -43,27 +50,10 @@ pub struct ProbeResults {
     pub slow_broker: Option<i32>,
     /// When a broker last was slow, failed writes for long, or got a new process.
     pub last_incident: Option<Timestamp>,
+    pub interruptions: Interruptions,
     delays: Vec<Delay>,
     /// When a lasting failure of writes last ended. Its delays alone make no broker slow.
     recovered: Timestamp,
-}
-
-/// A write that has waited for its leader, or for the way from there to one follower. Either end may be the cause.
-#[derive(Clone, Copy, Debug)]
-struct Delay {
-    at: Timestamp,
-    leader: i32,
-    follower: Option<i32>,
-}
-
-impl Delay {
-    fn ends(self) -> impl Iterator<Item = i32> {
-        self.follower.into_iter().chain([self.leader])
-    }
-
-    fn involves(self, broker: i32) -> bool {
-        self.ends().any(|end| end == broker)
-    }
 }
 
 #[derive(Clone, Debug, Default)]
@@ -79,6 +69,8 @@ pub struct BrokerChecks {
     pub lacks_followers: bool,
     /// When this process last was the slow broker.
     last_slow: Option<Timestamp>,
+    /// When it has last copied a record of the probe from another leader in time.
+    replicated: Option<Timestamp>,
 }
 
 /// The attempts of one check.
@@ -96,6 +88,7 @@ pub struct Check {
     failing_since: Option<Timestamp>,
     failures: u32,
     successes: u32,
+    answers: Answers,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -114,6 +107,8 @@ pub struct Write {
     pub failure: Option<Failure>,
     /// The in-sync followers that didn't have the record after [`SLOW`]. Empty if the write had ended by then.
     pub late_followers: BTreeSet<i32>,
+    /// The followers that were in sync when the write began.
+    pub followers: BTreeSet<i32>,
     /// The leader took longer than [`SLOW`] for a request that needs no follower, such as the read.
     pub is_leader_late: bool,
 }
@@ -150,6 +145,7 @@ impl ProbeResults {
 
         self.delays.retain(|delay| !delay.involves(broker));
         self.slow_broker.take_if(|slow| *slow == broker);
+        self.interruptions.forget(now);
         self.last_incident = Some(now);
     }
 
@@ -168,7 +164,10 @@ impl ProbeResults {
 
     /// `began`: when the attempt began.
     pub fn record_write(&mut self, leader: i32, write: Write, began: Timestamp, now: Timestamp) {
-        self.record_delays(leader, &write, began);
+        if !self.is_out_of_reach(leader, None) {
+            self.record_delays(leader, &write, began);
+        }
+        self.record_replication(&write, began);
 
         // Brokers that are down are named as such, and not the leader that misses them.
         let misses_fenced =
@@ -188,14 +187,9 @@ impl ProbeResults {
 
         self.delays
             .retain(|delay| now.duration_since(delay.at).abs() < SLOW_WINDOW);
-        let is_recent = |delay: &&Delay| delay.at >= self.recovered && now.duration_since(delay.at) < RECOVERY_TIME;
-        let still_delays = |broker: &i32| {
-            self.delays
-                .iter()
-                .filter(is_recent)
-                .any(|delay| delay.involves(*broker))
-        };
-        self.slow_broker = self.common_broker().or(self.slow_broker).filter(still_delays);
+        let is_new = |delay: &&Delay| delay.at >= self.recovered && now.duration_since(delay.at) < RECOVERY_TIME;
+        let still_delays = |broker: &i32| self.delays.iter().filter(is_new).any(|delay| delay.involves(*broker));
+        self.slow_broker = self.lastingly_slow_broker().or(self.slow_broker).filter(still_delays);
 
         if let Some(checks) = self.slow_broker.and_then(|slow| self.brokers.get_mut(&slow)) {
             checks.last_slow = Some(now);
@@ -218,7 +212,21 @@ impl ProbeResults {
             let checks = self.brokers.get(&broker);
             checks.is_some_and(|checks| at.duration_since(checks.seen) >= WARM_UP)
         };
-        self.delays.extend(delays.filter(|delay| delay.ends().all(is_warm)));
+        for delay in delays.filter(|delay| delay.ends().all(is_warm)) {
+            self.delays.push(delay);
+            self.interruptions.record_delay(delay);
+        }
+    }
+
+    fn record_replication(&mut self, write: &Write, at: Timestamp) {
+        if write.failure.is_some() {
+            return;
+        }
+        for follower in write.followers.difference(&write.late_followers) {
+            if let Some(checks) = self.brokers.get_mut(follower) {
+                checks.replicated = Some(at);
+            }
+        }
     }
 
     /// The broker leads no partition of the probe now, so its last writes say nothing.
@@ -232,23 +240,25 @@ impl ProbeResults {
     /// Whether a broker is slow, and another one has just been. An overloaded machine delays its brokers in turn.
     pub fn are_several_slow(&self, now: Timestamp) -> bool {
         let last_slow = self.brokers.values().filter_map(|checks| checks.last_slow);
-        let recent = last_slow.filter(|at| now.duration_since(*at).abs() < COMMON_CAUSE_TIME);
+        let recent = last_slow.filter(|at| is_recent(*at, COMMON_CAUSE_TIME, now));
         self.slow_broker.is_some() && recent.count() > 1
     }
 
-    /// The one broker that nearly all slow writes have in common, if they go on. A busy machine delays every broker, so
-    /// then there is none.
-    fn common_broker(&self) -> Option<i32> {
-        let mut counts = BTreeMap::<i32, usize>::new();
-        for broker in self.delays.iter().flat_map(|delay| delay.ends()) {
-            *counts.entry(broker).or_default() += 1;
-        }
-        let (&broker, &most) = counts.iter().max_by_key(|(_, count)| **count)?;
-
-        let is_alone = counts.values().filter(|count| **count == most).count() == 1;
+    /// The one broker that nearly all slow writes have in common, if they go on.
+    fn lastingly_slow_broker(&self) -> Option<i32> {
+        let broker = delays::common_broker(&self.delays)?;
         let own = self.delays.iter().filter(|delay| delay.involves(broker));
         let periods: BTreeSet<i64> = own.map(|delay| delay.at.as_second() / SLOW_PERIOD).collect();
-        (is_alone && most * 5 >= self.delays.len() * 4 && periods.len() >= SLOW_PERIODS).then_some(broker)
+        (periods.len() >= SLOW_PERIODS).then_some(broker)
+    }
+
+    /// Whether this check of a listener, or else that of writes, fails only for the operator.
+    pub fn is_out_of_reach(&self, broker: i32, listener: Option<&str>) -> bool {
+        let (Some(checks), Some(now)) = (self.brokers.get(&broker), self.at) else {
+            return false;
+        };
+        let check = listener.and_then(|name| checks.listeners.get(name));
+        checks.is_out_of_reach(now) || check.is_some_and(|check| check.is_out_of_reach(now))
     }
 
     /// A value that changes when the status may. The probe then asks for a reconciliation.
@@ -256,14 +266,38 @@ impl ProbeResults {
         let mut hasher = DefaultHasher::new();
         self.problem.hash(&mut hasher);
         self.slow_broker.hash(&mut hasher);
+        let now = self.at.unwrap_or(self.started);
+        self.interruptions.summary(now).hash(&mut hasher);
         for checks in self.brokers.values() {
-            checks.lacks_followers.hash(&mut hasher);
+            (checks.lacks_followers, checks.is_out_of_reach(now)).hash(&mut hasher);
             for check in checks.listeners.values().chain([&checks.write]) {
                 let lasting = check.lasting().map(|failure| (failure.fault, &failure.followers));
-                (check.works(), check.has_just_worked(), lasting).hash(&mut hasher);
+                (
+                    check.works(),
+                    check.has_just_worked(),
+                    check.is_out_of_reach(now),
+                    lasting,
+                )
+                    .hash(&mut hasher);
             }
         }
         hasher.finish()
+    }
+}
+
+impl BrokerChecks {
+    /// Whether the probe gets no connection to this broker, while it copies the records of other leaders. One that hangs
+    /// still accepts connections.
+    fn is_out_of_reach(&self, now: Timestamp) -> bool {
+        let is_silent = matches!(self.write.fault(), Some(ProbeFault::Connection | ProbeFault::NoAnswer));
+        let replicates = self.replicated.is_some_and(|at| {
+            self.write.failing_since.is_some_and(|since| at > since) && is_recent(at, REPLICATION_PROOF_TIME, now)
+        });
+
+        // A probe that has never reached the broker doesn't know its listeners.
+        let is_known = !self.listeners.is_empty() || !self.write.has_ever_worked;
+        let mut listeners = self.listeners.values().filter(|check| check.has_ever_worked);
+        is_silent && replicates && is_known && listeners.all(|check| check.fault() == Some(ProbeFault::Connection))
     }
 }
 
@@ -295,7 +329,27 @@ impl Check {
         self.failure = Some(failure);
     }
 
+    /// `answers`: how many the broker has sent at this listener. Call this after the attempt that has failed.
+    pub fn record_answers(&mut self, answers: u64, now: Timestamp) {
+        self.answers.record(Reading {
+            at: now,
+            answers,
+            own_attempts: self.failures,
+        });
+    }
+
+    /// Whether the probe gets no connection, while the broker answers others. A listener that accepts connections, and whose
+    /// answers get lost, counts those answers, too.
+    fn is_out_of_reach(&self, now: Timestamp) -> bool {
+        self.fault() == Some(ProbeFault::Connection) && self.answers.reach_others(now)
+    }
+
+    fn fault(&self) -> Option<ProbeFault> {
+        self.failure.as_ref().map(|failure| failure.fault)
+    }
+
     fn forget_failure(&mut self) {
+        self.answers = Answers::default();
         self.failure = None;
         self.failing_since = None;
         self.failures = 0;

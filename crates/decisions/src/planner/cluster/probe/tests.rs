@@ -13,7 +13,7 @@ use crate::test_support::resource::{valid_cluster, valid_resource};
 use crate::test_support::snapshot::input_of;
 use jiff::{SignedDuration, Timestamp};
 use productionkafka_api::ProbeFault::{Certificate, Connection, Dns, NoAnswer, NotReplicated};
-use productionkafka_api::{ExposureType, ProbeFault, ProbeStatus, ProductionKafkaStatus};
+use productionkafka_api::{ExposureType, ProbeFault, ProbeStatus, ProductionKafkaStatus, ReplicationStatus};
 use productionkafka_kafka_client::views::{BrokerState, ClusterView, PartitionState};
 use std::sync::Arc;
 
@@ -25,11 +25,14 @@ const ROUND: i64 = 3;
 struct Behaviour {
     listener: fn(i32, &str) -> Option<ProbeFault>,
     write: fn(i32) -> Write,
+    /// What each listener sends in a round, also to the probe.
+    answers: u64,
 }
 
 const HEALTHY: Behaviour = Behaviour {
     listener: |_, _| None,
     write: |_| Write::default(),
+    answers: 1,
 };
 
 const fn listeners(listener: fn(i32, &str) -> Option<ProbeFault>) -> Behaviour {
@@ -48,6 +51,7 @@ const HANGING_DISK: Behaviour = Behaviour {
         102 => failed(NoAnswer, &[]),
         _ => failed(NotReplicated, &[102]),
     },
+    ..HEALTHY
 };
 
 fn failure(fault: ProbeFault, followers: &[i32]) -> Failure {
@@ -168,7 +172,11 @@ impl Scene {
             self.results.set_process(id, pod.process.as_ref().unwrap(), began);
             for name in ["scram", "mtls"] {
                 let failure = (behaviour.listener)(id, name).map(|fault| failure(fault, &[]));
-                self.results.listener(id, name, "host:9094").record(failure, began, now);
+                let check = self.results.listener(id, name, "host:9094");
+                check.record(failure, began, now);
+                if check.failure.is_some() {
+                    check.record_answers((now.as_second() / ROUND).unsigned_abs() * behaviour.answers, now);
+                }
             }
         }
         for id in BROKERS {
@@ -278,6 +286,92 @@ fn a_stop_is_only_advised_while_the_other_brokers_are_healthy() {
 }
 
 #[test]
+fn no_stop_is_advised_that_would_be_refused() {
+    let mut scene = Scene::healthy();
+    scene.status().replication = Some(ReplicationStatus {
+        brokers_without_spare: vec![102],
+        ..ReplicationStatus::default()
+    });
+
+    let said = scene.play(DEAD_LISTENER, 30).pop().unwrap();
+    assert!(said.contains("broker 102") && !said.contains("stop"), "{said}");
+}
+
+#[test]
+fn a_listener_that_answers_clients_is_only_out_of_the_probes_reach() {
+    let closed = listeners(|id, name| (id == 102 && name == "scram").then_some(Connection));
+    for (behaviour, answers, cause) in [
+        (
+            closed,
+            5,
+            "ProbeCutOff: only the operator can't reach listener scram of broker 102",
+        ),
+        (closed, 1, "ListenerFailing"),
+        (DEAD_LISTENER, 5, "ListenerFailing"),
+    ] {
+        let said = Scene::healthy().play(Behaviour { answers, ..behaviour }, 120);
+        assert!(said.len() == 2 && said[1].starts_with(cause), "{said:?}");
+        assert!(!said[1].contains('\n'), "{said:?}");
+    }
+}
+
+#[test]
+fn a_broker_that_copies_records_and_takes_no_connection_is_only_out_of_the_probes_reach() {
+    let blocked = Behaviour {
+        listener: |id, _| (id == 102).then_some(Connection),
+        write: |id| match id {
+            102 => failed(NoAnswer, &[]),
+            _ => Write {
+                followers: [102].into(),
+                ..Write::default()
+            },
+        },
+        ..HEALTHY
+    };
+    let said = Scene::healthy().play(blocked, 120);
+    assert!(said.len() == 2 && said[1].starts_with("ProbeCutOff"), "{said:?}");
+    assert!(!said[1].contains("stop"), "{said:?}");
+
+    let without_handlers = Behaviour {
+        listener: HANGING_DISK.listener,
+        ..blocked
+    };
+    let without_network = Behaviour {
+        write: HANGING_DISK.write,
+        ..blocked
+    };
+    for behaviour in [without_handlers, without_network] {
+        let said = Scene::healthy().play(behaviour, 30);
+        assert!(said[1].starts_with("BrokerHangs: run stop 102"), "{said:?}");
+    }
+}
+
+#[test]
+fn a_broker_that_keeps_pausing_is_named_between_its_pauses_until_it_restarts() {
+    let mut scene = Scene::healthy();
+    for _ in 0..3 {
+        for _ in 0..12 / ROUND {
+            scene.measure(HANGING_DISK);
+            for age in 0..ROUND {
+                let second = scene.input.now - SignedDuration::from_secs(age);
+                scene.results.interruptions.record_bad_second(second);
+            }
+        }
+        scene.play(HEALTHY, 27);
+    }
+
+    let said = scene.judge();
+    assert!(
+        said.starts_with("ClientsInterrupted: run stop 102: broker 102 keeps pausing"),
+        "{said}"
+    );
+    assert!(matches!(leaders::verdict(&scene.input, 102), LeaderVerdict::Fails(_)));
+
+    scene.restart_last_broker();
+    assert_eq!(scene.play(HEALTHY, 3), [""]);
+}
+
+#[test]
 fn brokers_that_are_slow_in_turn_are_not_blamed() {
     let first = writes(|id| if id == 102 { late_leader() } else { waits_for(&[102]) });
     let second = writes(|id| if id == 100 { late_leader() } else { waits_for(&[100]) });
@@ -297,6 +391,7 @@ fn pauses_and_a_busy_machine_raise_nothing() {
     let pause = Behaviour {
         listener: |_, _| Some(NoAnswer),
         write: |_| failed(NoAnswer, &[]),
+        ..HEALTHY
     };
     let mut scene = Scene::healthy();
     let healthy = scene.probe();
@@ -325,6 +420,7 @@ fn a_broker_that_is_down_or_new_is_not_judged() {
     let starting = Behaviour {
         listener: |id, _| (id == 102).then_some(Connection),
         write: |id| if id == 102 { late_leader() } else { waits_for(&[102]) },
+        ..HEALTHY
     };
     assert_eq!(scene.play(starting, 36), [""]);
     assert_eq!(scene.play(HEALTHY, 30), [""]);

@@ -7,6 +7,7 @@ use crate::model::{MountedVolume, Node, names};
 use crate::planner::capacity::Volume;
 use crate::planner::cluster::disks::volume_growth;
 use crate::planner::cluster::input::ClusterInput;
+use crate::planner::cluster::probe::notices;
 use crate::planner::cluster::rolling_update::restart_input;
 use crate::planner::cluster::snapshot::kafka::KafkaSnapshot;
 use crate::planner::cluster::snapshot::pod::KafkaPod;
@@ -154,7 +155,7 @@ fn node_phase(input: &ClusterInput, node: &Node<'_>, pod: Option<&KafkaPod>) -> 
         .and_then(|view| view.brokers.iter().find(|broker| broker.id == node.id))
         .is_some_and(|broker| broker.fenced);
     if node.roles.broker && fenced {
-        let why = format!("Kafka fences the broker; if that lasts, run {}", cure(input, node));
+        let why = format!("Kafka fences the broker; if that lasts, {}", cure(input, node));
         return (NodePhase::Fenced, Some(why));
     }
 
@@ -293,8 +294,17 @@ fn unready_pod_phase(input: &ClusterInput, node: &Node<'_>, pod: &KafkaPod) -> (
 /// A broker that keeps up doesn't hang, and a restart would do harm: without DNS, it couldn't start again.
 /// A restart doesn't cure a bad disk or Kubernetes node, but only other brokers can take over.
 fn cure(input: &ClusterInput, node: &Node<'_>) -> String {
-    let subcommand = if input.cluster.brokers() > 1 { "stop" } else { "restart" };
-    input.command(subcommand, &format!("--node {}", node.id))
+    let run = |subcommand| format!("run {}", input.command(subcommand, &format!("--node {}", node.id)));
+    if input.cluster.brokers() <= 1 {
+        run("restart")
+    } else if input
+        .status()
+        .is_none_or(|status| notices::can_be_spared(status, node.id))
+    {
+        run("stop")
+    } else {
+        "check its CPU, volumes and network".to_owned()
+    }
 }
 
 fn unready_broker(input: &ClusterInput, node: &Node<'_>, since: Timestamp) -> String {
@@ -306,7 +316,7 @@ fn unready_broker(input: &ClusterInput, node: &Node<'_>, since: Timestamp) -> St
     let cure = cure(input, node);
 
     if is_slow {
-        return format!("the broker is slow, and writes wait for it; run {cure}");
+        return format!("the broker is slow, and writes wait for it; {cure}");
     }
     if input.kafka().is_some_and(|kafka| keeps_up(kafka, node.id)) {
         return format!(
@@ -314,7 +324,7 @@ fn unready_broker(input: &ClusterInput, node: &Node<'_>, since: Timestamp) -> St
             node.names.pod
         );
     }
-    format!("the broker hangs or is fenced since {since}; if that lasts, run {cure}")
+    format!("the broker hangs or is fenced since {since}; if that lasts, {cure}")
 }
 
 /// Whether the broker isn't fenced, has all its replicas in sync, and follows the metadata log. Idle replicas stay in

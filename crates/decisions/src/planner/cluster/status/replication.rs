@@ -17,6 +17,7 @@ pub fn replication(
 ) -> ReplicationStatus {
     let mut status = ReplicationStatus::default();
     let mut problems = Vec::new();
+    let mut without_spare = BTreeSet::new();
     for partition in &view.partitions {
         let in_sync = count(&partition.isr);
         let replicas = count(&partition.replicas);
@@ -33,6 +34,9 @@ pub fn replication(
         status.offline += i32::from(partition.leader.is_none());
         status.preferred_leader_imbalance += i32::from(has_non_preferred_leader(partition));
 
+        if replicas == minimum {
+            without_spare.extend(&partition.replicas);
+        }
         if in_sync < replicas || partition.leader.is_none() {
             problems.push(Problem {
                 spare: in_sync - minimum,
@@ -46,6 +50,7 @@ pub fn replication(
     }
 
     status.worst = worst(problems);
+    status.brokers_without_spare = without_spare.into_iter().collect();
     status
 }
 
