@@ -27,6 +27,8 @@ const NEAR_DANGERS: &[&str] = &[
     "KafkaBrokerDown",
     "KafkaUnderReplicatedPartitions",
     "KafkaReplicasStayBehind",
+    // Outages have kept coming back until a moment ago.
+    "KafkaClientsInterrupted",
     // The data is lost when the pod ends.
     "KafkaVolumeBeingDeleted",
 ];
@@ -65,6 +67,8 @@ pub enum Expected {
     DnsDown,
     /// A broker that its followers can't reach leads nothing, until Kafka next elects the preferred leaders.
     IsolatedPreferredLeader,
+    /// The operator can't reach a broker that the witness can.
+    OperatorCutOff,
 }
 
 impl Expected {
@@ -82,6 +86,7 @@ impl Expected {
             Self::OtherRecordsLost => &["DataLost", "KafkaDataLost"],
             Self::DnsDown => &["DnsFailing", "KafkaDnsFailing"],
             Self::IsolatedPreferredLeader => &["LeaderIsolated", "KafkaWritesFailing"],
+            Self::OperatorCutOff => &["ProbeCutOff", "KafkaProbeCutOff"],
         };
         allowed.contains(&alarm)
     }
@@ -94,7 +99,8 @@ impl Expected {
             Self::OtherPartitionsUnavailable
             | Self::OtherRecordsLost
             | Self::DnsDown
-            | Self::IsolatedPreferredLeader => false,
+            | Self::IsolatedPreferredLeader
+            | Self::OperatorCutOff => false,
         }
     }
 }

@@ -104,15 +104,6 @@ impl<'a> Client<'a> {
         Ok(sums.max().unwrap_or(0).try_into()?)
     }
 
-    /// When the first probe since then has begun that has failed.
-    pub fn first_failure_since(&self, since: jiff::Timestamp) -> Result<Option<jiff::Timestamp>> {
-        let is_wanted = |probe: &Probe| probe.begun >= since.as_second() && matches!(probe.outcome, Outcome::Failed(_));
-        let first = self.probes()?.into_iter().find(is_wanted);
-        Ok(first
-            .map(|probe| jiff::Timestamp::from_second(probe.begun))
-            .transpose()?)
-    }
-
     /// The seconds from `since` to the end of the first success after the last failure. `None` if it still fails.
     pub fn seconds_until_working(&self, since: jiff::Timestamp) -> Result<Option<Second>> {
         let mut probes = self.probes()?;

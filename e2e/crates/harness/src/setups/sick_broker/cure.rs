@@ -52,32 +52,36 @@ pub fn follow_advice(fixture: &Fixture<'_>) -> Result<()> {
     Ok(())
 }
 
-/// Brings the broker back although the fault lasts. It must get no partition.
-pub fn return_is_refused(fixture: &Fixture<'_>, broker: i32) -> Result<()> {
+/// Returns when that was.
+pub fn request_return(fixture: &Fixture<'_>, broker: i32) -> Result<Timestamp> {
     let begun = Timestamp::now();
-    fixture
-        .plugin
-        .expect(&format!("bring-back {CLUSTER} --node {broker}"), 0, &["requested"])?;
+    let words = format!("bring-back {CLUSTER} --node {broker}");
+    fixture.plugin.expect(&words, 0, &["requested"])?;
+    Ok(begun)
+}
 
+pub fn wait_until_return_is_blocked(fixture: &Fixture<'_>) -> Result<()> {
     let why = fixture.context.wait_until("the return is blocked", TIMEOUT, || {
         let why = fixture.status("outOfService[0].blockedBy")?;
         ensure!(!why.is_empty(), "{}", fixture.status("nextAction")?);
         Ok(Some(why))
     })?;
     say(&format!("it doesn't return while the fault lasts: {why}"));
-
-    let described = fixture.admin.tool("kafka-topics.sh", "--describe --topic witness")?;
-    ensure!(!described.contains(&format!("Leader: {broker}\t")), "{described}");
-    let failure = fixture.client()?.first_failure_since(begun)?;
-    ensure!(failure.is_none(), "the outage came back at {failure:?}");
     Ok(())
 }
 
+/// Checks that the broker doesn't lead the witness's partition, and returns the witness's bad seconds since `requested`.
+pub fn cost_of_return(fixture: &Fixture<'_>, broker: i32, requested: Timestamp) -> Result<u32> {
+    let described = fixture.admin.tool("kafka-topics.sh", "--describe --topic witness")?;
+    ensure!(!described.contains(&format!("Leader: {broker}\t")), "{described}");
+
+    let seconds = fixture.client()?.bad_seconds_since(requested)?;
+    say(&format!("bring-back during the fault has cost the witness {seconds} s"));
+    Ok(seconds)
+}
+
 pub fn bring_back(fixture: &Fixture<'_>, broker: i32) -> Result<()> {
-    let begun = Timestamp::now();
-    fixture
-        .plugin
-        .expect(&format!("bring-back {CLUSTER} --node {broker}"), 0, &["requested"])?;
+    let begun = request_return(fixture, broker)?;
 
     // The probe needs a moment to notice that a fault has ended, and `--wait` could give up meanwhile.
     fixture.context.wait_until("the broker is back", 2 * TIMEOUT, || {

@@ -77,13 +77,39 @@ pub fn isolate_from_followers(fixture: &Fixture<'_>, broker: i32) -> Result<Faul
     Fault::drop_packets(fixture.context, &node_network(&fixture.pod(broker)?)?, &rule)
 }
 
-/// Drops 30 % of the packets that the other brokers send to this one.
+/// Drops 30 % of the packets that the other brokers send to the pods on this broker's Kubernetes node.
 pub fn lose_packets(fixture: &Fixture<'_>, broker: i32) -> Result<Fault> {
     let rule = format!(
-        "INPUT -s {} -m statistic --mode random --probability 0.3",
-        peers(fixture, broker)?
+        "FORWARD -s {} -d {} -m statistic --mode random --probability 0.3",
+        peers(fixture, broker)?,
+        pod_range(fixture, broker)?
     );
+    Fault::drop_packets(fixture.context, &node_network(&fixture.pod(broker)?)?, &rule)
+}
+
+/// The operator gets no new connection to the broker's listener, as with a new network policy.
+pub fn hide_listener_from_operator(fixture: &Fixture<'_>, broker: i32) -> Result<Fault> {
+    let operator = address(&operator(fixture)?)?;
+    let rule = format!("INPUT -s {operator} -p tcp --dport {LISTENER_PORT} --syn");
     Fault::drop_packets(fixture.context, &pod_network(fixture, broker)?, &rule)
+}
+
+pub fn hide_broker_from_operator(fixture: &Fixture<'_>, broker: i32) -> Result<Fault> {
+    let rule = format!("INPUT -s {}", address(&operator(fixture)?)?);
+    Fault::drop_packets(fixture.context, &pod_network(fixture, broker)?, &rule)
+}
+
+pub fn hide_api_server_from_operator(fixture: &Fixture<'_>) -> Result<Fault> {
+    let operator = operator(fixture)?;
+    let rule = format!(
+        "FORWARD -s {} -p tcp -m conntrack --ctorigdstport 443",
+        address(&operator)?
+    );
+    Fault::drop_packets(fixture.context, &node_network(&operator)?, &rule)
+}
+
+fn operator(fixture: &Fixture<'_>) -> Result<Pod> {
+    install::pods(fixture.context)?.pop().context("the operator has a pod")
 }
 
 /// Queries of Kafka's pods and the operator time out. The witness connects anew every ten seconds, so it keeps its DNS,
@@ -127,6 +153,15 @@ pub fn stop_process(fixture: &Fixture<'_>, broker: i32) -> Result<Fault> {
     let process = process(fixture, broker)?;
     let line = |signal: &str| format!("kill -{signal} {}", process.ids());
     Fault::start(fixture.context, &[], &line("STOP"), &line("CONT"))
+}
+
+/// The process stands still for 15 s of every 40.
+pub fn pause_repeatedly(fixture: &Fixture<'_>, broker: i32) -> Result<Fault> {
+    let process = process(fixture, broker)?;
+    let id = process.ids();
+    let apply =
+        format!("while kill -STOP {id}; do sleep 15; kill -CONT {id}; sleep 25; done >/dev/null 2>&1 & pauses=$!");
+    Fault::start(fixture.context, &[], &apply, &format!("kill $pauses; kill -CONT {id}"))
 }
 
 /// Every write to the volume waits.

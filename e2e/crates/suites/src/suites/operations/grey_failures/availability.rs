@@ -30,7 +30,7 @@ impl<'a, 'context> BadSeconds<'a, 'context> {
         Self {
             fixture,
             since: Timestamp::now(),
-            counted_before: counter(fixture).unwrap_or_default(),
+            counted_before: counter(fixture, "bad").unwrap_or_default(),
         }
     }
 
@@ -89,19 +89,21 @@ impl<'a, 'context> BadSeconds<'a, 'context> {
     }
 
     fn of_probe(&self) -> Result<f64> {
-        Ok(counter(self.fixture)? - self.counted_before)
+        Ok(counter(self.fixture, "bad")? - self.counted_before)
     }
 }
 
-fn counter(fixture: &Fixture<'_>) -> Result<f64> {
+/// `result`: `good` or `bad`.
+pub fn counter(fixture: &Fixture<'_>, result: &str) -> Result<f64> {
     let metrics = install::metrics(fixture.context)?;
     let namespace = format!("namespace=\"{}\"", fixture.namespace);
-    let is_wanted = |line: &&str| line.starts_with(COUNTER) && line.contains(&namespace) && line.contains("\"bad\"");
+    let result = format!("result=\"{result}\"");
+    let is_wanted = |line: &&str| line.starts_with(COUNTER) && line.contains(&namespace) && line.contains(&result);
 
     let line = metrics
         .lines()
         .find(is_wanted)
-        .context("the operator counts no bad seconds")?;
+        .context("the operator counts no seconds")?;
     let value = line.rsplit(' ').next().unwrap_or_default();
     value.parse().with_context(|| format!("read {line:?}"))
 }

@@ -1,7 +1,7 @@
 //! One test for each failure, and one for a rolling restart, which is none. A test ends its fault and waits for the
 //! recovery before it complains, so that the next one finds a healthy cluster.
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 use e2e_harness::objects::Pod;
 use e2e_harness::say;
 use e2e_harness::setups::sick_broker::cure;
@@ -12,20 +12,26 @@ use e2e_harness::setups::three_nodes::{self, BROKERS, CLUSTER};
 use e2e_harness::test_cluster::ROLLED;
 use e2e_harness::witness::{self, Expected, Health, View};
 use jiff::Timestamp;
+use std::thread::sleep;
 use std::time::Duration;
 
 /// Time in which the operator would give a restarted broker its partitions back.
 const LEADERS_RETURN_SECONDS: i64 = 45;
 /// The operator waits for each of its requests to the controllers.
 const QUORUM_NAMED: Duration = Duration::from_secs(75);
+const PAUSES_NOTICED: Duration = Duration::from_mins(3);
 const REQUEST_SEEN: Duration = Duration::from_secs(45);
 
-#[derive(Clone, Copy)]
-enum AfterCure {
-    /// So a broker that is brought back too early would fail again.
-    FaultStays,
-    /// Or no other pod can start before it ends.
-    FaultEndsWithPod,
+/// What happens if the broker is brought back while the fault lasts.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum EarlyReturn {
+    IsBlocked,
+    /// Kafka names every running broker to its clients, so the witness's new connections may wait for this one.
+    IsBlockedButRuns,
+    /// The broker doesn't get far enough to be judged.
+    Stalls,
+    /// The same, once the new process has got the fault, too.
+    StallsWithRepeatedFault,
 }
 
 pub fn dead_listener(fixture: &Fixture<'_>) -> Result<()> {
@@ -33,7 +39,7 @@ pub fn dead_listener(fixture: &Fixture<'_>) -> Result<()> {
         fixture,
         faults::silence_listener,
         Subject::ListenerOf,
-        AfterCure::FaultStays,
+        EarlyReturn::IsBlockedButRuns,
     )
 }
 
@@ -42,21 +48,21 @@ pub fn isolated_leader(fixture: &Fixture<'_>) -> Result<()> {
         fixture,
         faults::isolate_from_followers,
         Subject::FailingLeader,
-        AfterCure::FaultStays,
+        EarlyReturn::IsBlocked,
     )
 }
 
 pub fn packet_loss(fixture: &Fixture<'_>) -> Result<()> {
-    is_noticed(
-        fixture,
-        faults::lose_packets,
-        Subject::Broker,
-        AfterCure::FaultEndsWithPod,
-    )
+    is_noticed(fixture, faults::lose_packets, Subject::Broker, EarlyReturn::Stalls)
 }
 
 pub fn starved_broker(fixture: &Fixture<'_>) -> Result<()> {
-    is_noticed(fixture, faults::starve, Subject::Broker, AfterCure::FaultEndsWithPod)
+    is_noticed(
+        fixture,
+        faults::starve,
+        Subject::Broker,
+        EarlyReturn::StallsWithRepeatedFault,
+    )
 }
 
 pub fn hanging_disk(fixture: &Fixture<'_>) -> Result<()> {
@@ -64,21 +70,18 @@ pub fn hanging_disk(fixture: &Fixture<'_>) -> Result<()> {
         fixture,
         faults::freeze_volume,
         Subject::FailingLeader,
-        AfterCure::FaultEndsWithPod,
+        EarlyReturn::Stalls,
     )
 }
 
-fn is_noticed(fixture: &Fixture<'_>, cause: Cause, subject: fn(i32) -> Subject, after_cure: AfterCure) -> Result<()> {
+fn is_noticed(fixture: &Fixture<'_>, cause: Cause, subject: fn(i32) -> Subject, early: EarlyReturn) -> Result<()> {
     let broker = fixture.prepare()?;
 
     let fault = cause(fixture, broker)?;
     let begun = Timestamp::now();
     let observation = fixture.observe(subject(broker), begun, Observation::is_named_and_alerted)?;
 
-    let cured = cure::follow_advice(fixture).and_then(|()| match after_cure {
-        AfterCure::FaultStays => cure::return_is_refused(fixture, broker),
-        AfterCure::FaultEndsWithPod => Ok(()),
-    });
+    let cured = cure::follow_advice(fixture).and_then(|()| return_too_early(fixture, cause, broker, early));
     drop(fault);
     let returned = cure::bring_back(fixture, broker);
 
@@ -89,6 +92,65 @@ fn is_noticed(fixture: &Fixture<'_>, cause: Cause, subject: fn(i32) -> Subject, 
             .filter_map(|result| Some(format!("{:#}", result.err()?))),
     );
     conclude(fixture, begun, complaints)
+}
+
+fn return_too_early(fixture: &Fixture<'_>, cause: Cause, broker: i32, early: EarlyReturn) -> Result<()> {
+    let requested = cure::request_return(fixture, broker)?;
+
+    let mut repeated = None;
+    if early == EarlyReturn::StallsWithRepeatedFault {
+        let repeat = || cause(fixture, broker).map(Some);
+        repeated = Some(
+            fixture
+                .context
+                .wait_until("the new process has the fault", TIMEOUT, repeat)?,
+        );
+    }
+    match early {
+        EarlyReturn::IsBlocked | EarlyReturn::IsBlockedButRuns => cure::wait_until_return_is_blocked(fixture)?,
+        EarlyReturn::Stalls | EarlyReturn::StallsWithRepeatedFault => sleep(cure::OBSERVATION),
+    }
+
+    let bad_seconds = cure::cost_of_return(fixture, broker, requested)?;
+    drop(repeated);
+    ensure!(
+        bad_seconds == 0 || early == EarlyReturn::IsBlockedButRuns,
+        "the outage came back"
+    );
+    Ok(())
+}
+
+pub fn pausing_broker(fixture: &Fixture<'_>) -> Result<()> {
+    let broker = fixture.prepare()?;
+
+    let fault = faults::pause_repeatedly(fixture, broker)?;
+    let begun = Timestamp::now();
+    let name = format!("broker {broker} keeps pausing");
+    let noticed = fixture
+        .context
+        .wait_until("the pauses are noticed", PAUSES_NOTICED, || {
+            let views = fixture.views_since(begun)?;
+            let alerted = views.iter().find(|view| has_interruption_alert(view));
+            let alerted = alerted.context("no alert has fired")?;
+            let named = views.iter().find(|view| view.headline.message.contains(&name));
+            let named = named.context("the first line hasn't named the broker")?;
+
+            let [alerted_after, named_after] = [alerted, named].map(|view| view.time - begun.as_second());
+            say(&format!(
+                "an alert fires after {alerted_after} s; named after {named_after} s: {}",
+                named.headline
+            ));
+            Ok(Some(()))
+        });
+    drop(fault);
+
+    let complaint = noticed.err().map(|error| format!("{error:#}"));
+    conclude(fixture, begun, complaint.into_iter().collect())
+}
+
+fn has_interruption_alert(view: &View) -> bool {
+    let mut alerts = view.alerts.iter();
+    alerts.any(|alert| alert.name == "KafkaClientsInterrupted" && alert.is_firing)
 }
 
 pub fn read_only_disk(fixture: &Fixture<'_>) -> Result<()> {
@@ -253,8 +315,11 @@ pub fn rolling_restart(fixture: &Fixture<'_>) -> Result<()> {
 
     let views = fixture.views_since(begun)?;
     ensure!(!views.is_empty(), "the witness has no views");
-    let is_alarming =
-        |view: &&View| view.headline.health == Health::Critical || !witness::probe_alarms(view).is_empty();
+    let is_alarming = |view: &&View| {
+        view.headline.health == Health::Critical
+            || !witness::probe_alarms(view).is_empty()
+            || has_interruption_alert(view)
+    };
     complaints.extend(
         views
             .iter()
@@ -265,7 +330,7 @@ pub fn rolling_restart(fixture: &Fixture<'_>) -> Result<()> {
 }
 
 /// Waits for the recovery, and fails with all that was wrong.
-fn conclude(fixture: &Fixture<'_>, begun: Timestamp, mut complaints: Vec<String>) -> Result<()> {
+pub fn conclude(fixture: &Fixture<'_>, begun: Timestamp, mut complaints: Vec<String>) -> Result<()> {
     complaints.extend(fixture.recover(begun).err().map(|error| format!("{error:#}")));
     ensure!(complaints.is_empty(), "{}", complaints.join("; "));
     Ok(())

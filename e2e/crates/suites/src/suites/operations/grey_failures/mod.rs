@@ -4,6 +4,7 @@
 mod availability;
 mod bench;
 mod failures;
+mod probe_faults;
 
 use anyhow::Result;
 use availability::BadSeconds;
@@ -32,8 +33,28 @@ const VIEW_INTERVAL: Duration = Duration::from_secs(2);
 
 type Test = fn(&Fixture<'_>) -> Result<()>;
 
-/// Tests that restart a broker come last, because the next test must wait until its process isn't new any more.
-const TESTS: [(&str, Test); 10] = [
+/// The alert on bad seconds remembers five minutes, so the tests that judge it come first.
+const FIRST_TESTS: [(&str, Test); 4] = [
+    (
+        "a rolling restart raises no alarm of the probe",
+        failures::rolling_restart,
+    ),
+    (
+        "a listener that only the operator can't reach pages nobody",
+        probe_faults::listener_out_of_reach,
+    ),
+    (
+        "a broker that only the operator can't reach pages nobody",
+        probe_faults::broker_out_of_reach,
+    ),
+    (
+        "a broker that keeps pausing raises an alert, and is named",
+        failures::pausing_broker,
+    ),
+];
+
+/// Steady failures, whose bad seconds the probe and the witness must count alike.
+const TESTS: [(&str, Test); 9] = [
     ("a dead listener is named and cured", failures::dead_listener),
     (
         "a leader that its followers can't reach is named and cured",
@@ -52,9 +73,14 @@ const TESTS: [(&str, Test); 10] = [
         failures::forced_restart,
     ),
     ("a broker with a read-only disk is named", failures::read_only_disk),
+];
+
+/// These make the probe's count useless.
+const LAST_TESTS: [(&str, Test); 2] = [
+    ("the probe takes back changes of its topic", probe_faults::changed_topic),
     (
-        "a rolling restart raises no alarm of the probe",
-        failures::rolling_restart,
+        "the probe goes on without the API server",
+        probe_faults::without_api_server,
     ),
 ];
 
@@ -76,6 +102,10 @@ fn run(context: &Context) -> Result<Report> {
     });
 
     if let Some(fixture) = started {
+        for (name, test) in FIRST_TESTS {
+            report.test(name, || test(&fixture));
+        }
+
         let bad_seconds = BadSeconds::from_now(&fixture);
         for (name, test) in TESTS {
             report.test(name, || {
@@ -85,6 +115,10 @@ fn run(context: &Context) -> Result<Report> {
             });
         }
         report.test("the probe counts the witness's bad seconds", || bad_seconds.agree());
+
+        for (name, test) in LAST_TESTS {
+            report.test(name, || test(&fixture));
+        }
     }
 
     witness.judge(&mut report);
