@@ -139,7 +139,8 @@ impl WatchedListener {
         // DNS caches and load balancers take a while to find a new pod, whose broker then isn't at fault.
         let is_in_reach = check.has_ever_worked || must_answer;
         let counts = check.has_worked || is_in_reach && check.is_lasting;
-        state.results.at = Some(ended.at);
+        // Other checks may have ended while the broker's metrics were read.
+        state.results.at = state.results.at.max(Some(ended.at));
 
         if counts {
             let attempt = Span {

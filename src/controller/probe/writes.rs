@@ -49,7 +49,7 @@ pub async fn run(shared: Arc<Shared>, broker: i32) {
             is_bad: took.is_none(),
         };
         let spans = spans_of(&mut attempts, wait, began.elapsed);
-        count(&mut shared.state(), broker, &spans, took);
+        count(&mut shared.state(), broker, partition.leader, &spans, took);
         record(&mut shared.state(), &partition, attempt, began, ended);
 
         if took.is_none() || partition.leader != Some(broker) {
@@ -101,8 +101,16 @@ fn partition_of(shared: &Shared, broker: i32) -> Option<PartitionState> {
     own
 }
 
-fn count(state: &mut State, broker: i32, spans: &[Span], took: Option<Duration>) {
-    let fails_clients = !state.targets.idle_brokers.contains(&broker) && !state.results.is_out_of_reach(broker, None);
+/// Whether applications fail, too, if a write to the partition of this broker does.
+fn stands_for_clients(state: &State, broker: i32, leader: Option<i32>) -> bool {
+    let targets = &state.targets;
+    // A restarted broker gets the probe's partition before any other.
+    let is_on_trial = leader == Some(broker) && targets.topic.displaced_brokers.contains(&broker);
+    !is_on_trial && !targets.idle_brokers.contains(&broker) && !state.results.is_out_of_reach(broker, None)
+}
+
+fn count(state: &mut State, broker: i32, leader: Option<i32>, spans: &[Span], took: Option<Duration>) {
+    let fails_clients = stands_for_clients(state, broker, leader);
     let own = state.counters.writes.entry(broker).or_default();
     if let Some(took) = took {
         own.latencies.observe(took);
