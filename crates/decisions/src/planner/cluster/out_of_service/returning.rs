@@ -171,6 +171,7 @@ fn observation_time(input: &ClusterInput, broker: i32) -> Result<SignedDuration,
     }
 
     match verdict {
+        LeaderVerdict::Passes if leaders::may_turn_out_slow(input, broker) => waits("some writes wait for it"),
         LeaderVerdict::Passes => Ok(STEP_TIME),
         LeaderVerdict::Pending => waits("the probe checks it"),
         LeaderVerdict::Unknown | LeaderVerdict::Fails(_) => Ok(STEP_TIME_WITHOUT_PROBE),

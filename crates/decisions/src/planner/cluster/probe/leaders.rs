@@ -63,6 +63,13 @@ pub fn verdict(input: &ClusterInput, broker: i32) -> LeaderVerdict {
     of_listeners.fold(candidate.judge_writes(), LeaderVerdict::or_worse)
 }
 
+/// Whether the broker passes, but only between writes that wait for it.
+pub fn may_turn_out_slow(input: &ClusterInput, broker: i32) -> bool {
+    let results = input.snapshot.probe.as_deref();
+    let checks = results.and_then(|results| results.brokers.get(&broker));
+    checks.is_some_and(|checks| checks.may_turn_out_slow(input.now))
+}
+
 /// Whether DNS has stopped resolving the broker's name in the pod network.
 pub fn is_unresolved(input: &ClusterInput, broker: i32) -> bool {
     let Some(results) = input.snapshot.probe.as_deref() else {

@@ -71,6 +71,8 @@ pub struct BrokerChecks {
     last_slow: Option<Timestamp>,
     /// When it has last copied a record of the probe from another leader in time.
     replicated: Option<Timestamp>,
+    /// When a write has last waited for it, even while it warmed up.
+    last_delay: Option<Timestamp>,
 }
 
 /// The attempts of one check.
@@ -207,6 +209,11 @@ impl ProbeResults {
             write.late_followers.iter().copied().map(Some).collect()
         };
         let delays = followers.into_iter().map(|follower| Delay { at, leader, follower });
+        for broker in delays.clone().flat_map(Delay::ends) {
+            if let Some(checks) = self.brokers.get_mut(&broker) {
+                checks.last_delay = Some(at);
+            }
+        }
 
         let is_warm = |broker: i32| {
             let checks = self.brokers.get(&broker);
@@ -286,6 +293,13 @@ impl ProbeResults {
 }
 
 impl BrokerChecks {
+    /// Whether writes wait for a process that is too new to be called slow. After that time, a cluster in which all writes
+    /// are slow mustn't wait for it, because it may need this broker to recover.
+    pub(super) fn may_turn_out_slow(&self, now: Timestamp) -> bool {
+        let is_new = is_recent(self.seen, WARM_UP + SLOW_WINDOW + RECOVERY_TIME, now);
+        is_new && self.last_delay.is_some_and(|at| is_recent(at, RECOVERY_TIME, now))
+    }
+
     /// Whether the probe gets no connection to this broker, while it copies the records of other leaders. One that hangs
     /// still accepts connections.
     fn is_out_of_reach(&self, now: Timestamp) -> bool {

@@ -372,6 +372,28 @@ fn a_broker_that_keeps_pausing_is_named_between_its_pauses_until_it_restarts() {
 }
 
 #[test]
+fn a_new_process_for_which_writes_wait_is_doubted_for_a_limited_time() {
+    let mut scene = Scene::healthy();
+    scene.restart_last_broker();
+    let all_slow = writes(|_| late_leader());
+
+    for (behaviour, seconds, is_doubted) in [
+        (all_slow, 6, true),
+        (HEALTHY, 18, false),
+        (all_slow, 30, true),
+        (all_slow, 60, false),
+    ] {
+        scene.play(behaviour, seconds);
+        assert_eq!(
+            leaders::may_turn_out_slow(&scene.input, 102),
+            is_doubted,
+            "{}",
+            scene.input.now
+        );
+    }
+}
+
+#[test]
 fn brokers_that_are_slow_in_turn_are_not_blamed() {
     let first = writes(|id| if id == 102 { late_leader() } else { waits_for(&[102]) });
     let second = writes(|id| if id == 100 { late_leader() } else { waits_for(&[100]) });
