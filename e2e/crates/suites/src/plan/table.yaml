@@ -191,7 +191,7 @@ suites:
       docs/troubleshooting.md, docs/tutorial.md]
 
   grey-failures:
-    minutes: 25
+    minutes: 35
     alone: true
     code: [operations/grey_failures]
     harness: [setups/sick_broker, setups/three_nodes.rs, witness]

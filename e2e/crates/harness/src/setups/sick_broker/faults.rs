@@ -144,7 +144,8 @@ pub fn starve(fixture: &Fixture<'_>, broker: i32) -> Result<Fault> {
     ensure!(file.contains("/kubepods/"), "{file} doesn't belong to a pod");
 
     let quota = fixture.context.sh(&format!("cat '{file}'"))?;
-    let undo = format!("echo '{}' > '{file}'", quota.trim());
+    // The group ends with its container.
+    let undo = format!("[ ! -e '{file}' ] || echo '{}' > '{file}'", quota.trim());
     Fault::start(fixture.context, &[], &format!("echo {STARVED_QUOTA} > '{file}'"), &undo)
 }
 

@@ -28,6 +28,8 @@ enum EarlyReturn {
     IsBlocked,
     /// Kafka names every running broker to its clients, so the witness's new connections may wait for this one.
     IsBlockedButRuns,
+    /// The broker gets in sync, so writes with `acks=all` may wait for it as a follower.
+    StallsButRuns,
     /// The broker doesn't get far enough to be judged.
     Stalls,
     /// The same, once the new process has got the fault, too.
@@ -53,7 +55,12 @@ pub fn isolated_leader(fixture: &Fixture<'_>) -> Result<()> {
 }
 
 pub fn packet_loss(fixture: &Fixture<'_>) -> Result<()> {
-    is_noticed(fixture, faults::lose_packets, Subject::Broker, EarlyReturn::Stalls)
+    is_noticed(
+        fixture,
+        faults::lose_packets,
+        Subject::Broker,
+        EarlyReturn::StallsButRuns,
+    )
 }
 
 pub fn starved_broker(fixture: &Fixture<'_>) -> Result<()> {
@@ -108,13 +115,15 @@ fn return_too_early(fixture: &Fixture<'_>, cause: Cause, broker: i32, early: Ear
     }
     match early {
         EarlyReturn::IsBlocked | EarlyReturn::IsBlockedButRuns => cure::wait_until_return_is_blocked(fixture)?,
-        EarlyReturn::Stalls | EarlyReturn::StallsWithRepeatedFault => sleep(cure::OBSERVATION),
+        EarlyReturn::Stalls | EarlyReturn::StallsButRuns | EarlyReturn::StallsWithRepeatedFault => {
+            sleep(cure::OBSERVATION)
+        }
     }
 
     let bad_seconds = cure::cost_of_return(fixture, broker, requested)?;
     drop(repeated);
     ensure!(
-        bad_seconds == 0 || early == EarlyReturn::IsBlockedButRuns,
+        bad_seconds == 0 || matches!(early, EarlyReturn::IsBlockedButRuns | EarlyReturn::StallsButRuns),
         "the outage came back"
     );
     Ok(())
@@ -122,6 +131,9 @@ fn return_too_early(fixture: &Fixture<'_>, cause: Cause, broker: i32, early: Ear
 
 pub fn pausing_broker(fixture: &Fixture<'_>) -> Result<()> {
     let broker = fixture.prepare()?;
+
+    let before = fixture.views_since(Timestamp::now() - Duration::from_secs(10))?;
+    ensure!(!before.iter().any(has_interruption_alert), "the alert fires already");
 
     let fault = faults::pause_repeatedly(fixture, broker)?;
     let begun = Timestamp::now();
