@@ -77,10 +77,13 @@ pub fn isolate_from_followers(fixture: &Fixture<'_>, broker: i32) -> Result<Faul
     Fault::drop_packets(fixture.context, &node_network(&fixture.pod(broker)?)?, &rule)
 }
 
-/// Drops 30 % of the packets that the other brokers send to the pods on this broker's Kubernetes node.
+/// The broker's Kubernetes node drops 30 % of the packets that the other brokers send to it. The witness and the operator may
+/// run there, too, and lose none.
 pub fn lose_packets(fixture: &Fixture<'_>, broker: i32) -> Result<Fault> {
+    let operator = address(&operator(fixture)?)?;
     let rule = format!(
-        "FORWARD -s {} -d {} -m statistic --mode random --probability 0.3",
+        "FORWARD -s {} -d {} -m iprange ! --dst-range {operator}-{operator} -p tcp ! --sport {LISTENER_PORT} \
+         -m statistic --mode random --probability 0.3",
         peers(fixture, broker)?,
         pod_range(fixture, broker)?
     );

@@ -7,17 +7,17 @@ use std::fs;
 use std::time::Instant;
 
 const TOPIC: &str = "---\napiVersion: productionkafka.dev/v1alpha1\nkind: KafkaTopic\nmetadata: {name: a}\n";
-const TOO_LARGE: &str = "the file is too large";
+
+/// The exit code and the message.
+type Refusal = (i32, &'static str);
+const TOO_LARGE: Refusal = (3, "the file is too large");
+const UNREAD: Refusal = (1, "256 MiB or more");
 
 /// A function that returns the file's text, because all together would take a gigabyte.
-type Case = (&'static str, fn() -> String, &'static str);
+type Case = (&'static str, fn() -> String, Refusal);
 
 const CASES: [Case; 7] = [
-    (
-        "bytes",
-        || format!("{TOPIC}{}", "\n".repeat(256 << 20)),
-        "256 MiB or more",
-    ),
+    ("bytes", || format!("{TOPIC}{}", "\n".repeat(256 << 20)), UNREAD),
     ("resources", || TOPIC.repeat(50_001), TOO_LARGE),
     (
         "values",
@@ -50,10 +50,10 @@ fn with_spec(spec: &str) -> String {
 pub fn of_files(plugin: &Plugin<'_>) -> Result<()> {
     let path = plugin.folder().join("large.yaml");
 
-    for (limit, text, message) in CASES {
+    for (limit, text, (code, message)) in CASES {
         fs::write(&path, text())?;
         let begun = Instant::now();
-        let refused = plugin.expect("validate -f large.yaml", 3, &[message]);
+        let refused = plugin.expect("validate -f large.yaml", code, &[message]);
         say(&format!("too many {limit}: {:.1} s", begun.elapsed().as_secs_f64()));
 
         fs::remove_file(&path)?;

@@ -19,7 +19,7 @@ use std::time::Duration;
 const LEADERS_RETURN_SECONDS: i64 = 45;
 /// The operator waits for each of its requests to the controllers.
 const QUORUM_NAMED: Duration = Duration::from_secs(75);
-const PAUSES_NOTICED: Duration = Duration::from_mins(3);
+const RARE_FAILURES_NOTICED: Duration = Duration::from_mins(3);
 const REQUEST_SEEN: Duration = Duration::from_secs(45);
 
 /// What happens if the broker is brought back while the fault lasts.
@@ -28,8 +28,8 @@ enum EarlyReturn {
     IsBlocked,
     /// Kafka names every running broker to its clients, so the witness's new connections may wait for this one.
     IsBlockedButRuns,
-    /// The broker gets in sync, so writes with `acks=all` may wait for it as a follower.
-    StallsButRuns,
+    /// Most writes work, so the broker may pass the probe. Then the status must find it again.
+    IsNoticedAgain,
     /// The broker doesn't get far enough to be judged.
     Stalls,
     /// The same, once the new process has got the fault, too.
@@ -59,7 +59,7 @@ pub fn packet_loss(fixture: &Fixture<'_>) -> Result<()> {
         fixture,
         faults::lose_packets,
         Subject::Broker,
-        EarlyReturn::StallsButRuns,
+        EarlyReturn::IsNoticedAgain,
     )
 }
 
@@ -115,18 +115,37 @@ fn return_too_early(fixture: &Fixture<'_>, cause: Cause, broker: i32, early: Ear
     }
     match early {
         EarlyReturn::IsBlocked | EarlyReturn::IsBlockedButRuns => cure::wait_until_return_is_blocked(fixture)?,
-        EarlyReturn::Stalls | EarlyReturn::StallsButRuns | EarlyReturn::StallsWithRepeatedFault => {
-            sleep(cure::OBSERVATION)
-        }
+        EarlyReturn::Stalls | EarlyReturn::StallsWithRepeatedFault => sleep(cure::OBSERVATION),
+        EarlyReturn::IsNoticedAgain => return is_noticed_again(fixture, broker, requested),
     }
 
     let bad_seconds = cure::cost_of_return(fixture, broker, requested)?;
     drop(repeated);
     ensure!(
-        bad_seconds == 0 || matches!(early, EarlyReturn::IsBlockedButRuns | EarlyReturn::StallsButRuns),
+        bad_seconds == 0 || early == EarlyReturn::IsBlockedButRuns,
         "the outage came back"
     );
     Ok(())
+}
+
+fn is_noticed_again(fixture: &Fixture<'_>, broker: i32, requested: Timestamp) -> Result<()> {
+    let names_broker =
+        |view: &View| view.headline.health == Health::Warning && observation::blamed_brokers(view) == [broker];
+    let find = || Ok(fixture.views_since(requested)?.into_iter().find(names_broker));
+    let view = fixture
+        .context
+        .wait_until("the broker is named again", RARE_FAILURES_NOTICED, find)?;
+
+    let bad_seconds = fixture.client()?.bad_seconds_since(requested)?;
+    let seconds = view.time - requested.as_second();
+    say(&format!(
+        "named again after {seconds} s and {bad_seconds} bad seconds: {}",
+        view.headline
+    ));
+
+    // Otherwise the next try would come only after five minutes.
+    let stop = format!("stop {CLUSTER} --node {broker} --wait");
+    fixture.plugin.expect(&stop, 0, &["done"]).map(drop)
 }
 
 pub fn pausing_broker(fixture: &Fixture<'_>) -> Result<()> {
@@ -140,7 +159,7 @@ pub fn pausing_broker(fixture: &Fixture<'_>) -> Result<()> {
     let name = format!("broker {broker} keeps pausing");
     let noticed = fixture
         .context
-        .wait_until("the pauses are noticed", PAUSES_NOTICED, || {
+        .wait_until("the pauses are noticed", RARE_FAILURES_NOTICED, || {
             let views = fixture.views_since(begun)?;
             let alerted = views.iter().find(|view| has_interruption_alert(view));
             let alerted = alerted.context("no alert has fired")?;

@@ -56,7 +56,7 @@ const OVERSIZED: &str = "
 from concurrent.futures import ThreadPoolExecutor
 def send(size):
     errors = []
-    p = Producer({**conf, 'message.max.bytes': 100_000_000, 'message.timeout.ms': 20_000, 'log_level': 0})
+    p = Producer({**conf, 'compression.type': 'none', 'message.max.bytes': 100_000_000, 'message.timeout.ms': 20_000, 'log_level': 0})
     p.produce('trial-large', bytes(size), partition=0, on_delivery=lambda error, _: errors.append(error))
     p.flush(60)
     return errors[0].name() if errors[0] else 'written'
