@@ -189,21 +189,7 @@ async fn run_operator(args: Args) -> Result<(), RunError> {
     }
     tracing::info!(version = VERSION.as_str(), "watches are complete");
 
-    if let Some(address) = args.status_page_address {
-        let stores = Arc::clone(&stores);
-        let overview =
-            Box::new(move || Overview::with_pods(&stores.observed(), stores.pod_summaries(), jiff::Timestamp::now()));
-        let page = PageServer {
-            overview,
-            access: Access::Open,
-            manual: args.manual.clone(),
-        };
-        tokio::spawn(
-            AdminServer::bind(address)
-                .await?
-                .serve_routes(page.routes(), shutdown.clone()),
-        );
-    }
+    start_status_page(&args, &stores, &shutdown).await?;
 
     let leadership = match acquire_leadership(&args, &clients, &shutdown, heartbeat.clone()).await {
         Err(LeaseError::ShuttingDown) => return Ok(()),
@@ -262,6 +248,28 @@ async fn run_operator(args: Args) -> Result<(), RunError> {
         Outcome::Released => Ok(()),
         Outcome::Lost => Err(RunError::Lost),
     }
+}
+
+async fn start_status_page(
+    args: &Args,
+    stores: &Arc<WatchCache>,
+    shutdown: &CancellationToken,
+) -> Result<(), RunError> {
+    let Some(address) = args.status_page_address else {
+        return Ok(());
+    };
+
+    let stores = Arc::clone(stores);
+    let overview =
+        Box::new(move || Overview::with_pods(&stores.observed(), stores.pod_summaries(), jiff::Timestamp::now()));
+    let page = PageServer {
+        overview,
+        access: Access::Open,
+        manual: args.manual.clone(),
+    };
+    let server = AdminServer::bind(address).await?;
+    tokio::spawn(server.serve_routes(page.routes(), shutdown.clone()));
+    Ok(())
 }
 
 /// A new process couldn't find the clusters without the API server, so this one stays, and its probes go on.

@@ -67,7 +67,13 @@ async fn watch(shared: &Shared, broker: i32, listener: AdvertisedListener) {
             let result = watched.check.run(access).await;
             let ended = shared.now();
             let answers = watched.answers_to_others(shared, &result).await;
-            watched.record(&mut shared.state(), &result, answers, began, ended)
+            let finished = FinishedCheck {
+                result,
+                answers,
+                began,
+                ended,
+            };
+            watched.record(&mut shared.state(), &finished)
         } else {
             watched.check.disconnect();
             forget(&mut shared.state(), broker, |name| name == watched.check.listener.name);
@@ -88,6 +94,14 @@ struct WatchedListener {
     /// While the probe gets no connection.
     readings: Option<Readings>,
     first_check: Duration,
+}
+
+struct FinishedCheck {
+    result: Result<Duration, Fault>,
+    /// The broker's count, if it was read.
+    answers: Option<u64>,
+    began: Moment,
+    ended: Moment,
 }
 
 #[derive(Clone, Copy)]
@@ -119,14 +133,13 @@ impl WatchedListener {
     }
 
     /// Returns the pause before the next check.
-    fn record(
-        &mut self,
-        state: &mut State,
-        result: &Result<Duration, Fault>,
-        answers: Option<u64>,
-        began: Moment,
-        ended: Moment,
-    ) -> Duration {
+    fn record(&mut self, state: &mut State, finished: &FinishedCheck) -> Duration {
+        let &FinishedCheck {
+            ref result,
+            answers,
+            began,
+            ended,
+        } = finished;
         let listener = &self.check.listener;
         let address = with_port(&listener.host, listener.port.into());
         let must_answer = must_answer(state, listener);

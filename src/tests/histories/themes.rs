@@ -40,10 +40,8 @@ pub const FAULTS: [Fault; 5] = [
 
 type Events = BoxedStrategy<Event>;
 
-/// The theme follows from the number of the history.
-pub fn history(number: u64) -> History {
-    let mostly = |theme: Events| prop_oneof![8 => theme, 1 => troubles(), 1 => settings()].boxed();
-    let theme = if number % 13 == 12 {
+const fn theme_of(number: u64) -> u64 {
+    if number % 13 == 12 {
         12
     } else if number % 17 == 16 {
         13
@@ -61,7 +59,13 @@ pub fn history(number: u64) -> History {
         19
     } else {
         number % 12
-    };
+    }
+}
+
+/// The theme follows from the number of the history.
+pub fn history(number: u64) -> History {
+    let mostly = |theme: Events| prop_oneof![8 => theme, 1 => troubles(), 1 => settings()].boxed();
+    let theme = theme_of(number);
 
     let events = match theme {
         0 => prop_oneof![
