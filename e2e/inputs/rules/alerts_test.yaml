@@ -900,7 +900,7 @@ tests:
     exp_alerts:
     - exp_labels: {severity: critical, namespace: n, name: bad}
       exp_annotations:
-        summary: clients of n/bad have failed for 44 seconds of the last five minutes
+        summary: clients of n/bad have failed for 40 seconds of the last five minutes
         description: This counts all outages, also short ones that keep coming back. The status names the broker that they have in common.
         runbook_url: RUNBOOKS/probe.md
   - {eval_time: 9m, alertname: KafkaClientsInterrupted}

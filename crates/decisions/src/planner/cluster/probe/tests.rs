@@ -173,8 +173,9 @@ impl Scene {
             for name in ["scram", "mtls"] {
                 let failure = (behaviour.listener)(id, name).map(|fault| failure(fault, &[]));
                 let check = self.results.listener(id, name, "host:9094");
+                let has_failed = failure.is_some();
                 check.record(failure, began, now);
-                if check.failure.is_some() {
+                if has_failed {
                     check.record_answers((now.as_second() / ROUND).unsigned_abs() * behaviour.answers, now);
                 }
             }
